@@ -135,7 +135,7 @@ groups:
           severity: ticket
         annotations:
           summary: "Group {{ $labels.group }} dead-letters messages of {{ $labels.topic }}"
-          description: "They failed for good, and are in the dead-letter topic. Their headers have the reason."
+          description: "They failed permanently, and are in the dead-letter topic. Their headers have the reason."
           runbook: docs/operations.md#bowlinedeadletters
       - alert: BowlineHandlersFail
         expr: |-

@@ -28,7 +28,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
   private static final Retry RETRY =
       Retry.forever().backoff(Duration.ofMillis(100), TRIED_AT_LEAST_EVERY);
 
-  /** How long the closing waits for a try that is under way: 1 min. */
+  /** How long the closing waits for an attempt in progress: 1 min. */
   private static final long LAST_TRY_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
   private final String what;

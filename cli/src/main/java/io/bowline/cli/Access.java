@@ -84,7 +84,7 @@ final class Access {
    * Connects to the broker.
    *
    * @throws ParameterException if the address is invalid
-   * @throws NotReached if the broker is unavailable or refuses the login
+   * @throws Unreachable if the broker is unavailable or refuses the login
    */
   Bowline connect() {
     try {
@@ -94,7 +94,7 @@ final class Access {
     } catch (IllegalArgumentException wrong) {
       throw new ParameterException(spec.commandLine(), String.valueOf(wrong.getMessage()), wrong);
     } catch (TransportException away) {
-      throw new NotReached(String.valueOf(away.getMessage()), away);
+      throw new Unreachable(String.valueOf(away.getMessage()), away);
     }
   }
 

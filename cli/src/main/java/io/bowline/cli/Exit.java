@@ -29,7 +29,7 @@ final class Exit {
 
   static int of(Throwable failure) {
     boolean away =
-        failure instanceof NotReached
+        failure instanceof Unreachable
             || failure instanceof RedisStoreException
             || (failure instanceof TransportException broker && broker.verdict() != Verdict.REFUSED)
             || (failure instanceof JdbcStoreException && isOfConnection(failure));

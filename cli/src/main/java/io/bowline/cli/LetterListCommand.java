@@ -34,7 +34,7 @@ final class LetterListCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Letters.Found found = letters.look(limit, letter -> true);
+    Letters.Found found = letters.find(limit, letter -> true);
     boolean done = letters.isDone(found.report());
     if (output.isJson()) {
       output.document(

@@ -38,7 +38,7 @@ final class LetterShowCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Letters.Found found = letters.look(1, letter -> letter.id().equals(id));
+    Letters.Found found = letters.find(1, letter -> letter.id().equals(id));
     if (found.letters().isEmpty()) {
       letters.isDone(found.report());
       output.remark(

@@ -78,7 +78,7 @@ final class Letters {
   }
 
   /** Returns at most this many matching dead letters, without changing them. */
-  Found look(int most, Predicate<Received> which) {
+  Found find(int most, Predicate<Received> which) {
     try (Bowline bowline = connect()) {
       List<Received> found = new CopyOnWriteArrayList<>();
       if (isEmpty(bowline)) {

@@ -31,7 +31,7 @@ public final class ChainStateCodec {
   private static final int FIRM = 1;
 
   private static final int PROMISED = 1;
-  private static final int TOLD = 2;
+  private static final int REPORTED = 2;
 
   private ChainStateCodec() {}
 
@@ -67,7 +67,7 @@ public final class ChainStateCodec {
     out.number(absent.from());
     out.number(absent.to() - absent.from());
     out.number(absent.since());
-    out.number((absent.promised() ? PROMISED : 0) | (absent.told() ? TOLD : 0));
+    out.number((absent.promised() ? PROMISED : 0) | (absent.told() ? REPORTED : 0));
     out.number(absent.keys().size());
     for (KeyNumbers key : absent.keys()) {
       out.text(key.key());
@@ -157,7 +157,7 @@ public final class ChainStateCodec {
         long first = in.number();
         keys.add(new KeyNumbers(key, first, first + in.number()));
       }
-      return new Absent(from, to, since, (marks & PROMISED) != 0, (marks & TOLD) != 0, keys);
+      return new Absent(from, to, since, (marks & PROMISED) != 0, (marks & REPORTED) != 0, keys);
     }
 
     ChainState state() {

@@ -36,7 +36,7 @@ public final class GapDetector {
   private final KeyTable keys = new KeyTable();
   private final LaneKeys laneKeys = new LaneKeys(keys);
   private final KeyGaps keyGaps = new KeyGaps(keys);
-  private final Silences silences = new Silences();
+  private final WatermarkDeadlines silences = new WatermarkDeadlines();
   private final OpenGaps open;
   private final Set<Integer> kept = new HashSet<>();
   private final Set<Integer> known = new HashSet<>();
@@ -143,7 +143,7 @@ public final class GapDetector {
 
   /** What to report now: each gap once, and changes of reported ones. */
   public List<Gap> due(long now) {
-    open.look(now - grace);
+    open.reportOverdue(now - grace);
     if (!keyGaps.isEmpty()) {
       keyGaps.due(
           now - grace,

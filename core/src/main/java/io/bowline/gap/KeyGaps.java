@@ -46,7 +46,7 @@ final class KeyGaps {
     }
     boolean jumps = last > 0 && sequence > last + 1;
     if (jumps || !waiting.isEmpty()) {
-      look(new KeyId(lane, stamp.source(), stamp.epoch(), key), number, jumps ? last : 0, now);
+      track(new KeyId(lane, stamp.source(), stamp.epoch(), key), number, jumps ? last : 0, now);
     }
   }
 
@@ -55,7 +55,7 @@ final class KeyGaps {
     return salts.computeIfAbsent(lane, fresh -> - ++assignments);
   }
 
-  private void look(KeyId id, KeyNumber number, long jumpedFrom, long now) {
+  private void track(KeyId id, KeyNumber number, long jumpedFrom, long now) {
     KeyChain chain = waiting.get(id);
     if (chain == null && jumpedFrom > 0) {
       chain = new KeyChain(new KeyNumber(jumpedFrom, 0, false));

@@ -44,7 +44,7 @@ final class LaneTrack {
   private long duplicates;
 
   /** Null after the first contact is complete. */
-  private @Nullable FirstContact contact = new FirstContact();
+  private @Nullable ChainStart contact = new ChainStart();
 
   private MissingRanges missing = new MissingRanges();
 
@@ -253,7 +253,7 @@ final class LaneTrack {
   /** The state to save; null if finished numbers are not tracked. */
   @Nullable ChainState state() {
     Completed kept = done.completed();
-    return kept == null ? null : Saving.state(this, kept);
+    return kept == null ? null : ChainSnapshots.state(this, kept);
   }
 
   /** The number of repeated arrivals. */
@@ -277,7 +277,7 @@ final class LaneTrack {
    */
   void restore(ChainState saved, long now, boolean inTurn) {
     done = new Done(saved);
-    Saving restored = new Saving(saved, Objects.requireNonNull(done.completed()));
+    ChainSnapshots restored = new ChainSnapshots(saved, Objects.requireNonNull(done.completed()));
     duplicates = saved.counts().duplicates();
     contact = saved.extent().firm() ? null : contact;
     next = restored.highest() + 1;

@@ -60,7 +60,7 @@ final class OpenGaps implements LaneTrack.Observer {
   }
 
   /** Checks for confirmed numbers that are overdue. */
-  void look(long promisedBy) {
+  void reportOverdue(long promisedBy) {
     if (!suspicious.isEmpty()) {
       suspicious.removeIf(chain -> !chain.due(promisedBy));
     }

@@ -30,7 +30,7 @@ public interface WorkerLeases {
    * Renews a lease from now on. It may be renewed after its end, if no other owner has taken it. A
    * late renewal never lowers the recorded time of use.
    *
-   * @return false if the owner has lost it for good
+   * @return false if the owner has lost it permanently
    * @throws RuntimeException if that failed; it may be renewed all the same
    */
   boolean renew(WorkerLease lease, LeaseTerms terms);

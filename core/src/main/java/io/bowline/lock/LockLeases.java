@@ -29,7 +29,7 @@ public interface LockLeases {
    * Renews a lease from now on, with the same token. It may be renewed after its end, if no other
    * owner has taken it.
    *
-   * @return false if the owner has lost it for good
+   * @return false if the owner has lost it permanently
    * @throws RuntimeException if that failed; it may be renewed all the same
    */
   boolean renew(LockLease lease, Duration length);

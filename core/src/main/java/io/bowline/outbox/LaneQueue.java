@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LaneQueue {
   /** The most messages of a lane in flight: 256. */
-  static final int MOST_UNDER_WAY = 256;
+  static final int MAX_IN_FLIGHT = 256;
 
   private final Map<Long, Place> known = new HashMap<>();
   private final Map<Object, Line> lines = new HashMap<>();
@@ -32,7 +32,7 @@ final class LaneQueue {
   private final Set<Long> finishing = new HashSet<>();
   private final RecentlyDeleted bygone = new RecentlyDeleted();
   private final List<Refused> refused = new ArrayList<>();
-  private int underWay;
+  private int inFlight;
   private long bytes;
 
   /** A message that the broker refused. */
@@ -84,13 +84,13 @@ final class LaneQueue {
   /** The next message to send, which then counts as in flight. */
   Optional<OutboxRow> next(long now) {
     held.removeIf(line -> dueAgain(line, now));
-    Line line = underWay < MOST_UNDER_WAY ? ready.poll() : null;
+    Line line = inFlight < MAX_IN_FLIGHT ? ready.poll() : null;
     if (line == null) {
       return Optional.empty();
     }
     OutboxRow row = line.waiting.pollFirstEntry().getValue();
     line.current = row;
-    underWay++;
+    inFlight++;
     return Optional.of(row);
   }
 
@@ -145,7 +145,7 @@ final class LaneQueue {
       return null;
     }
     place.line.current = null;
-    underWay--;
+    inFlight--;
     return place;
   }
 
@@ -269,7 +269,7 @@ final class LaneQueue {
     return bytes;
   }
 
-  int underWay() {
-    return underWay;
+  int inFlight() {
+    return inFlight;
   }
 }

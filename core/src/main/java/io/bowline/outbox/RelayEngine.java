@@ -233,7 +233,7 @@ final class RelayEngine {
       lane.looks().ifPresent((lane.readsLarge() ? large : small)::add);
     }
     boolean found =
-        work.look(small, large, (lease, rows) -> lanes.get(lease.lane()).shown(lease, rows));
+        work.readNewRows(small, large, (lease, rows) -> lanes.get(lease.lane()).shown(lease, rows));
     return found || small.size() + large.size() < held();
   }
 

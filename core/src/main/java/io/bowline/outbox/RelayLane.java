@@ -196,7 +196,7 @@ final class RelayLane {
   }
 
   private void leftIfIdle(@Nullable LaneLease mine) {
-    if (leaving && queue.underWay() == 0 && !queue.isFinishing()) {
+    if (leaving && queue.inFlight() == 0 && !queue.isFinishing()) {
       queue.lost();
       if (mine != null) {
         lease = null;
@@ -282,7 +282,7 @@ final class RelayLane {
       } else {
         lostTo(mine);
       }
-    } else if (queue.underWay() == 0 || work.nanos() - firstConfirmed > FINISHED_WITHIN) {
+    } else if (queue.inFlight() == 0 || work.nanos() - firstConfirmed > FINISHED_WITHIN) {
       finishWithOthers(mine, confirmed);
     }
   }

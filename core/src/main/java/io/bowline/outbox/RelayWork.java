@@ -32,7 +32,7 @@ final class RelayWork {
   private final Executor threads;
   private final OutboxMeters meters;
   private final OncePerMinute warnings = new OncePerMinute();
-  private final Readings readings = new Readings();
+  private final QueryCounter readings = new QueryCounter();
   private final BatchedDeletes finished;
   private final RelayMemory memory = new RelayMemory();
   private final String source;
@@ -68,7 +68,7 @@ final class RelayWork {
     return memory;
   }
 
-  Readings readings() {
+  QueryCounter readings() {
     return readings;
   }
 
@@ -76,7 +76,7 @@ final class RelayWork {
    * Passes new rows to the lanes; whether there were any. One query serves all lanes with small
    * messages; the others get an empty list and read by themselves.
    */
-  boolean look(
+  boolean readNewRows(
       List<LaneLease> small, List<LaneLease> large, BiConsumer<LaneLease, List<OutboxRow>> lanes) {
     readings.begin();
     try {

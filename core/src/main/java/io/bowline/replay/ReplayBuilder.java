@@ -142,7 +142,7 @@ public final class ReplayBuilder {
     Selection selection =
         new Selection(UuidV7Ids.system().next(), topic, group, selected, maxReplays);
     Duration firstSign = quiet.compareTo(FIRST_SIGN) > 0 ? quiet : FIRST_SIGN;
-    ReplayOrders orders = new ReplayOrders(limit, dryRun, quiet, firstSign, MOST_LOOKED);
+    ReplayLimits orders = new ReplayLimits(limit, dryRun, quiet, firstSign, MOST_LOOKED);
     log.info("Replay {} of {} for {} started", selection.run(), topic, group);
     ReplayReport report = run(orders, selection, timeout);
     log.info(
@@ -155,7 +155,7 @@ public final class ReplayBuilder {
     return report;
   }
 
-  private ReplayReport run(ReplayOrders orders, Selection selection, Duration timeout) {
+  private ReplayReport run(ReplayLimits orders, Selection selection, Duration timeout) {
     ReliableProducer producer =
         new ProducerBuilder(broker, reader(group)).window(10_000, 1L << 30).open();
     ReplayRun run;

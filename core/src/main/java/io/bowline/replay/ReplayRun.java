@@ -44,13 +44,13 @@ final class ReplayRun implements LaneListener {
   private static final Duration BUSY_WAIT = Duration.ofMillis(10);
   private static final Duration LAST_WORDS = Duration.ofSeconds(5);
 
-  private final ReplayOrders orders;
+  private final ReplayLimits orders;
   private final Selection selection;
   private final ReliableProducer producer;
   private final Machine machine;
   private final SteadyClock clock;
   private final BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
-  private final LetterLines lines = new LetterLines();
+  private final ReplayQueues lines = new ReplayQueues();
   private final ReplayTally tally = new ReplayTally();
   private final Set<Integer> finishedLanes = new HashSet<>();
   private final int lanes;
@@ -66,7 +66,7 @@ final class ReplayRun implements LaneListener {
   /** The result of a send. */
   private record Sent(Letter letter, @Nullable Throwable failure) {}
 
-  ReplayRun(Connected broker, ReplayOrders orders, Selection selection, ReliableProducer producer) {
+  ReplayRun(Connected broker, ReplayLimits orders, Selection selection, ReliableProducer producer) {
     Transport transport = broker.transport();
     this.machine = broker.machine();
     this.clock = machine.clock();
@@ -213,7 +213,8 @@ final class ReplayRun implements LaneListener {
   }
 
   /**
-   * A letter that its topic refuses for good is sent back; after any other failure the run stops.
+   * A letter that its topic refuses permanently is sent back; after any other failure the run
+   * stops.
    */
   private void failed(Letter letter, Throwable failure) {
     boolean refused = failure instanceof SendException send && send.isRefused();
@@ -254,7 +255,7 @@ final class ReplayRun implements LaneListener {
   }
 
   private int left() {
-    return end == End.LIMIT ? lines.size() : lines.underWay();
+    return end == End.LIMIT ? lines.size() : lines.inFlight();
   }
 
   private @Nullable Sent await(Duration longest) {

@@ -158,7 +158,7 @@ final class LaneQueueTest {
   @Test
   void notMoreAreUnderWayThanTheBound() {
     queue.read(LongStream.rangeClosed(1, 1_000).mapToObj(LaneQueueTest::unkeyed).toList());
-    assertEquals(LaneQueue.MOST_UNDER_WAY, sent(0).size());
+    assertEquals(LaneQueue.MAX_IN_FLIGHT, sent(0).size());
     assertEquals(List.of(), sent(0));
     queue.confirmed(7);
     assertEquals(1, sent(0).size());
@@ -171,9 +171,9 @@ final class LaneQueueTest {
     queue.confirmed(1);
     queue.confirmed(1);
     queue.failed(1, 0);
-    queue.refused(2, "it is not under way");
+    queue.refused(2, "it is not in flight");
     assertEquals(List.of(2L), sent(0));
-    assertEquals(1, queue.underWay());
+    assertEquals(1, queue.inFlight());
   }
 
   /** Reads that repeat, answers of all kinds, lost lanes: whatever comes, keys stay in order. */
@@ -191,7 +191,7 @@ final class LaneQueueTest {
     final Random random;
     final LaneQueue queue = new LaneQueue();
     final TreeMap<Long, OutboxRow> table = new TreeMap<>();
-    final List<Long> underWay = new ArrayList<>();
+    final List<Long> inFlight = new ArrayList<>();
     final List<OutboxRow> arrivals = new ArrayList<>();
     final Set<Long> arrived = new HashSet<>();
     final Set<Long> confirmed = new HashSet<>();
@@ -240,14 +240,14 @@ final class LaneQueueTest {
 
     private void send(OutboxRow row) {
       assertFalse(confirmed.contains(row.id()), () -> row + " was confirmed, and is sent again");
-      underWay.add(row.id());
+      inFlight.add(row.id());
     }
 
     private void answer(long now) {
-      if (underWay.isEmpty()) {
+      if (inFlight.isEmpty()) {
         return;
       }
-      long id = underWay.remove(random.nextInt(underWay.size()));
+      long id = inFlight.remove(random.nextInt(inFlight.size()));
       boolean stored = random.nextInt(3) > 0;
       OutboxRow row = table.get(id);
       if (stored && row != null && arrived.add(id)) {

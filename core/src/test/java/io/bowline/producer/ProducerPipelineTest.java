@@ -91,7 +91,7 @@ class ProducerPipelineTest {
     tries.get(1).fail(Verdict.UNKNOWN);
     tries.get(0).fail(Verdict.NOT_STORED);
     sends.add(send("5"));
-    assertEquals(0, broker.sendsWaiting(), "4 is under way");
+    assertEquals(0, broker.sendsWaiting(), "4 is in flight");
     tries.get(2).fail(Verdict.UNKNOWN);
     for (Sent before : tries) {
       Sent again = next(before.text());

@@ -81,11 +81,11 @@ class ProducerSequencesBatchTest extends SequencedProducers {
     for (int i = 0; i < 3; i++) {
       sends.add(fast.send(message("a", "" + i)));
     }
-    List<Sent> underWay = List.of(broker.nextSend(), broker.nextSend(), broker.nextSend());
+    List<Sent> inFlight = List.of(broker.nextSend(), broker.nextSend(), broker.nextSend());
     assertEquals(
         List.of(new KeyNumber(6, 0, true), new KeyNumber(7, 0, true), new KeyNumber(8, 0, true)),
-        underWay.stream().map(SequencedProducers::number).toList());
-    underWay.forEach(Sent::confirm);
+        inFlight.stream().map(SequencedProducers::number).toList());
+    inFlight.forEach(Sent::confirm);
     sends.forEach(send -> assertNotNull(send.join()));
     assertEquals(new KeyNumber(9, 0, false), sent(fast, "a"));
   }

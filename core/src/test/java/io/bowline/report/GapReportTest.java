@@ -108,7 +108,7 @@ class GapReportTest {
     assertEquals(new Counts(14, 0, 0, 1, 0, 0), sources.get(1).counts());
   }
 
-  /** A later incarnation, and another source, begin with 1 too. */
+  /** A later epoch, and another source, begin with 1 too. */
   @Test
   void whatOneChainCompletedAnotherOneDidNot() {
     sent("shop", 0, 10, NINE);

@@ -52,7 +52,7 @@ final class CallersTransaction {
     if (dialect.isInTransaction(connection)) {
       throw new IllegalStateException(
           "The data source returned a connection to "
-              + Place.of(connection)
+              + RedactedAddress.of(connection)
               + " on which a transaction is open already, and Bowline would have committed or"
               + " rolled back that too. Nothing was changed. Give Bowline the connection pool"
               + " itself, not a data source that joins the caller's transaction");

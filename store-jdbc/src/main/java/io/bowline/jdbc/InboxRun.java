@@ -136,9 +136,9 @@ final class InboxRun {
     } catch (SQLException | RuntimeException failure) {
       return new Failure(Stage.CONNECT, SqlFailure.BROKEN, failure, known.kind());
     }
-    Loan loan;
+    BorrowedConnection borrowed;
     try {
-      loan = known.lend(connection, networkMillis);
+      borrowed = known.lend(connection, networkMillis);
     } catch (SQLException | RuntimeException failure) {
       return failed(Stage.BEFORE, failure, known.kind());
     }
@@ -146,14 +146,14 @@ final class InboxRun {
     try {
       Failure failure = inside(connection, kind, task);
       if (failure != null) {
-        known.undo(loan, failure.thrown);
+        known.undo(borrowed, failure.thrown);
       }
       return failure;
     } catch (Throwable unexpected) {
-      known.undo(loan, unexpected);
+      known.undo(borrowed, unexpected);
       throw unexpected;
     } finally {
-      loan.giveBack();
+      borrowed.giveBack();
     }
   }
 
@@ -238,7 +238,7 @@ final class InboxRun {
 
   private @Nullable Failure handled(
       Connection connection, Kind kind, List<Received> fresh, Work work) {
-    LentConnection lent = new LentConnection(connection, kind.dialect());
+    GuardedConnection lent = new GuardedConnection(connection, kind.dialect());
     Throwable thrown = null;
     try {
       work.in(fresh, lent.guarded());
@@ -255,7 +255,7 @@ final class InboxRun {
    * transaction. With a manager it is unknown which database threw it, so it is attributed to this
    * one.
    */
-  private @Nullable Failure ended(LentConnection lent, @Nullable Throwable thrown, Kind kind) {
+  private @Nullable Failure ended(GuardedConnection lent, @Nullable Throwable thrown, Kind kind) {
     SQLException doomed = lent.doomed();
     if (doomed != null) {
       SqlFailure said = SqlFailure.of(kind.dialect(), doomed);

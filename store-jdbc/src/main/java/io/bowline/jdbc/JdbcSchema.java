@@ -113,7 +113,7 @@ public final class JdbcSchema {
                   .formatted(
                       table.name(),
                       table.columns(),
-                      Place.of(connection),
+                      RedactedAddress.of(connection),
                       failure.getMessage(),
                       dialect.schema())
               + " in the jar of bowline-store-jdbc, or, in development,"

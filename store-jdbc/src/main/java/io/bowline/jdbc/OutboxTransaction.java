@@ -34,19 +34,19 @@ final class OutboxTransaction {
    */
   static <T> T run(DataSource database, OutboxWork<T> work) throws Exception {
     for (int attempt = 1; ; attempt++) {
-      Loan loan = lent(database.getConnection());
+      BorrowedConnection borrowed = lent(database.getConnection());
       try {
-        T result = work.in(loan.connection());
-        loan.connection().commit();
+        T result = work.in(borrowed.connection());
+        borrowed.connection().commit();
         return result;
       } catch (Throwable failure) {
-        Transactions.rollBack(loan.connection(), failure);
-        boolean lost = SqlFailure.in(failure).filter(loan.dialect()::lost).isPresent();
+        Transactions.rollBack(borrowed.connection(), failure);
+        boolean lost = SqlFailure.in(failure).filter(borrowed.dialect()::lost).isPresent();
         if (!lost || attempt == Transactions.ATTEMPTS) {
           throw failure;
         }
       } finally {
-        loan.giveBack();
+        borrowed.giveBack();
       }
     }
   }
@@ -61,9 +61,9 @@ final class OutboxTransaction {
   }
 
   /** Uses the isolation level of the data source, since the work is the caller's. */
-  private static Loan lent(Connection connection) throws SQLException {
+  private static BorrowedConnection lent(Connection connection) throws SQLException {
     try {
-      return Loan.asItIs(connection, Dialects.of(connection.getMetaData()));
+      return BorrowedConnection.asItIs(connection, Dialects.of(connection.getMetaData()));
     } catch (Throwable failure) {
       Transactions.close(connection, failure);
       throw failure;

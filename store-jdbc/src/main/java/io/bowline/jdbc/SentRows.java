@@ -81,7 +81,7 @@ final class SentRows {
     Search search = sent -> ofKey(sent ? OF_KEY : WAITING_OF_KEY, line, numbers);
     List<Row> resent = new ArrayList<>();
     List<Row> waiting = new ArrayList<>();
-    look(search, resent, waiting);
+    requeue(search, resent, waiting);
     resent.forEach(row -> left.remove(row.number));
     waiting.forEach(row -> left.remove(row.number));
     return new Resent<>(ids(resent), ids(waiting), List.copyOf(left));
@@ -91,7 +91,7 @@ final class SentRows {
     Set<String> left = new LinkedHashSet<>(messageIds);
     List<Row> resent = new ArrayList<>();
     List<Row> waiting = new ArrayList<>();
-    look(sent -> ofIds(sent ? OF_ID : WAITING_OF_ID, messageIds), resent, waiting);
+    requeue(sent -> ofIds(sent ? OF_ID : WAITING_OF_ID, messageIds), resent, waiting);
     Set<String> found = new LinkedHashSet<>(ids(resent));
     found.addAll(ids(waiting));
     left.removeIf(id -> found.contains(RowKey.shown(id)));
@@ -113,7 +113,7 @@ final class SentRows {
    * Moves sent messages back into the outbox, and finds those that are still waiting there. A
    * message that a relay moves between the first two queries is found by the third.
    */
-  private void look(Search search, List<Row> resent, List<Row> waiting) throws SQLException {
+  private void requeue(Search search, List<Row> resent, List<Row> waiting) throws SQLException {
     List<Row> first = search.in(true);
     List<Row> there = search.in(false);
     moveBack(first);

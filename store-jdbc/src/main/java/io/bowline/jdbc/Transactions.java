@@ -143,27 +143,27 @@ final class Transactions {
 
   private <T> T once(Connection connection, String what, int seconds, Work<T> work)
       throws SQLException {
-    Loan loan = lend(connection, NETWORK_SECONDS * 1_000);
+    BorrowedConnection borrowed = lend(connection, NETWORK_SECONDS * 1_000);
     try {
-      T result = work.in(new Transaction(connection, loan.dialect(), seconds));
-      commit(loan, what);
+      T result = work.in(new Transaction(connection, borrowed.dialect(), seconds));
+      commit(borrowed, what);
       return result;
     } catch (Throwable failure) {
-      undo(loan, failure);
+      undo(borrowed, failure);
       throw failure;
     } finally {
-      loan.giveBack();
+      borrowed.giveBack();
     }
   }
 
   /**
    * If the commit fails, the database may say that it was refused. Otherwise it may have succeeded.
    */
-  private void commit(Loan loan, String what) throws SQLException {
+  private void commit(BorrowedConnection borrowed, String what) throws SQLException {
     try {
-      loan.connection().commit();
+      borrowed.connection().commit();
     } catch (SQLException failure) {
-      if (loan.dialect().again(failure)) {
+      if (borrowed.dialect().again(failure)) {
         throw failure;
       }
       throw new JdbcStoreException(
@@ -176,15 +176,15 @@ final class Transactions {
 
   /**
    * Rolls back. A connection to a server that can only read is discarded, since a pool would keep
-   * it for good, though another server may have taken over the address.
+   * it permanently, though another server may have taken over the address.
    */
-  void undo(Loan loan, Throwable failure) {
-    rollBack(loan.connection(), failure);
-    boolean readOnly = SqlFailure.in(failure).filter(loan.dialect()::isReadOnly).isPresent();
+  void undo(BorrowedConnection borrowed, Throwable failure) {
+    rollBack(borrowed.connection(), failure);
+    boolean readOnly = SqlFailure.in(failure).filter(borrowed.dialect()::isReadOnly).isPresent();
     long now = System.nanoTime();
     long at = discardAt.get();
     if (readOnly && now - at >= 0 && discardAt.compareAndSet(at, now + DISCARDED_APART)) {
-      discard(loan.connection(), failure);
+      discard(borrowed.connection(), failure);
     }
   }
 
@@ -228,7 +228,7 @@ final class Transactions {
     Kind known = kind;
     if (known == null) {
       int isolation = managed.getTransactionIsolation();
-      known = new Kind(dialect(managed), isolation, Place.of(managed));
+      known = new Kind(dialect(managed), isolation, RedactedAddress.of(managed));
       kind = known;
     }
     return known;
@@ -244,10 +244,11 @@ final class Transactions {
    *
    * @param networkMillis how long its network may be silent
    */
-  Loan lend(Connection connection, int networkMillis) throws SQLException {
+  BorrowedConnection lend(Connection connection, int networkMillis) throws SQLException {
     try {
       Kind known = kind;
-      return Loan.of(connection, known == null ? learned(connection) : known, networkMillis);
+      return BorrowedConnection.of(
+          connection, known == null ? learned(connection) : known, networkMillis);
     } catch (Throwable failure) {
       close(connection, failure);
       throw failure;
@@ -261,7 +262,8 @@ final class Transactions {
       CallersTransaction.refuse(connection, Dialects.of(connection.getMetaData()));
     }
     Dialect dialect = dialect(connection);
-    Kind known = new Kind(dialect, connection.getTransactionIsolation(), Place.of(connection));
+    Kind known =
+        new Kind(dialect, connection.getTransactionIsolation(), RedactedAddress.of(connection));
     if (!autoCommit) {
       connection.rollback(); // ends the transaction of the queries above
     }

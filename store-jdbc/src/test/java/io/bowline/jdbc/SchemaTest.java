@@ -67,8 +67,9 @@ final class SchemaTest {
   void aPlaceHasNoSecrets() {
     assertEquals(
         "jdbc:postgresql://host:5432/db",
-        Place.bare("jdbc:postgresql://host:5432/db?user=me&password=secret"));
-    assertEquals("jdbc:mariadb://host/db", Place.bare("jdbc:mariadb://me:secret@host/db"));
-    assertEquals("jdbc:h2:mem:x", Place.bare("jdbc:h2:mem:x;PASSWORD=secret"));
+        RedactedAddress.bare("jdbc:postgresql://host:5432/db?user=me&password=secret"));
+    assertEquals(
+        "jdbc:mariadb://host/db", RedactedAddress.bare("jdbc:mariadb://me:secret@host/db"));
+    assertEquals("jdbc:h2:mem:x", RedactedAddress.bare("jdbc:h2:mem:x;PASSWORD=secret"));
   }
 }

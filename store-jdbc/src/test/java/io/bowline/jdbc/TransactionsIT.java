@@ -179,11 +179,11 @@ final class TransactionsIT {
     try (Connection connection = database.getConnection()) {
       int isolation = connection.getTransactionIsolation();
       int timeout = connection.getNetworkTimeout();
-      Loan loan = transactions.lend(connection, 1_000);
+      BorrowedConnection borrowed = transactions.lend(connection, 1_000);
       assertFalse(connection.getAutoCommit());
       assertEquals("READ COMMITTED", isolation(connection));
       connection.rollback();
-      loan.restore();
+      borrowed.restore();
       assertTrue(connection.getAutoCommit());
       assertEquals(isolation, connection.getTransactionIsolation());
       assertEquals(timeout, connection.getNetworkTimeout());
@@ -199,10 +199,10 @@ final class TransactionsIT {
     try (Connection connection = database.getConnection()) {
       connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
       Transactions fresh = new Transactions(database);
-      Loan loan = fresh.lend(connection, 1_000);
+      BorrowedConnection borrowed = fresh.lend(connection, 1_000);
       assertEquals("READ COMMITTED", isolation(connection));
       connection.rollback();
-      loan.restore();
+      borrowed.restore();
       connection.setAutoCommit(false);
       assertEquals("REPEATABLE READ", isolation(connection));
     }

@@ -25,7 +25,7 @@ final class EffectJournal implements AutoCloseable {
       path = Files.createTempFile("bowline-effects", ".journal");
       file = new RandomAccessFile(path.toFile(), "r");
     } catch (IOException e) {
-      throw new UncheckedIOException("Making a journal of effects", e);
+      throw new UncheckedIOException("Creating a journal of effects", e);
     }
   }
 

@@ -53,7 +53,7 @@ final class FatalStory {
     try {
       return Files.createTempFile("bowline-fatal", ".journal");
     } catch (IOException e) {
-      throw new UncheckedIOException("Making a journal", e);
+      throw new UncheckedIOException("Creating a journal", e);
     }
   }
 

@@ -61,8 +61,8 @@ public abstract class KeyLockConformance {
    * The locks of one process, and how to disconnect it from the store.
    *
    * @param locks the locks
-   * @param sever disconnects the process for good: leases are neither renewed nor released, and the
-   *     store is not notified
+   * @param sever disconnects the process permanently: leases are neither renewed nor released, and
+   *     the store is not notified
    */
   public record Opened(KeyLock locks, Runnable sever) {}
 

@@ -263,15 +263,15 @@ final class BrokenInboxes {
     "aMessageThatComesTwiceAtOnceTakesEffectOnce"
   })
   static final class TakesWhatIsUnderWayForDone extends Simple {
-    private final Set<String> underWay = ConcurrentHashMap.newKeySet();
+    private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
     @Override
     void handle(DataSource source, String group, Received message, Effect effect) throws Exception {
-      if (underWay.add(key(group, message))) {
+      if (inFlight.add(key(group, message))) {
         try {
           super.handle(source, group, message, effect);
         } finally {
-          underWay.remove(key(group, message));
+          inFlight.remove(key(group, message));
         }
       }
     }

@@ -23,7 +23,7 @@ final class BufferPressure {
   }
 
   /** Whether a send should fail at once; if not, and the buffer is full, the next ones do. */
-  boolean turnsAway(long now) {
+  boolean rejects(long now) {
     if (!full) {
       return false;
     }

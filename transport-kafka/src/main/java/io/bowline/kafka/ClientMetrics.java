@@ -28,7 +28,7 @@ final class ClientMetrics {
     retries = find(all, "record-retry-total");
     available = find(all, "buffer-available-bytes");
     total = find(all, "buffer-total-bytes");
-    look(System.nanoTime());
+    update(System.nanoTime());
   }
 
   private static @Nullable Metric find(Map<MetricName, ? extends Metric> all, String name) {
@@ -41,7 +41,7 @@ final class ClientMetrics {
   }
 
   /** Updates the count; called at intervals with a time of {@link System#nanoTime}. */
-  synchronized void look(long now) {
+  synchronized void update(long now) {
     double seen = read(retries);
     if (seen != steady) {
       steady = seen;

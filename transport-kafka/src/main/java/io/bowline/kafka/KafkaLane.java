@@ -46,7 +46,7 @@ final class KafkaLane {
 
   private record Waiting(ProducerRecord<byte[], byte[]> message, KafkaSend send) {}
 
-  private final ProducerInstance incarnation;
+  private final ProducerInstance instance;
   private final String topic;
   private final int number;
 
@@ -62,8 +62,8 @@ final class KafkaLane {
   private @Nullable KafkaSend alone;
   private Deque<Waiting> waiting = new ArrayDeque<>();
 
-  KafkaLane(ProducerInstance incarnation, String topic, int number) {
-    this.incarnation = incarnation;
+  KafkaLane(ProducerInstance instance, String topic, int number) {
+    this.instance = instance;
     this.topic = topic;
     this.number = number;
     head = KafkaSend.ended(this);
@@ -78,8 +78,8 @@ final class KafkaLane {
     }
   }
 
-  ProducerInstance incarnation() {
-    return incarnation;
+  ProducerInstance instance() {
+    return instance;
   }
 
   String topic() {
@@ -150,13 +150,13 @@ final class KafkaLane {
     }
     if (stored) {
       // On another thread: this one is the client's, which frees the room that a send waits for.
-      incarnation.later(this::handOverWaiting);
+      instance.later(this::handOverWaiting);
     } else {
       if (send.holdsBackTheNext()) {
         failWaiting();
       }
       if (!shutIfNothingWaits()) {
-        incarnation.later(this::nextAlone);
+        instance.later(this::nextAlone);
       }
     }
   }

@@ -88,7 +88,7 @@ final class KafkaSend implements Callback {
     handingOver = Thread.currentThread();
     try {
       // The callback receives everything that the future has.
-      var unused = lane.incarnation().producer().send(record, this);
+      var unused = lane.instance().producer().send(record, this);
     } catch (RuntimeException e) {
       failed(Moment.HANDING_OVER, e, true);
     } finally {
@@ -99,7 +99,7 @@ final class KafkaSend implements Callback {
   @Override
   public void onCompletion(@Nullable RecordMetadata metadata, @Nullable Exception exception) {
     if (exception == null && metadata != null) {
-      lane.incarnation().stored();
+      lane.instance().stored();
       // There is no offset if the broker recognised a retry of the client as a duplicate.
       String position = metadata.hasOffset() ? Long.toString(metadata.offset()) : "";
       end(End.OVER).confirmed(new Receipt(messageId, lane.topic(), lane.number(), position));
@@ -110,7 +110,7 @@ final class KafkaSend implements Callback {
     if (Thread.currentThread() == handingOver) {
       failed(Moment.HANDING_OVER, seen, false);
     } else {
-      boolean again = lane.incarnation().mayHaveTriedAgainSince(sentAt);
+      boolean again = lane.instance().mayHaveTriedAgainSince(sentAt);
       failed(again ? Moment.LATER_ANSWER : Moment.FIRST_ANSWER, seen, false);
     }
   }
@@ -121,24 +121,24 @@ final class KafkaSend implements Callback {
     // A client that throws for an unknown reason, instead of reporting a result, is broken.
     boolean broke = thrown && unsure && !(seen instanceof InterruptException);
     boolean ends = broke || KafkaVerdicts.endsProducer(seen);
-    ProducerInstance incarnation = lane.incarnation();
-    boolean last = ends && incarnation.leaves(seen);
+    ProducerInstance instance = lane.instance();
+    boolean last = ends && instance.retire(seen);
     if (ends && moment != Moment.HANDING_OVER) {
       // On the client's own thread, which sends nothing more from here on.
-      incarnation.stop();
+      instance.stop();
     } else if (seen instanceof BufferExhaustedException) {
-      incarnation.bufferFull();
+      instance.bufferFull();
     } else if (seen instanceof TimeoutException && moment == Moment.HANDING_OVER) {
-      incarnation.unreachable(lane.topic());
+      instance.unreachable(lane.topic());
     }
     boolean overtaken = fail(failure) && moment != Moment.HANDING_OVER;
-    if (overtaken && !ends && incarnation.leaves(seen)) {
+    if (overtaken && !ends && instance.retire(seen)) {
       // The client continues with later messages, which must not be stored before this one.
-      incarnation.stop();
+      instance.stop();
       last = true;
     }
     if (last) {
-      incarnation.putAwayLater(seen);
+      instance.disposeLater(seen);
     }
   }
 

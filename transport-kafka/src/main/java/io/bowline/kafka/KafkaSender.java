@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * shorter, but it fires late or never while the client's thread waits for a broker that hangs.
  * Thread-safe.
  */
-final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
+final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSender.class);
 
   /** The shortest time between two producers that stored nothing, to limit their cost. */
@@ -46,15 +46,15 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
   private final Supplier<Producer<byte[], byte[]>> opener;
   private final TransportConfig config;
   private final BufferPressure pressure;
-  private final Publishing publishing;
+  private final ConnectionState connection;
   private final LoginWatch watch;
   private final Consumer<String> onUnreachableTopic;
   private final OncePerMinute warnings = new OncePerMinute();
   private final ScheduledExecutorService clock =
       Executors.newSingleThreadScheduledExecutor(KafkaSender::thread);
-  private volatile @Nullable ProducerInstance incarnation;
+  private volatile @Nullable ProducerInstance instance;
   private volatile boolean closed;
-  private @Nullable ProducerInstance leaving;
+  private @Nullable ProducerInstance retiring;
   private @Nullable Throwable lastEnd;
   private long reopenAt;
 
@@ -73,11 +73,12 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
     this.watch = watch;
     this.onUnreachableTopic = onUnreachableTopic;
     pressure = new BufferPressure(config.events());
-    publishing = new Publishing(config.events());
+    connection = new ConnectionState(config.events());
     reopenAt = System.nanoTime();
     long every =
         Math.max(1, Math.min(MOST_LATE.toMillis(), config.confirmTimeout().toMillis() / 10));
-    var unused = clock.scheduleWithFixedDelay(this::look, every, every, TimeUnit.MILLISECONDS);
+    var unused =
+        clock.scheduleWithFixedDelay(this::checkDeadlines, every, every, TimeUnit.MILLISECONDS);
   }
 
   private static Thread thread(Runnable task) {
@@ -98,8 +99,8 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
     ProducerRecord<byte[], byte[]> record;
     try {
       ProducerInstance by = closed ? null : current();
-      if (by == null || pressure.turnsAway(now)) {
-        result.failed(turnedAway(message, by == null));
+      if (by == null || pressure.rejects(now)) {
+        result.failed(rejection(message, by == null));
         return;
       }
       record = KafkaRecords.record(message);
@@ -127,7 +128,7 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
     return KafkaSend.tried(message.messageId(), message.topic(), message.lane());
   }
 
-  private synchronized TransportException turnedAway(Outgoing message, boolean noProducer) {
+  private synchronized TransportException rejection(Outgoing message, boolean noProducer) {
     String tried = tried(message) + " failed: ";
     if (closed) {
       return new TransportException(
@@ -164,31 +165,31 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
   }
 
   private @Nullable ProducerInstance current() {
-    ProducerInstance current = incarnation;
+    ProducerInstance current = instance;
     return current == null && !closed ? reopened() : current;
   }
 
   private synchronized @Nullable ProducerInstance reopened() {
     long now = System.nanoTime();
-    if (incarnation == null && !closed && leaving == null && now - reopenAt >= 0) {
+    if (instance == null && !closed && retiring == null && now - reopenAt >= 0) {
       reopenAt = now + REOPEN_NANOS;
       ProducerInstance opened = new ProducerInstance(opener.get(), this);
       if (lastEnd != null) {
         opened.trouble();
         LOG.info("Opened a new Kafka producer for {} in place of the broken one", config.address());
       }
-      incarnation = opened;
+      instance = opened;
     }
-    return incarnation;
+    return instance;
   }
 
   @Override
-  public synchronized boolean leaves(ProducerInstance broken, Throwable why) {
-    if (incarnation != broken || closed) {
+  public synchronized boolean retire(ProducerInstance broken, Throwable why) {
+    if (instance != broken || closed) {
       return false;
     }
-    incarnation = null;
-    leaving = broken;
+    instance = null;
+    retiring = broken;
     lastEnd = why;
     if (KafkaVerdicts.isLasting(why)) {
       reopenAt = System.nanoTime() + REOPEN_NANOS;
@@ -197,33 +198,33 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
     }
     if (warnings.allows(why.getClass().getName())) {
       LOG.warn(
-          "The Kafka producer for {} failed for good; its sends in flight are UNKNOWN, and the next"
-              + " send opens another producer: {}",
+          "The Kafka producer for {} failed permanently; its sends in flight are UNKNOWN, and the"
+              + " next send opens another producer: {}",
           config.address(),
           why.toString());
     }
-    publishing.lost(why.getClass().getSimpleName());
+    connection.lost(why.getClass().getSimpleName());
     return true;
   }
 
   /** Uses another thread: this one may be the producer's, or hold a lock that a callback needs. */
   @Override
-  public void putAwayLater(ProducerInstance broken, Throwable why) {
-    Thread closer = new Thread(() -> putAway(broken, why), "bowline-kafka-put-away");
+  public void disposeLater(ProducerInstance broken, Throwable why) {
+    Thread closer = new Thread(() -> dispose(broken, why), "bowline-kafka-dispose");
     closer.setDaemon(true);
     closer.start();
   }
 
-  private void putAway(ProducerInstance broken, Throwable why) {
+  private void dispose(ProducerInstance broken, Throwable why) {
     try {
-      broken.putAway(why);
+      broken.dispose(why);
       if (!KafkaVerdicts.isLasting(why)) {
         // Until then sends fail at once, instead of waiting for a new producer.
         watch.awaitAnswer(() -> closed);
       }
     } finally {
       synchronized (this) {
-        leaving = null;
+        retiring = null;
       }
     }
   }
@@ -240,8 +241,8 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
 
   @Override
   public synchronized boolean isOver(ProducerInstance storing) {
-    if (incarnation == storing) {
-      publishing.stored();
+    if (instance == storing) {
+      connection.stored();
     }
     if (pressure.full() && storing.metrics().hasRoom()) {
       pressure.over();
@@ -250,21 +251,21 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
   }
 
   /** Ends overdue sends, and queries the broker while answers are missing. */
-  private void look() {
+  private void checkDeadlines() {
     try {
       long now = System.nanoTime();
-      ProducerInstance current = incarnation;
+      ProducerInstance current = instance;
       if (current == null) {
         return;
       }
-      current.metrics().look(now);
+      current.metrics().update(now);
       if (pressure.full() && current.metrics().hasRoom()) {
         pressure.over();
       }
       Duration longest = config.confirmTimeout();
       String why = "no answer within " + longest + ". " + KafkaVerdicts.MAY_BE_STORED + ".";
       long oldest = current.failOlder(now - longest.toNanos(), now, why);
-      watch.look(oldest, now, trouble -> noticed(current, trouble));
+      watch.checkIfDue(oldest, now, trouble -> noticed(current, trouble));
     } catch (RuntimeException e) {
       LOG.warn("Checking the sends to {} failed once: {}", config.address(), e.toString());
     }
@@ -273,9 +274,9 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
   private void noticed(ProducerInstance current, Throwable trouble) {
     if (KafkaVerdicts.endsProducer(trouble)) {
       current.end(trouble);
-    } else if (incarnation == current) {
+    } else if (instance == current) {
       current.trouble();
-      publishing.lost("no broker answers: " + trouble.getClass().getSimpleName());
+      connection.lost("no broker answers: " + trouble.getClass().getSimpleName());
     }
   }
 
@@ -288,7 +289,7 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Troubles {
         return;
       }
       closed = true;
-      last = incarnation;
+      last = instance;
     }
     // An interrupted close would leave the producer's thread running.
     boolean interrupted = Thread.interrupted();

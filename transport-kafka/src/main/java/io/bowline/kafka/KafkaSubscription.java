@@ -113,7 +113,7 @@ final class KafkaSubscription implements Subscription {
     if (rebalances.running()) {
       return found;
     }
-    watch.look();
+    watch.checkIfDue();
     if (!watch.id().equals(read)) {
       readAnother();
     }

@@ -47,7 +47,7 @@ final class KafkaTransport implements Transport {
   private static final DescribeClusterOptions SHORT =
       new DescribeClusterOptions().timeoutMs(SHORT_MILLIS);
 
-  /** How long an answer may be missing before {@link DoorProbe} looks for the reason. */
+  /** How long an answer may be missing before {@link SecurityProbe} looks for the reason. */
   private static final Duration PROBE_AFTER = Duration.ofSeconds(1);
 
   private final TransportConfig config;
@@ -104,7 +104,7 @@ final class KafkaTransport implements Transport {
       return;
     }
     for (String host : config.address().hosts(SafeSettings.DEFAULT_PORT)) {
-      Optional<String> mismatch = DoorProbe.mismatch(host, settings.protocol());
+      Optional<String> mismatch = SecurityProbe.mismatch(host, settings.protocol());
       if (mismatch.isPresent()) {
         throw new TransportException(Verdict.REFUSED, tried + " failed: " + mismatch.get() + ".");
       }

@@ -87,7 +87,11 @@ final class KafkaVerdicts {
   }
 
   static final List<Row> TABLE =
-      Stream.of(SendVerdicts.BEFORE, SendVerdicts.ANSWERED, AskVerdicts.ASKED, AskVerdicts.POLLED)
+      Stream.of(
+              SendVerdicts.BEFORE,
+              SendVerdicts.ANSWERED,
+              RequestVerdicts.ASKED,
+              RequestVerdicts.POLLED)
           .flatMap(List::stream)
           .toList();
 
@@ -110,7 +114,7 @@ final class KafkaVerdicts {
   /** The exception to throw: the operation, the failure, what to do, and the verdict. */
   static TransportException exception(Moment moment, String tried, Throwable seen) {
     Row row = find(moment, seen);
-    String advice = MissingRight.advice(moment, seen, row.advice);
+    String advice = MissingPermission.advice(moment, seen, row.advice);
     return new TransportException(
         row.verdict, tried + " failed: " + words(seen) + ". " + advice + ".", seen);
   }

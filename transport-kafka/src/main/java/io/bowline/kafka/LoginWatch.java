@@ -49,7 +49,7 @@ final class LoginWatch {
    * @param oldest how long the oldest send has been in flight, in nanoseconds
    * @param onTrouble receives the failure
    */
-  void look(long oldest, long now, Consumer<Throwable> onTrouble) {
+  void checkIfDue(long oldest, long now, Consumer<Throwable> onTrouble) {
     boolean due = oldest > PATIENCE_NANOS && now - lastAsked >= PATIENCE_NANOS;
     if (!due || !asking.compareAndSet(false, true)) {
       return;

@@ -24,7 +24,7 @@ final class ProducerInstance {
   private static final int MOST_LANES = 1 << 17;
 
   private final Producer<byte[], byte[]> producer;
-  private final Troubles troubles;
+  private final Listener listener;
   private final ClientMetrics metrics;
   private final Map<String, KafkaLane[]> lanes = new ConcurrentHashMap<>();
   private final ExecutorService later;
@@ -32,15 +32,15 @@ final class ProducerInstance {
   private volatile boolean useful;
 
   /** Events for the owner of an instance. */
-  interface Troubles {
+  interface Listener {
     /**
      * The producer accepts no more messages; returns true for the first call. It is closed after
      * this.
      */
-    boolean leaves(ProducerInstance incarnation, Throwable why);
+    boolean retire(ProducerInstance instance, Throwable why);
 
     /** All of its sends have a result, so the next producer may be opened. */
-    void putAwayLater(ProducerInstance incarnation, Throwable why);
+    void disposeLater(ProducerInstance instance, Throwable why);
 
     void bufferFull();
 
@@ -50,12 +50,12 @@ final class ProducerInstance {
      * A message was stored after {@link ProducerInstance#trouble}; returns true if there is no
      * trouble left.
      */
-    boolean isOver(ProducerInstance incarnation);
+    boolean isOver(ProducerInstance instance);
   }
 
-  ProducerInstance(Producer<byte[], byte[]> producer, Troubles troubles) {
+  ProducerInstance(Producer<byte[], byte[]> producer, Listener listener) {
     this.producer = producer;
-    this.troubles = troubles;
+    this.listener = listener;
     metrics = new ClientMetrics(producer);
     later = Executors.newSingleThreadExecutor(ProducerInstance::thread);
   }
@@ -133,7 +133,7 @@ final class ProducerInstance {
     if (!useful) {
       useful = true;
     }
-    if (troubled && troubles.isOver(this)) {
+    if (troubled && listener.isOver(this)) {
       troubled = false;
     }
   }
@@ -143,28 +143,28 @@ final class ProducerInstance {
     troubled = true;
   }
 
-  boolean leaves(Throwable why) {
-    return troubles.leaves(this, why);
+  boolean retire(Throwable why) {
+    return listener.retire(this, why);
   }
 
-  void putAwayLater(Throwable why) {
-    troubles.putAwayLater(this, why);
+  void disposeLater(Throwable why) {
+    listener.disposeLater(this, why);
   }
 
   /** Closes it, from any thread except the client's own. */
   void end(Throwable why) {
-    if (leaves(why)) {
-      putAwayLater(why);
+    if (retire(why)) {
+      disposeLater(why);
     }
   }
 
   void bufferFull() {
     troubled = true;
-    troubles.bufferFull();
+    listener.bufferFull();
   }
 
   void unreachable(String topic) {
-    troubles.unreachable(topic);
+    listener.unreachable(topic);
   }
 
   /** Whether messages wait for the first one of their lane. */
@@ -206,7 +206,7 @@ final class ProducerInstance {
   }
 
   /** Closes the client, and then ends sends without a result. */
-  void putAway(Throwable why) {
+  void dispose(Throwable why) {
     closeLanes();
     stop();
     abandon("its Kafka producer broke (" + why + ")");

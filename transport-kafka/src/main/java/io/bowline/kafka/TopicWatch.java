@@ -57,7 +57,7 @@ final class TopicWatch {
   }
 
   /** Sends the request if the last one was long enough ago. Does not wait. */
-  void look() {
+  void checkIfDue() {
     long now = System.nanoTime();
     long period = lost ? SHORT_NANOS : PERIOD_NANOS;
     if (closed || now - askedAt < period || !asking.compareAndSet(false, true)) {

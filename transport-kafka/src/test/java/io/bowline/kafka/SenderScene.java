@@ -70,7 +70,7 @@ final class SenderScene implements BrokerEvents, AutoCloseable {
   }
 
   static TransportException failure(CompletableFuture<Receipt> send) {
-    assertTrue(send.isDone(), "still under way");
+    assertTrue(send.isDone(), "still in flight");
     CompletionException thrown = assertThrows(CompletionException.class, send::join);
     return assertInstanceOf(TransportException.class, thrown.getCause());
   }

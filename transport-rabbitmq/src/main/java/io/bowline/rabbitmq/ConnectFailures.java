@@ -13,22 +13,22 @@ import java.util.Set;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the {@link RabbitRow} for a failed connection, and what to do about it. */
+/** Finds the {@link VerdictRule} for a failed connection, and what to do about it. */
 final class ConnectFailures {
-  private static final Map<RabbitRow, String> ADVICE =
+  private static final Map<VerdictRule, String> ADVICE =
       Map.of(
-          RabbitRow.WRONG_CREDENTIALS,
+          VerdictRule.WRONG_CREDENTIALS,
           "check user and password (or the certificate's name); guest may log in from the broker's"
               + " own machine only",
-          RabbitRow.NO_VHOST,
+          VerdictRule.NO_VHOST,
           "create the virtual host, or grant the user access to it",
-          RabbitRow.NO_MECHANISM,
+          VerdictRule.NO_MECHANISM,
           "set sasl.mechanism to one that the broker takes",
-          RabbitRow.TLS_REFUSED,
+          VerdictRule.TLS_REFUSED,
           "check ssl.trust.store, the certificate's names and dates, and ssl.key.store",
-          RabbitRow.NO_TLS,
+          VerdictRule.NO_TLS,
           "use rabbitmq:// for a port without TLS",
-          RabbitRow.ONLY_TLS,
+          VerdictRule.ONLY_TLS,
           "use amqps:// for a port with TLS");
 
   /** TLS alerts of a server that is failing or shutting down; all others would occur again. */
@@ -41,7 +41,7 @@ final class ConnectFailures {
 
   /** No connection could be opened. */
   static TransportException failure(String target, Throwable seen) {
-    RabbitRow row = row(seen);
+    VerdictRule row = row(seen);
     boolean refused = row.verdict() == Verdict.REFUSED;
     return new TransportException(
         row.verdict(),
@@ -54,40 +54,40 @@ final class ConnectFailures {
         seen);
   }
 
-  static RabbitRow row(Throwable seen) {
+  static VerdictRule row(Throwable seen) {
     int code = RabbitVerdicts.code(seen).orElse(0);
     if (code == AMQP.NOT_ALLOWED) {
       // The same code is used for a connection limit, which is temporary.
       boolean limit = RabbitVerdicts.describe(seen).contains("limit");
-      return limit ? RabbitRow.LIMIT : RabbitRow.NO_VHOST;
+      return limit ? VerdictRule.LIMIT : VerdictRule.NO_VHOST;
     }
     if (code == AMQP.ACCESS_REFUSED || in(seen, AuthenticationFailureException.class) != null) {
-      return RabbitRow.WRONG_CREDENTIALS;
+      return VerdictRule.WRONG_CREDENTIALS;
     }
     if (in(seen, TlsPortException.class) != null) {
-      return RabbitRow.ONLY_TLS;
+      return VerdictRule.ONLY_TLS;
     }
     SSLException tls = in(seen, SSLException.class);
     if (tls != null) {
       return tls(tls);
     }
     if (said(seen, "No compatible authentication mechanism")) {
-      return RabbitRow.NO_MECHANISM;
+      return VerdictRule.NO_MECHANISM;
     }
     return in(seen, PossibleAuthenticationFailureException.class) != null
-        ? RabbitRow.CUT_AT_LOGIN
-        : RabbitRow.UNREACHABLE;
+        ? VerdictRule.CUT_AT_LOGIN
+        : VerdictRule.UNREACHABLE;
   }
 
-  private static RabbitRow tls(SSLException seen) {
+  private static VerdictRule tls(SSLException seen) {
     String text = String.valueOf(seen.getMessage());
     if (text.contains("Unsupported or unrecognized SSL message")) {
-      return RabbitRow.NO_TLS;
+      return VerdictRule.NO_TLS;
     }
     int alert = text.indexOf(ALERT);
     boolean refusing = alert >= 0 && !PASSING.contains(text.substring(alert + ALERT.length()));
     boolean ours = in(seen, CertificateException.class) != null || text.contains("No appropriate");
-    return refusing || ours ? RabbitRow.TLS_REFUSED : RabbitRow.UNREACHABLE;
+    return refusing || ours ? VerdictRule.TLS_REFUSED : VerdictRule.UNREACHABLE;
   }
 
   private static boolean said(Throwable seen, String words) {

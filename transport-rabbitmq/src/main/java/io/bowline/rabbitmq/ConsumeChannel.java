@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class ConsumeChannel {
   private final ConsumeTarget target;
   private final Channel channel;
-  private final Doorbell doorbell;
+  private final PollSignal signal;
   private final PrefetchLimit limit;
   private final int prefetch;
   private final String name = Long.toString(ThreadLocalRandom.current().nextLong() >>> 1, 36);
@@ -51,10 +51,10 @@ final class ConsumeChannel {
   }
 
   private ConsumeChannel(
-      ConsumeTarget target, Channel channel, Doorbell doorbell, PrefetchLimit limit) {
+      ConsumeTarget target, Channel channel, PollSignal signal, PrefetchLimit limit) {
     this.target = target;
     this.channel = channel;
-    this.doorbell = doorbell;
+    this.signal = signal;
     this.limit = limit;
     this.prefetch = limit.perLane();
   }
@@ -64,11 +64,11 @@ final class ConsumeChannel {
       Connection connection,
       ConsumeTarget target,
       Collection<Integer> lanes,
-      Doorbell doorbell,
+      PollSignal signal,
       PrefetchLimit limit)
       throws IOException {
     Channel channel = Channels.open(connection);
-    ConsumeChannel opened = new ConsumeChannel(target, channel, doorbell, limit);
+    ConsumeChannel opened = new ConsumeChannel(target, channel, signal, limit);
     channel.addShutdownListener(reason -> opened.end(RabbitVerdicts.describe(reason)));
     try {
       channel.basicQos(opened.prefetch, false);
@@ -121,7 +121,7 @@ final class ConsumeChannel {
     if (!fits) {
       end("the prefetch exceeded the memory limit; it is smaller now");
     }
-    doorbell.ring();
+    signal.ring();
   }
 
   /** Whether the prefetch could be much larger than when the channel was opened. */
@@ -249,6 +249,6 @@ final class ConsumeChannel {
     } finally {
       lock.unlock();
     }
-    doorbell.ring();
+    signal.ring();
   }
 }

@@ -21,14 +21,14 @@ final class GroupMembers {
   private static final long PAUSE = Duration.ofSeconds(1).toNanos();
 
   private final String queue;
-  private final QueueTrial trial;
+  private final QueueProbe trial;
   private @Nullable Channel channel;
   private @Nullable CompletableFuture<Integer> answer;
   private long askedAt;
 
-  GroupMembers(String queue, SupervisedConnection consuming, Doorbell doorbell) {
+  GroupMembers(String queue, SupervisedConnection consuming, PollSignal signal) {
     this.queue = queue;
-    this.trial = new QueueTrial(consuming, List.of(queue), doorbell::ring);
+    this.trial = new QueueProbe(consuming, List.of(queue), signal::ring);
   }
 
   /** Whether it has not joined, and may do so now. */

@@ -99,7 +99,7 @@ final class GroupQueues {
     RabbitNames.check(topic, group);
     Provided provided =
         topics.ask(
-            (mode == Mode.MAKE ? "make" : "look for") + " the queues of group " + group,
+            (mode == Mode.MAKE ? "create" : "look for") + " the queues of group " + group,
             channels -> {
               List<Part> parts = new ArrayList<>();
               boolean exclusive = true;

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class LaneShare {
   private final ConsumeTarget target;
   private final List<Integer> lanes;
-  private final Doorbell doorbell;
+  private final PollSignal signal;
   private final PrefetchLimit limit;
-  private final QueueTrial trial;
+  private final QueueProbe trial;
   private final Set<Integer> assigned = new TreeSet<>();
   private @Nullable ConsumeChannel channel;
 
@@ -27,14 +27,14 @@ final class LaneShare {
       ConsumeTarget target,
       List<Integer> lanes,
       SupervisedConnection consuming,
-      Doorbell doorbell,
+      PollSignal signal,
       PrefetchLimit limit) {
     this.target = target;
     this.lanes = lanes;
-    this.doorbell = doorbell;
+    this.signal = signal;
     this.limit = limit;
     this.trial =
-        new QueueTrial(consuming, lanes.stream().map(target::queue).toList(), doorbell::ring);
+        new QueueProbe(consuming, lanes.stream().map(target::queue).toList(), signal::ring);
   }
 
   /** The channel, if it is open. */
@@ -50,7 +50,7 @@ final class LaneShare {
 
   void open(Connection connection) throws IOException {
     try {
-      channel = ConsumeChannel.open(connection, target, lanes, doorbell, limit);
+      channel = ConsumeChannel.open(connection, target, lanes, signal, limit);
     } catch (IOException | ShutdownSignalException e) {
       if (!trial.failed(e)) {
         throw e;

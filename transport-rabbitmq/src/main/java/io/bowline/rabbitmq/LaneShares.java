@@ -20,7 +20,7 @@ final class LaneShares {
   private final List<LaneShare> shares = new ArrayList<>();
   private int turn;
 
-  LaneShares(ConsumeTarget target, SupervisedConnection consuming, Doorbell doorbell) {
+  LaneShares(ConsumeTarget target, SupervisedConnection consuming, PollSignal signal) {
     int count = Math.min(MOST, target.lanes());
     PrefetchLimit limit = new PrefetchLimit(target.prefetch(), target.lanes());
     for (int share = 0; share < count; share++) {
@@ -28,7 +28,7 @@ final class LaneShares {
           IntStream.iterate(share, lane -> lane < target.lanes(), lane -> lane + count)
               .boxed()
               .toList();
-      shares.add(new LaneShare(target, lanes, consuming, doorbell, limit));
+      shares.add(new LaneShare(target, lanes, consuming, signal, limit));
     }
   }
 

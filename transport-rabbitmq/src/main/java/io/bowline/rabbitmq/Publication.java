@@ -18,7 +18,7 @@ final class Publication {
   private static final AtomicIntegerFieldUpdater<Publication> STATE =
       AtomicIntegerFieldUpdater.newUpdater(Publication.class, "state");
   private static final int WAITING = 0;
-  private static final int UNDER_WAY = 1;
+  private static final int IN_FLIGHT = 1;
   private static final int ANSWERED = 2;
 
   private final Outgoing message;
@@ -60,7 +60,7 @@ final class Publication {
 
   /** Marks it as in flight, before its first byte; false if it was answered while it waited. */
   boolean begin() {
-    return STATE.compareAndSet(this, WAITING, UNDER_WAY);
+    return STATE.compareAndSet(this, WAITING, IN_FLIGHT);
   }
 
   /** Records a return, on the thread that reads the confirm afterwards. */

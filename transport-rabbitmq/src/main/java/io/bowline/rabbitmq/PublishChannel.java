@@ -48,7 +48,7 @@ final class PublishChannel {
   /** Receives the end of a channel, before and after the results of its sends. */
   interface PublishTrouble {
     /** Before they are reported. */
-    void ended(ShutdownSignalException reason, List<Publication> underWay);
+    void ended(ShutdownSignalException reason, List<Publication> inFlight);
 
     /**
      * After they were reported, and before anything is published on another channel.

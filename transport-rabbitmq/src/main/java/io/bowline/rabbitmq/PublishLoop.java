@@ -174,7 +174,7 @@ final class PublishLoop implements PublishChannel.PublishTrouble {
     String before = refusals.answer(message.topic());
     if (before != null) {
       return RabbitVerdicts.refused(
-          RabbitRow.REFUSED_BEFORE,
+          VerdictRule.REFUSED_BEFORE,
           message,
           "was not sent: " + before,
           "grant write permission on the exchange");
@@ -183,7 +183,7 @@ final class PublishLoop implements PublishChannel.PublishTrouble {
     return message.lane() >= 0 && message.lane() < lanes
         ? null
         : RabbitVerdicts.refused(
-            RabbitRow.NO_TOPIC,
+            VerdictRule.NO_TOPIC,
             message,
             "names a lane that is not one of " + lanes,
             "choose one below " + lanes);
@@ -220,10 +220,10 @@ final class PublishLoop implements PublishChannel.PublishTrouble {
   }
 
   @Override
-  public void ended(ShutdownSignalException reason, List<Publication> underWay) {
+  public void ended(ShutdownSignalException reason, List<Publication> inFlight) {
     int code = RabbitVerdicts.code(reason).orElse(0);
     RabbitVerdicts.largestTaken(reason).ifPresent(bytes -> largestBody = bytes);
-    for (String topic : topicsOf(underWay)) {
+    for (String topic : topicsOf(inFlight)) {
       topics.forget(topic);
       if (code == AMQP.ACCESS_REFUSED && RabbitVerdicts.names(reason, topic)) {
         refusals.note(topic, RabbitVerdicts.describe(reason), System.nanoTime());

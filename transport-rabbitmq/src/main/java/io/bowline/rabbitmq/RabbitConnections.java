@@ -77,7 +77,7 @@ final class RabbitConnections {
    * @param writes combines the writes of the publishing thread, where possible
    * @throws NoHostException if all failed
    */
-  OpenConnection connect(String role, WriteRun writes) throws IOException {
+  OpenConnection connect(String role, WriteBatch writes) throws IOException {
     List<Address> hosts = new ArrayList<>(settings.hosts());
     if (!settings.listedOrder()) {
       Collections.shuffle(hosts);
@@ -93,7 +93,7 @@ final class RabbitConnections {
     throw new NoHostException(seen);
   }
 
-  private OpenConnection connect(Address host, String role, WriteRun writes)
+  private OpenConnection connect(Address host, String role, WriteBatch writes)
       throws IOException, TimeoutException {
     AtomicReference<Socket> socket = new AtomicReference<>();
     ConnectionFactory own = factory.clone();
@@ -126,7 +126,7 @@ final class RabbitConnections {
   private Exception withReason(Address host, Exception seen) {
     boolean unexplained =
         !settings.tls()
-            && ConnectFailures.row(seen) == RabbitRow.UNREACHABLE
+            && ConnectFailures.row(seen) == VerdictRule.UNREACHABLE
             && !(seen instanceof ConnectException || seen instanceof UnknownHostException);
     return unexplained && RabbitTls.isSpokenAt(host, factory.getConnectionTimeout())
         ? new TlsPortException(seen)

@@ -62,7 +62,7 @@ final class RabbitPublisher {
   void start() {
     thread.start();
     long tick = TICK.toNanos();
-    var unused = timer.scheduleWithFixedDelay(this::look, tick, tick, NANOSECONDS);
+    var unused = timer.scheduleWithFixedDelay(this::checkDeadlines, tick, tick, NANOSECONDS);
   }
 
   /** Accepts a message, or fails it at once; never waits. */
@@ -100,7 +100,7 @@ final class RabbitPublisher {
     }
     if (message.body().length > loop.largestBody()) {
       return RabbitVerdicts.refused(
-          RabbitRow.NOT_ALLOWED,
+          VerdictRule.NOT_ALLOWED,
           message,
           "has " + message.body().length + " bytes, and the largest body is " + loop.largestBody(),
           "raise max.message.bytes and RabbitMQ's max_message_size, or send a reference instead");
@@ -108,16 +108,17 @@ final class RabbitPublisher {
     String objection = RabbitMessages.objection(message);
     return objection == null
         ? null
-        : RabbitVerdicts.refused(RabbitRow.NOT_ALLOWED, message, objection, "choose another name");
+        : RabbitVerdicts.refused(
+            VerdictRule.NOT_ALLOWED, message, objection, "choose another name");
   }
 
   private static TransportException closed(Outgoing message) {
     return RabbitVerdicts.refused(
-        RabbitRow.CLOSED, message, "came after the transport was closed", "open another");
+        VerdictRule.CLOSED, message, "came after the transport was closed", "open another");
   }
 
   /** Catches all exceptions, since no later send would get a result otherwise. */
-  private void look() {
+  private void checkDeadlines() {
     try {
       long now = System.nanoTime();
       failLate(now);

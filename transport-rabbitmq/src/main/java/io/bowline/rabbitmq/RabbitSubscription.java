@@ -44,7 +44,7 @@ final class RabbitSubscription implements Subscription {
   private final GroupQueues.Membership membership;
   private final ConsumeTarget target;
   private final LaneListener listener;
-  private final Doorbell doorbell = new Doorbell();
+  private final PollSignal signal = new PollSignal();
   private final LaneShares shares;
   private final GroupMembers members;
   private final HeldReleases held = new HeldReleases();
@@ -66,9 +66,9 @@ final class RabbitSubscription implements Subscription {
     this.membership = membership;
     this.target = target;
     this.listener = listener;
-    this.shares = new LaneShares(target, consuming, doorbell);
+    this.shares = new LaneShares(target, consuming, signal);
     this.members =
-        new GroupMembers(RabbitNames.members(target.topic(), target.group()), consuming, doorbell);
+        new GroupMembers(RabbitNames.members(target.topic(), target.group()), consuming, signal);
     this.attempts = new Attempts(target.lanes() * target.prefetch());
   }
 
@@ -104,7 +104,7 @@ final class RabbitSubscription implements Subscription {
     List<Delivery> polled = new ArrayList<>();
     long heard;
     do {
-      heard = doorbell.rings();
+      heard = signal.rings();
       reopen();
       collect(max, polled);
     } while (polled.isEmpty() && now() < end && waited(heard, max, end));
@@ -117,7 +117,7 @@ final class RabbitSubscription implements Subscription {
     long atMost = max > 0 ? held.untilNext(now, end - now) : end - now;
     try {
       // A reopened connection sends no signal.
-      doorbell.await(heard, isWaiting() ? Math.min(atMost, LOOK.toNanos()) : atMost);
+      signal.await(heard, isWaiting() ? Math.min(atMost, LOOK.toNanos()) : atMost);
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -102,7 +102,7 @@ final class RabbitTls {
 
   private static SSLContext anybody() throws GeneralSecurityException {
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(null, new TrustManager[] {new Anybody()}, null);
+    context.init(null, new TrustManager[] {new TrustAllForProbe()}, null);
     return context;
   }
 

@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the {@link RabbitRow} for the result of a publish, and writes the error message. */
+/** Finds the {@link VerdictRule} for the result of a publish, and writes the error message. */
 final class RabbitVerdicts {
   /** "message size 20971520 is larger than configured max size 16777216". */
   private static final Pattern TOO_LARGE =
@@ -25,10 +25,10 @@ final class RabbitVerdicts {
   static TransportException returned(Outgoing message, int code, String text) {
     if (code != AMQP.NO_ROUTE) {
       String seen = "was returned: " + code + " " + text;
-      return failed(RabbitRow.RETURNED, message, seen, "look it up");
+      return failed(VerdictRule.RETURNED, message, seen, "look it up");
     }
     return failed(
-        RabbitRow.UNROUTABLE,
+        VerdictRule.UNROUTABLE,
         message,
         "was returned as unroutable (312 " + text + ")",
         "no group has a queue for this lane: ensure the topic with its groups, or start a consumer,"
@@ -38,7 +38,7 @@ final class RabbitVerdicts {
   /** A queue refused it. */
   static TransportException nacked(Outgoing message) {
     return failed(
-        RabbitRow.NACKED,
+        VerdictRule.NACKED,
         message,
         "was refused by a queue (basic.nack)",
         "a queue is full (x-overflow=reject-publish) or failing; copies may lie in other queues");
@@ -46,10 +46,10 @@ final class RabbitVerdicts {
 
   /** The channel, or the connection below it, ended before the answer. */
   static TransportException cut(Outgoing message, ShutdownSignalException reason) {
-    RabbitRow row = end(reason);
-    if (row == RabbitRow.CHANNEL_CLOSED && provesTooLarge(message, reason)) {
+    VerdictRule row = end(reason);
+    if (row == VerdictRule.CHANNEL_CLOSED && provesTooLarge(message, reason)) {
       return failed(
-          RabbitRow.TOO_LARGE,
+          VerdictRule.TOO_LARGE,
           message,
           "is larger than RabbitMQ takes: " + describe(reason),
           "raise max_message_size there, or send a reference instead");
@@ -62,25 +62,25 @@ final class RabbitVerdicts {
   }
 
   /** The end of a channel. */
-  static RabbitRow end(ShutdownSignalException reason) {
+  static VerdictRule end(ShutdownSignalException reason) {
     if (reason.isInitiatedByApplication()) {
       return writing(reason.getCause());
     }
     if (reason.getReason() instanceof AMQP.Channel.Close) {
-      return RabbitRow.CHANNEL_CLOSED;
+      return VerdictRule.CHANNEL_CLOSED;
     }
     return reason.getReason() instanceof AMQP.Connection.Close
-        ? RabbitRow.CONNECTION_CLOSED
-        : RabbitRow.CONNECTION_LOST;
+        ? VerdictRule.CONNECTION_CLOSED
+        : VerdictRule.CONNECTION_LOST;
   }
 
-  private static RabbitRow writing(@Nullable Throwable why) {
+  private static VerdictRule writing(@Nullable Throwable why) {
     if (why instanceof StuckWriteException) {
-      return RabbitRow.WRITE_STUCK;
+      return VerdictRule.WRITE_STUCK;
     }
     return why == null || why instanceof ClosedHereException
-        ? RabbitRow.ENDED_BY_US
-        : RabbitRow.WRITE_FAILED;
+        ? VerdictRule.ENDED_BY_US
+        : VerdictRule.WRITE_FAILED;
   }
 
   /**
@@ -89,7 +89,7 @@ final class RabbitVerdicts {
    */
   static TransportException forbidden(Outgoing message, ShutdownSignalException reason) {
     return failed(
-        RabbitRow.EXCHANGE_REFUSED,
+        VerdictRule.EXCHANGE_REFUSED,
         message,
         "was refused: " + describe(reason),
         "grant write permission on the exchange, or create the topic first");
@@ -103,7 +103,7 @@ final class RabbitVerdicts {
   /** The same, with the reason why sends wait. */
   static TransportException behind(Outgoing message, String trouble) {
     return failed(
-        RabbitRow.BEHIND,
+        VerdictRule.BEHIND,
         message,
         "was not written when an earlier one of its lane failed" + trouble,
         "resend it after that one");
@@ -112,7 +112,7 @@ final class RabbitVerdicts {
   /** The client cannot encode it. */
   static TransportException unwritable(Outgoing message, IllegalArgumentException why) {
     return failed(
-        RabbitRow.UNWRITABLE,
+        VerdictRule.UNWRITABLE,
         message,
         "cannot be written: " + why.getMessage(),
         "move what is long from the headers into the body");
@@ -121,7 +121,7 @@ final class RabbitVerdicts {
   /** Published, but the broker did not answer. */
   static TransportException late(Outgoing message, Duration waited, String trouble) {
     return failed(
-        RabbitRow.LATE,
+        VerdictRule.LATE,
         message,
         "was published, but not confirmed within " + waited + trouble,
         "it may be stored; a quorum queue without a majority answers like that");
@@ -131,7 +131,7 @@ final class RabbitVerdicts {
   static TransportException neverPublished(
       Outgoing message, Duration waited, Trouble whileWaiting) {
     return failed(
-        whileWaiting.blocked() ? RabbitRow.BLOCKED : RabbitRow.UNPUBLISHED,
+        whileWaiting.blocked() ? VerdictRule.BLOCKED : VerdictRule.UNPUBLISHED,
         message,
         "could not be published within " + waited + whileWaiting.text(),
         "check that RabbitMQ can be reached and has no alarm");
@@ -148,14 +148,14 @@ final class RabbitVerdicts {
   /** Too many sends are in flight. */
   static TransportException full(Outgoing message, String bound) {
     return failed(
-        RabbitRow.FULL,
+        VerdictRule.FULL,
         message,
         "found the send queue full (" + bound + ")",
         "send slower, or raise max.outstanding.messages or max.outstanding.bytes");
   }
 
   /** Messages that can never be written, or that were sent after closing. */
-  static TransportException refused(RabbitRow row, Outgoing message, String seen, String advice) {
+  static TransportException refused(VerdictRule row, Outgoing message, String seen, String advice) {
     return failed(row, message, seen, advice);
   }
 
@@ -208,7 +208,7 @@ final class RabbitVerdicts {
   }
 
   private static TransportException failed(
-      RabbitRow row, Outgoing message, String seen, String advice) {
+      VerdictRule row, Outgoing message, String seen, String advice) {
     return new TransportException(
         row.verdict(),
         "Message "

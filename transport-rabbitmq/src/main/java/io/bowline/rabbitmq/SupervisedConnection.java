@@ -32,7 +32,7 @@ final class SupervisedConnection {
   private final Condition changed = lock.newCondition();
   private final Thread thread;
   private final ConnectionLog state;
-  private final WriteRun writes = new WriteRun();
+  private final WriteBatch writes = new WriteBatch();
   private volatile @Nullable OpenConnection current;
   private @Nullable Throwable failure;
   private boolean reachedOnce;
@@ -131,7 +131,7 @@ final class SupervisedConnection {
 
   /** Opens another connection for a short time; {@link #letGo} closes it. */
   OpenConnection another(String purpose) throws IOException {
-    return connections.connect(purpose, new WriteRun());
+    return connections.connect(purpose, new WriteBatch());
   }
 
   /** Closes a connection that {@link #another} opened. */
@@ -140,7 +140,7 @@ final class SupervisedConnection {
   }
 
   /** The combined writes of the publishing thread on this connection. */
-  WriteRun writes() {
+  WriteBatch writes() {
     return writes;
   }
 

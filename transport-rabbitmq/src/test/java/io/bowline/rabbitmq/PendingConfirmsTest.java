@@ -83,7 +83,7 @@ final class PendingConfirmsTest {
   }
 
   @Test
-  void anIncarnationThatIsOverTakesNothingIn() {
+  void aClosedChannelAcceptsNoMessages() {
     addUpTo(2);
     assertEquals(List.of("m1", "m2"), ids(pending.close()));
     assertFalse(pending.add(Messages.publication("m3", 0)));

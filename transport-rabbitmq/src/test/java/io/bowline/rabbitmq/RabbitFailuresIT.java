@@ -150,7 +150,7 @@ final class RabbitFailuresIT {
     proxy().proxy().freezePresent();
     load(ledger, "m", 100);
     printUntilEnded("A half-open connection was noticed", ledger);
-    assertTrue(ledger.failures().getOrDefault(Verdict.UNKNOWN, 0) > 0, "under way");
+    assertTrue(ledger.failures().getOrDefault(Verdict.UNKNOWN, 0) > 0, "in flight");
     Patience.until(
         "a send is confirmed on another connection",
         () -> RabbitScene.isConfirmed(ledger.send(scene.message(0, "again"))));
@@ -181,7 +181,7 @@ final class RabbitFailuresIT {
     proxy().proxy().freezePresent();
     loadMoreThanBuffersHold(ledger);
     printUntilEnded("A stuck write was cut", ledger);
-    assertTrue(ledger.failures().getOrDefault(Verdict.UNKNOWN, 0) > 0, "under way");
+    assertTrue(ledger.failures().getOrDefault(Verdict.UNKNOWN, 0) > 0, "in flight");
     Patience.until(
         "a send is confirmed on another connection",
         () -> RabbitScene.isConfirmed(ledger.send(scene.message(0, "again"))));

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
-/** What the rows of {@link RabbitRowTest} do not say. */
+/** What the rows of {@link VerdictRuleTest} do not say. */
 final class RabbitVerdictsTest {
   private static final Outgoing MESSAGE = Messages.message("m-1");
 

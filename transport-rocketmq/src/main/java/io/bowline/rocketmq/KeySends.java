@@ -27,20 +27,20 @@ final class KeySends {
     void start(Runnable ended);
   }
 
-  private record Place(String topic, int lane, @Nullable String key) {}
+  private record MessagePosition(String topic, int lane, @Nullable String key) {}
 
-  private final ConcurrentMap<Place, Line> lines = new ConcurrentHashMap<>();
+  private final ConcurrentMap<MessagePosition, Line> lines = new ConcurrentHashMap<>();
 
   /** The sends behind the one in flight; most keys have none. */
   private final class Line implements Runnable {
-    private final Place place;
+    private final MessagePosition place;
     private @Nullable Deque<Send> waiting;
     private boolean over;
 
     /** Set by whichever comes first: the end of the send in flight, or the return of its start. */
     private final AtomicBoolean met = new AtomicBoolean();
 
-    Line(Place place) {
+    Line(MessagePosition place) {
       this.place = place;
     }
 
@@ -87,7 +87,7 @@ final class KeySends {
    * last one.
    */
   void add(Outgoing message, Send send) {
-    Place place = new Place(message.topic(), message.lane(), message.key());
+    MessagePosition place = new MessagePosition(message.topic(), message.lane(), message.key());
     Line mine = new Line(place);
     for (Line there = lines.putIfAbsent(place, mine);
         there != null;

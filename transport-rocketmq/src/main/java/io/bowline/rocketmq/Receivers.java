@@ -55,7 +55,7 @@ final class Receivers {
   private final SimpleConsumer consumer;
   private final Plan plan;
   private final Semaphore room;
-  private final Complaints complaints;
+  private final ThrottledWarnings warnings;
   private final ConsumingConnection connection;
 
   /** Limited by the permit that each message takes. */
@@ -71,11 +71,11 @@ final class Receivers {
       SimpleConsumer consumer,
       Plan plan,
       int maxUnsettled,
-      Complaints complaints,
+      ThrottledWarnings warnings,
       ConsumingConnection connection) {
     this.consumer = consumer;
     this.plan = plan;
-    this.complaints = complaints;
+    this.warnings = warnings;
     this.connection = connection;
     room = new Semaphore(maxUnsettled);
   }
@@ -204,7 +204,7 @@ final class Receivers {
       if (failures.incrementAndGet() >= 2 * plan.threads) {
         connection.unanswered(this, "receiving fails: " + RocketVerdicts.described(cause));
       }
-      complaints.about(
+      warnings.about(
           "receive",
           "Cannot receive for {}, retrying: {}",
           plan.who,

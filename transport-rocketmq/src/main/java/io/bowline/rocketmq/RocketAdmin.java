@@ -129,7 +129,7 @@ final class RocketAdmin implements TopicAdmin {
   @Override
   public Provisioning provide(TopicSpec spec, Mode mode) {
     String topic = RocketNames.topic(spec.topic());
-    String what = (mode == Mode.MAKE ? "Making topic " : "Looking at topic ") + topic;
+    String what = (mode == Mode.MAKE ? "Creating topic " : "Checking topic ") + topic;
     Provisioning found = ask(what, admin -> described(admin, spec, mode));
     if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
       ask(what, admin -> made(admin, topic, spec.lanes()));

@@ -108,7 +108,8 @@ final class RocketClient {
 
   /** Ignores hosts that do not answer, since another one may. */
   private void demandProof(String host) {
-    ServerProof proof = new ServerProof(Objects.requireNonNull(trusted), settings.connectTimeout());
+    CertificateCheck proof =
+        new CertificateCheck(Objects.requireNonNull(trusted), settings.connectTimeout());
     try {
       within(
           "asking " + host + " for its certificate",

@@ -21,7 +21,7 @@ record RocketDelivery(
     Map<String, String> headers,
     byte[] body,
     Map<String, String> properties,
-    Place place,
+    MessagePosition place,
     int attempt)
     implements Delivery {
 

@@ -14,7 +14,7 @@ import org.apache.rocketmq.client.apis.message.MessageView;
  * @param topic the topic that it reads
  * @param group the group's name, for messages
  * @param settings the options
- * @param complaints logs warnings
+ * @param warnings logs warnings
  * @param whenOutOfOrder called once if a message comes from a group without order
  */
 record RocketMember(
@@ -22,7 +22,7 @@ record RocketMember(
     SubscribedTopic topic,
     String group,
     RocketSettings settings,
-    Complaints complaints,
+    ThrottledWarnings warnings,
     Runnable whenOutOfOrder) {
 
   /** Topic and group, for messages. */

@@ -150,7 +150,7 @@ final class RocketMessages {
   }
 
   /** Reads a received message, delivered for the {@code attempt}-th time. */
-  RocketDelivery read(MessageView view, Place place, int attempt, SubscribedTopic topic) {
+  RocketDelivery read(MessageView view, MessagePosition place, int attempt, SubscribedTopic topic) {
     Map<String, String> headers = new LinkedHashMap<>();
     Map<String, String> beside = new HashMap<>();
     view.getTag().ifPresent(tag -> beside.put(TAG, tag));
@@ -187,7 +187,7 @@ final class RocketMessages {
    */
   record SubscribedTopic(String name, int lanes) {}
 
-  private static int lane(@Nullable String group, Place place, int lanes) {
+  private static int lane(@Nullable String group, MessagePosition place, int lanes) {
     if (group == null) {
       return place.queueNumber() % lanes;
     }

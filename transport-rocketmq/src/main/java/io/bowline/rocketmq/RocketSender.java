@@ -29,7 +29,7 @@ final class RocketSender {
 
   private final RocketSettings settings;
   private final RocketMessages messages;
-  private final Publishing publishing;
+  private final ReplaceableProducer publishing;
   private final long patience;
   private final KeySends sends = new KeySends();
 
@@ -48,14 +48,15 @@ final class RocketSender {
 
   private volatile boolean closed;
 
-  RocketSender(RocketSettings settings, RocketMessages messages, Publishing publishing) {
+  RocketSender(RocketSettings settings, RocketMessages messages, ReplaceableProducer publishing) {
     this.settings = settings;
     this.messages = messages;
     this.publishing = publishing;
     patience = settings.confirmTimeout().toNanos();
     long every =
         Math.max(1, Math.min(MOST_LATE.toMillis(), settings.confirmTimeout().toMillis() / 10));
-    var unused = clock.scheduleWithFixedDelay(this::look, every, every, TimeUnit.MILLISECONDS);
+    var unused =
+        clock.scheduleWithFixedDelay(this::failOverdue, every, every, TimeUnit.MILLISECONDS);
   }
 
   /** This topic was there. */
@@ -124,7 +125,7 @@ final class RocketSender {
   }
 
   /** Ends overdue sends. */
-  private void look() {
+  private void failOverdue() {
     long now = System.nanoTime();
     for (RocketSend send : inFlight) {
       if (now - send.since >= patience) {

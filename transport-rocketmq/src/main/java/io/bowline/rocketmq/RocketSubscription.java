@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
-import io.bowline.rocketmq.Holdings.Held;
-import io.bowline.rocketmq.Holdings.State;
+import io.bowline.rocketmq.HeldMessages.Held;
+import io.bowline.rocketmq.HeldMessages.State;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Subscription;
@@ -30,7 +30,7 @@ final class RocketSubscription implements Subscription {
   private final Receivers receivers;
   private final LaneListener lanes;
   private final RocketMessages messages;
-  private final Holdings holdings = new Holdings();
+  private final HeldMessages holdings = new HeldMessages();
   private final InvisibleLeases<Held> leases;
   private final Settlements settlements;
   private boolean assigned;
@@ -128,7 +128,7 @@ final class RocketSubscription implements Subscription {
     long now = System.nanoTime();
     for (Held lost : leases.lost(now)) {
       member
-          .complaints()
+          .warnings()
           .about(
               "lost",
               "{} at {} will be redelivered: its lease of {} expired without a renewal",
@@ -144,19 +144,19 @@ final class RocketSubscription implements Subscription {
   private void takeIn(Receivers.Batch batch) {
     List<Held> accepted = new ArrayList<>();
     for (MessageView view : batch.views()) {
-      Place.Popped popped = Place.of(view);
+      MessagePosition.Popped popped = MessagePosition.of(view);
       if (ordered && !popped.ordered()) {
         ordered = false;
         member.whenOutOfOrder().run();
       }
       checkAcknowledged(popped.place(), batch.receivedAt());
-      Holdings.Arrival arrival = holdings.arrived(popped, view);
+      HeldMessages.Arrival arrival = holdings.arrived(popped, view);
       Held held = holdings.at(popped.place());
       if (held == null) {
         throw new IllegalStateException("Not held after its arrival: " + popped.place());
       }
       leases.granted(held, batch.receivedAt());
-      if (arrival == Holdings.Arrival.KNOWN) {
+      if (arrival == HeldMessages.Arrival.KNOWN) {
         receivers.leave(1);
       }
       if (held.state == State.ACCEPTED) {
@@ -169,10 +169,10 @@ final class RocketSubscription implements Subscription {
   }
 
   /** Decides about a message that is redelivered although it was acknowledged, and logs it. */
-  private void checkAcknowledged(Place place, long receivedAt) {
+  private void checkAcknowledged(MessagePosition place, long receivedAt) {
     if (holdings.forgetIfReset(place, receivedAt, receivers.failedAt())) {
       member
-          .complaints()
+          .warnings()
           .about(
               "reset",
               "The position of {} was reset: {} and others are processed again",
@@ -180,7 +180,7 @@ final class RocketSubscription implements Subscription {
               place);
     } else if (holdings.isConfirmed(place)) {
       member
-          .complaints()
+          .warnings()
           .about(
               "again",
               "{} of {} was redelivered after its acknowledgement, and is skipped, as after a crash"

@@ -38,7 +38,7 @@ final class RocketTransport implements Transport {
   private final TopicAdmin admin;
   private final RocketMessages messages;
   private final RocketSender sender;
-  private final Complaints complaints = new Complaints(log);
+  private final ThrottledWarnings warnings = new ThrottledWarnings(log);
   private final ConsumingConnection connection;
   private final ConcurrentMap<String, Integer> lanes = new ConcurrentHashMap<>();
   private final Set<String> correcting = ConcurrentHashMap.newKeySet();
@@ -50,7 +50,7 @@ final class RocketTransport implements Transport {
     this.admin = admin;
     messages = new RocketMessages(client.provider());
     connection = new ConsumingConnection(settings.events());
-    sender = new RocketSender(settings, messages, new Publishing(settings, client));
+    sender = new RocketSender(settings, messages, new ReplaceableProducer(settings, client));
   }
 
   static RocketTransport open(RocketSettings settings) {
@@ -128,14 +128,13 @@ final class RocketTransport implements Transport {
     SimpleConsumer consumer = client.consumer(topic, group);
     Runnable correction = () -> correct(topic, group);
     RocketMember member =
-        new RocketMember(consumer, subscribed, spec.group(), settings, complaints, correction);
+        new RocketMember(consumer, subscribed, spec.group(), settings, warnings, correction);
     int threads = Math.min(settings.receivers(), spec.maxUnsettled());
     int batch = Math.min(RocketSettings.MAX_BATCH, spec.maxUnsettled() / threads);
     Receivers.Plan plan =
         new Receivers.Plan(
             member.who(), threads, batch, settings.invisible(), client.receiveWithin(), correction);
-    Receivers receivers =
-        new Receivers(consumer, plan, spec.maxUnsettled(), complaints, connection);
+    Receivers receivers = new Receivers(consumer, plan, spec.maxUnsettled(), warnings, connection);
     RocketSubscription subscription = new RocketSubscription(member, receivers, messages, listener);
     subscription.start();
     return subscription;

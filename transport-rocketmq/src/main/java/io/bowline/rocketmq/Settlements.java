@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
-import io.bowline.rocketmq.Holdings.Held;
-import io.bowline.rocketmq.Holdings.State;
+import io.bowline.rocketmq.HeldMessages.Held;
+import io.bowline.rocketmq.HeldMessages.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,14 +35,14 @@ final class Settlements {
       Held held, MessageView view, boolean renewal, long asked, @Nullable Throwable failure) {}
 
   private final RocketMember member;
-  private final Holdings holdings;
+  private final HeldMessages holdings;
   private final InvisibleLeases<Held> leases;
   private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
   private final List<Held> again = new ArrayList<>();
   private List<CompletableFuture<?>> flying = new ArrayList<>();
   private long againAt;
 
-  Settlements(RocketMember member, Holdings holdings, InvisibleLeases<Held> leases) {
+  Settlements(RocketMember member, HeldMessages holdings, InvisibleLeases<Held> leases) {
     this.member = member;
     this.holdings = holdings;
     this.leases = leases;
@@ -127,7 +127,7 @@ final class Settlements {
     }
     leases.failed(answer.held);
     member
-        .complaints()
+        .warnings()
         .about(
             "renew",
             "The lease of {} at {} could not be renewed, so it will be redelivered: {}",

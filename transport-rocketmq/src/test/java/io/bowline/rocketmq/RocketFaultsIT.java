@@ -290,7 +290,7 @@ final class RocketFaultsIT {
     }
     Map<String, String> outcomes = outcomes(sends);
     assertTrue(!those(outcomes, Verdict.NOT_STORED.name()).isEmpty(), outcomes::toString);
-    assertEquals(Set.of(SendSigns.BUSY), blockedBy);
+    assertEquals(Set.of(ConnectionState.BUSY), blockedBy);
     assertKept(outcomes);
   }
 }

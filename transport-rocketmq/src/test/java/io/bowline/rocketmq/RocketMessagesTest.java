@@ -33,7 +33,7 @@ final class RocketMessagesTest {
 
   private RocketDelivery roundTrip(Outgoing message) {
     Message written = messages.written(message);
-    return messages.read(Views.of(written), new Place("broker-a/3", 7, "x"), 1, TOPIC);
+    return messages.read(Views.of(written), new MessagePosition("broker-a/3", 7, "x"), 1, TOPIC);
   }
 
   @Test
@@ -120,7 +120,8 @@ final class RocketMessagesTest {
             .setMessageGroup("user-7")
             .setBody(new byte[] {1})
             .build();
-    RocketDelivery read = messages.read(Views.of(plain), new Place("broker-a/3", 7, "x"), 1, TOPIC);
+    RocketDelivery read =
+        messages.read(Views.of(plain), new MessagePosition("broker-a/3", 7, "x"), 1, TOPIC);
     assertEquals("user-7", read.key());
     assertTrue(read.lane() >= 0 && read.lane() < 8);
   }
@@ -129,7 +130,7 @@ final class RocketMessagesTest {
   void aMessageWithoutGroupHasTheLaneOfItsQueueAndNoKey() {
     Message plain = client.newMessageBuilder().setTopic("orders").setBody(new byte[] {1}).build();
     RocketDelivery read =
-        messages.read(Views.of(plain), new Place("broker-a/11", 7, "x"), 1, TOPIC);
+        messages.read(Views.of(plain), new MessagePosition("broker-a/11", 7, "x"), 1, TOPIC);
     assertNull(read.key());
     assertEquals(3, read.lane());
   }

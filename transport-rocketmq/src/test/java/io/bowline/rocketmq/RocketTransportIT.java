@@ -181,7 +181,7 @@ final class RocketTransportIT {
       // A message that is redelivered at once is taken for a redelivery that was in flight.
       Instant settled = Instant.now();
       Patience.until(
-          "nothing can be under way any more",
+          "nothing can be in flight any more",
           () -> {
             subscription.poll(1, Duration.ofMillis(200));
             return Duration.between(settled, Instant.now()).toSeconds() > 3;

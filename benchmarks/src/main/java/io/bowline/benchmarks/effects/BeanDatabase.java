@@ -26,7 +26,7 @@ public final class BeanDatabase implements AutoCloseable {
   private final String accounts = "bench_account_" + run;
   private final String deductions = "bench_deduction_" + run;
   private final String deduct = "update " + accounts + " set beans = beans - 1 where account = ?";
-  private final String look = "select beans from " + accounts + " where account = ?";
+  private final String selectBeans = "select beans from " + accounts + " where account = ?";
   private final String note = "insert into " + deductions + " (account, beans) values (?, 1)";
   private final int reads;
   private final HikariDataSource pool;
@@ -101,7 +101,7 @@ public final class BeanDatabase implements AutoCloseable {
   }
 
   private void read(Connection connection, int account) throws SQLException {
-    try (PreparedStatement select = connection.prepareStatement(look)) {
+    try (PreparedStatement select = connection.prepareStatement(selectBeans)) {
       select.setInt(1, account);
       try (ResultSet row = select.executeQuery()) {
         if (!row.next()) {

@@ -20,7 +20,7 @@ final class BowlineDrain implements Drain {
   private final Place place;
   private final String topic;
   private final JdbcOutbox outbox;
-  private final SimpleMeterRegistry figures = new SimpleMeterRegistry();
+  private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   private @Nullable OutboxRelay relay;
 
   private BowlineDrain(Place place, String topic, boolean numbered) throws Exception {
@@ -48,8 +48,8 @@ final class BowlineDrain implements Drain {
 
   @Override
   public void drain(int messages) throws Exception {
-    relay = OutboxRelay.of(outbox, place.bowline().producer(topic)).metrics(figures).start();
-    while (figures.get("bowline.outbox.sent").counter().count() < messages) {
+    relay = OutboxRelay.of(outbox, place.bowline().producer(topic)).metrics(metrics).start();
+    while (metrics.get("bowline.outbox.sent").counter().count() < messages) {
       LockSupport.parkNanos(LOOK_AGAIN_NANOS);
     }
     place.awaitNone(WAITING);

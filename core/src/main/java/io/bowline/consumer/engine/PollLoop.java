@@ -138,7 +138,7 @@ public final class PollLoop implements LaneAssignments.Settler {
     gaps.report();
     if (monitor.turned(held, settled)) {
       meters.seen(held);
-      heldBacklog.look(held, seesGaps ? lanes.owned() : 0, settled);
+      heldBacklog.update(held, seesGaps ? lanes.owned() : 0, settled);
     }
   }
 
@@ -301,7 +301,7 @@ public final class PollLoop implements LaneAssignments.Settler {
     lanes.lost(Set.copyOf(held.lanes()));
     monitor.broke(broken, held);
     meters.seen(held);
-    heldBacklog.look(held, 0, settled);
+    heldBacklog.update(held, 0, settled);
     close();
   }
 

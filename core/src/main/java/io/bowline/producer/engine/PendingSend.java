@@ -103,7 +103,7 @@ public final class PendingSend implements SendCallback {
     /** Not handed to the transport. */
     WAITING,
     /** An attempt is in flight. */
-    UNDER_WAY,
+    IN_FLIGHT,
     /** The last attempt failed, and a retry follows. */
     FAILED,
     /** It has ended for its queue: a late answer changes nothing. */

@@ -104,8 +104,8 @@ public final class SendAttempts {
   }
 
   /** The outcome if it is given up while an attempt may be in flight. */
-  public Outcome abandoned(boolean tryUnderWay) {
-    return tryUnderWay ? Outcome.UNKNOWN : unconfirmed();
+  public Outcome abandoned(boolean attemptInFlight) {
+    return attemptInFlight ? Outcome.UNKNOWN : unconfirmed();
   }
 
   public int count() {

@@ -49,7 +49,7 @@ public final class SendEngine implements ReliableProducer {
       "its thread was interrupted before the message was handed over";
 
   /** How often overdue sends are searched. */
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** How long a closing waits for results that are being recorded. */
   private static final Duration LAST_WORDS = Duration.ofSeconds(5);
@@ -233,11 +233,11 @@ public final class SendEngine implements ReliableProducer {
   /** Searches for sends that a transport never answered, while any are in flight. */
   private void watch() {
     if (!watching.get() && watching.compareAndSet(false, true)) {
-      threads.after(LOOK_AGAIN_NANOS, this::look);
+      threads.after(CHECK_INTERVAL_NANOS, this::failOverdue);
     }
   }
 
-  private void look() {
+  private void failOverdue() {
     long overdue = SteadyClock.nanos(settings.confirmTimeout().multipliedBy(3).dividedBy(2));
     long begunBefore = clock.nanos() - overdue;
     for (PendingSend send : outcomes.open()) {

@@ -51,11 +51,11 @@ final class UnresolvedSends {
   }
 
   /** Visits the sends in flight; those that start or end meanwhile may be missed. */
-  void forEach(Consumer<PendingSend> look) {
+  void forEach(Consumer<PendingSend> action) {
     for (int index = 0; index <= mask; index++) {
       PendingSend send = slots.get(index);
       if (send != null) {
-        look.accept(send);
+        action.accept(send);
       }
     }
   }

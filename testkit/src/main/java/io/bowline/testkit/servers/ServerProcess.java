@@ -269,7 +269,7 @@ final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** Kills the process for good: no {@link #start} after this. */
+  /** Kills the process permanently: no {@link #start} after this. */
   @Override
   public synchronized void close() {
     closed = true;

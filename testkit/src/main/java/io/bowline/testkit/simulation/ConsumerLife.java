@@ -18,7 +18,7 @@ final class ConsumerLife {
   private final World world;
   private final int concurrency;
   private final int most;
-  private int incarnation;
+  private int starts;
   private @Nullable SimulatedMachine machine;
   private @Nullable SimulatedTransport transport;
   private @Nullable ReliableConsumer consumer;
@@ -32,7 +32,7 @@ final class ConsumerLife {
   }
 
   void start() {
-    SimulatedMachine fresh = world.machine(name + "#" + ++incarnation);
+    SimulatedMachine fresh = world.machine(name + "#" + ++starts);
     SimulatedTransport client = new SimulatedTransport(world.broker, fresh, world.chaos);
     machine = fresh;
     transport = client;

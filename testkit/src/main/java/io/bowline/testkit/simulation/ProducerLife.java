@@ -23,7 +23,7 @@ final class ProducerLife {
   private final int window;
   private final Duration deadline;
   private int left;
-  private int incarnation;
+  private int starts;
   private int sentByThis;
   private Map<String, Integer> numbers = new HashMap<>();
   private @Nullable SimulatedMachine machine;
@@ -40,7 +40,7 @@ final class ProducerLife {
   }
 
   void start() {
-    SimulatedMachine fresh = world.machine(name + "#" + ++incarnation);
+    SimulatedMachine fresh = world.machine(name + "#" + ++starts);
     SimulatedTransport client = new SimulatedTransport(world.broker, fresh, world.chaos);
     numbers = new HashMap<>();
     sentByThis = 0;
@@ -75,7 +75,7 @@ final class ProducerLife {
       left--;
       send(on.name, through);
       int most = window + World.LANES; // with a watermark for each lane
-      world.broker.bounded(on.name + " has sends under way", client.underWay(), most);
+      world.broker.bounded(on.name + " has sends in flight", client.inFlight(), most);
       if (world.time.chance(0.7)) {
         on.pass(world.time.upTo(world.time.chance(0.1) ? 2_000 : 20));
       }

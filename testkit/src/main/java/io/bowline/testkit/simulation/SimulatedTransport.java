@@ -27,7 +27,7 @@ final class SimulatedTransport implements Transport {
   private final VirtualTime time;
   private final Chaos chaos;
   private final Map<String, Long> lastArrivals = new HashMap<>();
-  private final List<Sending> underWay = new ArrayList<>();
+  private final List<Sending> inFlight = new ArrayList<>();
 
   private static final class Sending {
     final Outgoing message;
@@ -59,7 +59,7 @@ final class SimulatedTransport implements Transport {
   public CompletableFuture<Receipt> send(Outgoing message) {
     machine.checkAlive();
     Sending sending = new Sending(message);
-    underWay.add(sending);
+    inFlight.add(sending);
     String lane = message.topic() + "/" + message.lane();
     long arrival = time.nanos() + time.upTo(chaos.latencyMillis()).toNanos();
     arrival = Math.max(arrival, lastArrivals.getOrDefault(lane, 0L) + 1);
@@ -128,7 +128,7 @@ final class SimulatedTransport implements Transport {
         machine,
         time.upTo(chaos.latencyMillis()),
         () -> {
-          underWay.remove(sending);
+          inFlight.remove(sending);
           sending.answer.complete(receipt);
         });
   }
@@ -138,13 +138,13 @@ final class SimulatedTransport implements Transport {
   }
 
   private void failNow(Sending sending, Verdict verdict) {
-    underWay.remove(sending);
+    inFlight.remove(sending);
     sending.answer.completeExceptionally(new TransportException(verdict, "on purpose"));
   }
 
   /** Cuts the connection: the first part of the sends in flight is stored, without any answer. */
   void cut() {
-    List<Sending> cut = List.copyOf(underWay);
+    List<Sending> cut = List.copyOf(inFlight);
     int stored = cut.isEmpty() ? 0 : time.random().nextInt(cut.size() + 1);
     for (int i = 0; i < cut.size(); i++) {
       if (i < stored && !cut.get(i).arrived && !broker.isDown()) {
@@ -154,8 +154,8 @@ final class SimulatedTransport implements Transport {
     cut.forEach(sending -> failNow(sending, Verdict.UNKNOWN));
   }
 
-  int underWay() {
-    return underWay.size();
+  int inFlight() {
+    return inFlight.size();
   }
 
   @Override

@@ -50,7 +50,7 @@ final class CertificateFolders {
       }
       return new TestCertificates(folder, Files.readString(folder.resolve(PASSWORD)));
     } catch (IOException | GeneralSecurityException e) {
-      throw new IllegalStateException("Making certificates for tests", e);
+      throw new IllegalStateException("Creating certificates for tests", e);
     }
   }
 

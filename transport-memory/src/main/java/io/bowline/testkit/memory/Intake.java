@@ -26,7 +26,7 @@ final class Intake {
 
   private final InMemoryBroker broker;
   private final ThreadPoolExecutor thread;
-  private long incarnation;
+  private long generation;
   private int messageLimit = InMemoryBroker.MESSAGE_LIMIT;
   private int failing;
   private Verdict failure = Verdict.UNKNOWN;
@@ -50,7 +50,7 @@ final class Intake {
    * broker's lock.
    */
   void cut() {
-    incarnation++;
+    generation++;
   }
 
   void failNext(int sends, Verdict verdict) {
@@ -67,7 +67,7 @@ final class Intake {
   }
 
   CompletableFuture<Receipt> send(MemoryTransport from, Outgoing message, Duration timeout) {
-    long sentTo = broker.locked(() -> incarnation);
+    long sentTo = broker.locked(() -> generation);
     Sending sending = new Sending(message, from, sentTo, new CompletableFuture<>());
     Future<?> timer =
         TIMEOUTS.schedule(
@@ -91,7 +91,7 @@ final class Intake {
   /** Stores a message or not, under the broker's lock; the result is delivered outside it. */
   private Runnable decide(Sending sending) {
     awaitResume(sending);
-    if (sending.incarnation() != incarnation || sending.from().isCrashed()) {
+    if (sending.generation() != generation || sending.from().isCrashed()) {
       return () -> sending.fail(Verdict.UNKNOWN, "the connection was cut");
     }
     if (broker.isKilled()) {
@@ -132,7 +132,7 @@ final class Intake {
   }
 
   private void awaitResume(Sending sending) {
-    while (!broker.reachable() && !broker.isKilled() && sending.incarnation() == incarnation) {
+    while (!broker.reachable() && !broker.isKilled() && sending.generation() == generation) {
       try {
         broker.awaitChange(TimeUnit.SECONDS.toNanos(1));
       } catch (InterruptedException notOurs) {

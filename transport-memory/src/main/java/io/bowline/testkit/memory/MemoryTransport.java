@@ -37,7 +37,7 @@ final class MemoryTransport implements Transport {
   private final InMemoryBroker broker;
   private final TransportConfig config;
   private final Duration lease;
-  private final Map<Long, CompletableFuture<Receipt>> underWay = new ConcurrentHashMap<>();
+  private final Map<Long, CompletableFuture<Receipt>> inFlight = new ConcurrentHashMap<>();
   private final AtomicLong sends = new AtomicLong();
   private final ConsumingConnection consuming;
   private volatile boolean closed;
@@ -88,9 +88,9 @@ final class MemoryTransport implements Transport {
     CompletableFuture<Receipt> answer =
         broker.intake().send(this, message, config.confirmTimeout());
     long number = sends.incrementAndGet();
-    underWay.put(number, answer);
+    inFlight.put(number, answer);
     CompletableFuture<Receipt> unused =
-        answer.whenComplete((receipt, failure) -> underWay.remove(number));
+        answer.whenComplete((receipt, failure) -> inFlight.remove(number));
     return answer;
   }
 
@@ -172,7 +172,7 @@ final class MemoryTransport implements Transport {
     }
     closed = true;
     CompletableFuture<Void> answers =
-        CompletableFuture.allOf(underWay.values().toArray(CompletableFuture[]::new));
+        CompletableFuture.allOf(inFlight.values().toArray(CompletableFuture[]::new));
     try {
       answers.get(config.confirmTimeout().toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** A send in flight. Only its first result counts. */
 record Sending(
-    Outgoing message, MemoryTransport from, long incarnation, CompletableFuture<Receipt> answer) {
+    Outgoing message, MemoryTransport from, long generation, CompletableFuture<Receipt> answer) {
 
   void fail(Verdict verdict, String reason) {
     answer.completeExceptionally(

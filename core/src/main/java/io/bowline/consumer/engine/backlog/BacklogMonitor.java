@@ -91,7 +91,7 @@ public final class BacklogMonitor {
   void run(CountDownLatch closing) {
     try {
       do {
-        look(closing);
+        measure(closing);
       } while (!machine.await(closing, question.period));
     } catch (InterruptedException ended) {
       Thread.currentThread().interrupt();
@@ -108,7 +108,7 @@ public final class BacklogMonitor {
     }
   }
 
-  private void look(CountDownLatch closing) {
+  private void measure(CountDownLatch closing) {
     HeldBacklog.Seen seen =
         heldBacklog.seen(); // before the question, so that nothing is counted twice
     Backlog answer = null;

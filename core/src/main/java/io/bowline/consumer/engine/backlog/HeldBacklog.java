@@ -47,7 +47,7 @@ public final class HeldBacklog {
    *
    * @param settled how many messages the current subscription has acknowledged
    */
-  public void look(HeldMessages held, int owned, long settled) {
+  public void update(HeldMessages held, int owned, long settled) {
     Map<Integer, HeldLane> lanes = new HashMap<>();
     for (LaneMessages lane : held.all()) {
       lanes.put(lane.lane, new HeldLane(lane.messages, OldestMessageAge.bornAt(lane.oldest())));

@@ -99,24 +99,24 @@ public final class HandlerThreads {
   }
 
   /** Runs a short task at intervals on the timer's thread, independently of handlers. */
-  public void every(Duration period, Runnable look) {
-    every(timer, period, look);
+  public void every(Duration period, Runnable check) {
+    every(timer, period, check);
   }
 
   /** The same on a separate thread, for tasks that wait for a store. At most once. */
-  public void everyApart(Duration period, Runnable look) {
+  public void everyApart(Duration period, Runnable check) {
     ScheduledExecutorService apart =
         machine.timer(task -> named(new Thread(task), "bowline-lease-" + name), true);
     leases = apart;
-    every(apart, period, look);
+    every(apart, period, check);
   }
 
-  private static void every(ScheduledExecutorService on, Duration period, Runnable look) {
+  private static void every(ScheduledExecutorService on, Duration period, Runnable check) {
     long nanos = SteadyClock.nanos(period);
     Runnable safe =
         () -> {
           try {
-            look.run();
+            check.run();
           } catch (RuntimeException | Error failure) {
             log.error("A periodic check of a consumer failed, and will run again", failure);
           }

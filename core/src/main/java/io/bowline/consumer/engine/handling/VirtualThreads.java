@@ -44,10 +44,10 @@ public final class VirtualThreads {
   }
 
   private static final class Found {
-    static final @Nullable ThreadFactory KIND = look();
+    static final @Nullable ThreadFactory KIND = findFactory();
 
     /** As {@code Thread.ofVirtual().factory()}. */
-    private static @Nullable ThreadFactory look() {
+    private static @Nullable ThreadFactory findFactory() {
       try {
         MethodHandles.Lookup lookup = MethodHandles.publicLookup();
         Class<?> builder = Class.forName("java.lang.Thread$Builder$OfVirtual");

@@ -184,7 +184,7 @@ public final class ConsumerMeters implements AutoCloseable {
   /** Updates the age, at intervals. */
   public void seen(HeldMessages held) {
     if (age != null) {
-      age.look(held);
+      age.update(held);
     }
   }
 

@@ -29,7 +29,7 @@ public final class OldestMessageAge {
   }
 
   /** Checks what is held now. */
-  void look(HeldMessages held) {
+  void update(HeldMessages held) {
     long oldest = NOTHING_HELD;
     boolean known = false;
     for (LaneMessages lane : held.all()) {

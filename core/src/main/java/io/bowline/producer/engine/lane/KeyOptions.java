@@ -4,7 +4,7 @@ package io.bowline.producer.engine.lane;
 /**
  * The same for all keys of a producer.
  *
- * @param mostUnderWay how many messages of a key may be in flight
+ * @param maxInFlight how many messages of a key may be in flight
  * @param assigned whether a store assigns their numbers; otherwise each queue counts
  */
-public record KeyOptions(int mostUnderWay, boolean assigned) {}
+public record KeyOptions(int maxInFlight, boolean assigned) {}

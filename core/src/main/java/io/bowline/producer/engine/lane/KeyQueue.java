@@ -39,7 +39,7 @@ public final class KeyQueue {
   private @Nullable List<PendingSend> failed;
 
   private @Nullable Deque<Voided> voided;
-  private int underWay;
+  private int inFlight;
   private int unhandledFailures;
   private long backOff;
   private boolean resendPlanned;
@@ -78,7 +78,7 @@ public final class KeyQueue {
   /** Adds a message: true if it may start, and then counts as in flight; false if it waits. */
   public boolean admit(PendingSend send) {
     if (mayBegin() && nothingWaits()) {
-      underWay++;
+      inFlight++;
       return true;
     }
     if (lastWaiting == null) {
@@ -105,14 +105,14 @@ public final class KeyQueue {
     if (firstWaiting == null) {
       lastWaiting = null;
     }
-    underWay++;
+    inFlight++;
     return next;
   }
 
   private boolean mayBegin() {
     return unhandledFailures == 0
         && failed == null
-        && (underWay == 0 || (underWay < rules.mostUnderWay() && highestConfirmed > 0));
+        && (inFlight == 0 || (inFlight < rules.maxInFlight() && highestConfirmed > 0));
   }
 
   /**
@@ -187,12 +187,12 @@ public final class KeyQueue {
   }
 
   boolean pipelined() {
-    return rules.mostUnderWay() > 1;
+    return rules.maxInFlight() > 1;
   }
 
   /** One message in flight has its result. */
   public void answered() {
-    underWay--;
+    inFlight--;
   }
 
   /** A message failed and is to be resent after this many nanoseconds. */
@@ -216,7 +216,7 @@ public final class KeyQueue {
    * planned already.
    */
   long planResend() {
-    if (failed == null || underWay > 0 || resendPlanned) {
+    if (failed == null || inFlight > 0 || resendPlanned) {
       return -1;
     }
     resendPlanned = true;
@@ -230,13 +230,13 @@ public final class KeyQueue {
   List<PendingSend> resend() {
     resendPlanned = false;
     List<PendingSend> again = failed;
-    if (again == null || underWay > 0) {
+    if (again == null || inFlight > 0) {
       return List.of();
     }
     backOff = 0;
     failed = null;
     again.sort(Comparator.comparingLong(send -> send.number));
-    underWay += again.size();
+    inFlight += again.size();
     return again;
   }
 
@@ -317,7 +317,7 @@ public final class KeyQueue {
   }
 
   boolean idle() {
-    return underWay == 0 && nothingWaits();
+    return inFlight == 0 && nothingWaits();
   }
 
   /** Whether nothing else of the key waits, so that a result starts nothing. */

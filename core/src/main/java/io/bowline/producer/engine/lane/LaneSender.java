@@ -161,7 +161,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
 
   private void handOver(PendingSend send, long now) {
     int attempt = send.attempts.tried();
-    send.state = State.UNDER_WAY;
+    send.state = State.IN_FLIGHT;
     send.tryBegan = now;
     out.give(this, send, attempt);
   }
@@ -277,7 +277,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   private void stored(PendingSend send, @Nullable KeyQueue queue) {
     send.attempts.stored();
     if (queue != null && send.state != State.OVER) {
-      if (send.state == State.UNDER_WAY) {
+      if (send.state == State.IN_FLIGHT) {
         queue.answered();
       } else {
         queue.recovered(send);
@@ -325,7 +325,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   void failed(PendingSend send, int attempt, TransportException failure) {
     enter();
     try {
-      if (send.state != State.UNDER_WAY || chain.isOver(send) || attempt != send.attempts.count()) {
+      if (send.state != State.IN_FLIGHT || chain.isOver(send) || attempt != send.attempts.count()) {
         return;
       }
       long now = out.clock.nanos();
@@ -377,7 +377,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   public void giveUpOverdue(PendingSend send, long begunBefore) {
     enter();
     try {
-      if (send.state == State.UNDER_WAY && send.tryBegan - begunBefore < 0) {
+      if (send.state == State.IN_FLIGHT && send.tryBegan - begunBefore < 0) {
         var overdue = new TransportException(Verdict.UNKNOWN, Reason.OVERDUE.why);
         failed(send, send.attempts.count(), overdue);
       }
@@ -401,7 +401,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   public Outcome abandoned(PendingSend send) {
     enter();
     try {
-      return send.attempts.abandoned(send.state == State.UNDER_WAY);
+      return send.attempts.abandoned(send.state == State.IN_FLIGHT);
     } finally {
       leave();
     }

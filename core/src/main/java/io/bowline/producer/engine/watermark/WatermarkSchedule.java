@@ -15,32 +15,32 @@ final class WatermarkSchedule {
   private long announced = -1;
 
   private long announcedAt;
-  private boolean underWay;
+  private boolean inFlight;
   private long givenAt;
 
   /** Whether to hand over this watermark now; if so, it is in flight. */
   boolean begins(LaneNumber mark, Pace pace, long now) {
-    boolean waits = underWay && now - givenAt < pace.overdue;
+    boolean waits = inFlight && now - givenAt < pace.overdue;
     boolean progress = mark.promised() != announced || mark.opens() > 0 || !mark.voided().isEmpty();
     boolean due = progress || now - announcedAt >= IDLE_INTERVALS * pace.interval;
     if (waits || !due) {
       return false;
     }
-    underWay = true;
+    inFlight = true;
     givenAt = now;
     return true;
   }
 
   /** The watermark is stored. */
   void confirmed(LaneNumber mark) {
-    underWay = false;
+    inFlight = false;
     announced = mark.promised();
     announcedAt = givenAt;
   }
 
   /** It may be stored or not: the next one covers the same and more. */
   void failed() {
-    underWay = false;
+    inFlight = false;
   }
 
   /**

@@ -34,15 +34,15 @@ final class WatermarkTimer {
   /** Starts the interval. */
   void start() {
     if (pace.interval() > 0) {
-      threads.after(pace.interval(), this::look);
+      threads.after(pace.interval(), this::sendDue);
     }
   }
 
-  private void look() {
+  private void sendDue() {
     try {
       topics.used().forEach(lane -> lane.watermarks.mark(pace));
     } finally {
-      threads.after(pace.interval(), this::look);
+      threads.after(pace.interval(), this::sendDue);
     }
   }
 

@@ -40,9 +40,9 @@ class HeldBacklogTest {
     arrives(Arrivals.of(held.lane(1), null, 1));
     boolean begun = arrives(1, "c").begin();
     assertEquals(true, begun);
-    heldBacklog.look(held, 2, 0);
+    heldBacklog.update(held, 2, 0);
     assertEquals(new WorkSum(1, 1, 5, 7, 3), heldBacklog.seen().work());
-    heldBacklog.look(held, 2, 0);
+    heldBacklog.update(held, 2, 0);
     assertEquals(new WorkSum(2, 2, 10, 14, 6), heldBacklog.seen().work());
   }
 
@@ -53,7 +53,7 @@ class HeldBacklogTest {
     arrives(Arrivals.stamped(held.lane(3), ids.next()));
     arrives(3, "a");
     arrives(5, "b");
-    heldBacklog.look(held, 2, 0);
+    heldBacklog.update(held, 2, 0);
     Map<Integer, HeldLane> expected =
         Map.of(
             3, new HeldLane(2, OptionalLong.of(born.toEpochMilli())),
@@ -65,11 +65,11 @@ class HeldBacklogTest {
 
   @Test
   void acknowledgementsAddUpOverSubscriptions() {
-    heldBacklog.look(held, 2, 10);
-    heldBacklog.look(held, 2, 15);
-    heldBacklog.look(held, 0, 17);
-    heldBacklog.look(held, 2, 0);
-    heldBacklog.look(held, 2, 4);
+    heldBacklog.update(held, 2, 10);
+    heldBacklog.update(held, 2, 15);
+    heldBacklog.update(held, 0, 17);
+    heldBacklog.update(held, 2, 0);
+    heldBacklog.update(held, 2, 4);
     assertEquals(21, heldBacklog.seen().acknowledged());
   }
 
@@ -77,7 +77,7 @@ class HeldBacklogTest {
   void whereNobodyWantsToKnowKeysAreNotLookedAt() {
     arrives(0, "a");
     HeldBacklog idle = new HeldBacklog(false);
-    idle.look(held, 2, 0);
+    idle.update(held, 2, 0);
     assertEquals(WorkSum.ZERO, idle.seen().work());
     assertEquals(1, idle.seen().held());
   }

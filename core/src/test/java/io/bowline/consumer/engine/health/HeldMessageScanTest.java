@@ -27,7 +27,7 @@ class HeldMessageScanTest {
     return inFlight;
   }
 
-  private Held look(long now) {
+  private Held update(long now) {
     sweep.leaves(held.takeLeft());
     return sweep.over(held, 7, now);
   }
@@ -41,13 +41,13 @@ class HeldMessageScanTest {
   void aCallCountsFromTheFirstLookThatSawItAndTheLongestIsReported() {
     InFlightMessage first = arrives(0);
     InFlightMessage second = arrives(1);
-    assertNull(look(10).atWork());
+    assertNull(update(10).atWork());
     first.step();
-    assertEquals(20, there(look(20).atWork()).since());
+    assertEquals(20, there(update(20).atWork()).since());
     second.step();
-    assertEquals(20, there(look(30).atWork()).since());
+    assertEquals(20, there(update(30).atWork()).since());
     first.step();
-    Held later = look(40);
+    Held later = update(40);
     assertEquals(30, there(later.atWork()).since());
     assertEquals(2, later.messages());
     assertEquals(7, later.since());
@@ -57,23 +57,23 @@ class HeldMessageScanTest {
   void theNextCallOfAMessageIsAnother() {
     InFlightMessage inFlight = arrives(0);
     inFlight.step();
-    look(10);
+    update(10);
     inFlight.step();
     inFlight.step();
-    assertEquals(20, there(look(20).atWork()).since());
+    assertEquals(20, there(update(20).atWork()).since());
   }
 
   @Test
   void aFailingMessageCountsThroughItsTriesUntilItIsSettled() {
     InFlightMessage inFlight = arrives(0);
     inFlight.calls = 1;
-    look(10);
+    update(10);
     inFlight.calls = 5;
-    Place failing = there(look(50).failing());
+    Place failing = there(update(50).failing());
     assertEquals(10, failing.since());
     assertEquals(5, failing.calls());
     held.settled(inFlight);
-    assertNull(look(60).failing());
+    assertNull(update(60).failing());
   }
 
   @Test
@@ -84,7 +84,7 @@ class HeldMessageScanTest {
       held.settled(arrives(3));
     }
     arrives(1);
-    Place hung = there(look(10).atWork());
+    Place hung = there(update(10).atWork());
     assertEquals(4, hung.behind());
     assertEquals("message id of orders (lane 3, position 0)", hung.message());
   }
@@ -94,12 +94,12 @@ class HeldMessageScanTest {
     InFlightMessage hung = arrives(0);
     arrives(0);
     hung.step();
-    look(10);
+    update(10);
     held.remove(List.of(0));
-    assertEquals(10, there(look(20).atWork()).since());
+    assertEquals(10, there(update(20).atWork()).since());
     assertNull(hung.next, "it keeps no other in memory");
     hung.step();
-    assertNull(look(30).atWork());
+    assertNull(update(30).atWork());
   }
 
   @Test

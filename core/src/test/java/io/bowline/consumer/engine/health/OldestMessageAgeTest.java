@@ -36,8 +36,8 @@ class OldestMessageAgeTest {
     return inFlight;
   }
 
-  private double look() {
-    age.look(held);
+  private double update() {
+    age.update(held);
     return age.seconds();
   }
 
@@ -47,35 +47,35 @@ class OldestMessageAgeTest {
     arrives(0, idOf(NOW.minusSeconds(3)));
     InFlightMessage oldest = arrives(1, idOf(NOW.minusSeconds(7)));
     arrives(2, idOf(NOW.minusSeconds(1)));
-    assertEquals(7, look());
+    assertEquals(7, update());
     nanos.addAndGet(Duration.ofMillis(1_500).toNanos());
     assertEquals(8.5, age.seconds());
     held.settled(oldest);
-    assertEquals(4.5, look());
+    assertEquals(4.5, update());
   }
 
   @Test
   void withNothingInMemoryItIsNone() {
     held.settled(arrives(0, idOf(NOW.minusSeconds(3))));
-    assertEquals(0, look());
+    assertEquals(0, update());
     arrives(0, idOf(NOW.minusSeconds(3)));
-    assertEquals(3, look());
+    assertEquals(3, update());
     held.remove(List.of(0));
-    assertEquals(0, look());
+    assertEquals(0, update());
   }
 
   @Test
   void anIdWithoutTimeHasNoAge() {
     arrives(0, "order-17");
     held.arrived(Arrivals.of(held.lane(1), "k", 1));
-    assertTrue(Double.isNaN(look()));
+    assertTrue(Double.isNaN(update()));
     arrives(2, idOf(NOW.minusSeconds(2)));
-    assertEquals(2, look());
+    assertEquals(2, update());
   }
 
   @Test
   void aClockThatIsAheadMakesNoAgeBelowNone() {
     arrives(0, idOf(NOW.plusSeconds(60)));
-    assertEquals(0, look());
+    assertEquals(0, update());
   }
 }

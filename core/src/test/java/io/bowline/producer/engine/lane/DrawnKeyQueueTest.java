@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class DrawnKeyQueueTest {
   private final KeyOptions rules = new KeyOptions(1, true);
   private final KeyQueue stored = new KeyQueue("k", 0, 0, rules);
-  private boolean underWay;
+  private boolean inFlight;
 
   private KeyNumber confirmed(long drawn) {
     KeyNumber number = stored.number(drawn);
@@ -29,7 +29,7 @@ class DrawnKeyQueueTest {
 
   private PendingSend admitted(long drawn) {
     PendingSend send = numbered(drawn);
-    underWay = stored.admit(send);
+    inFlight = stored.admit(send);
     return send;
   }
 
@@ -83,7 +83,7 @@ class DrawnKeyQueueTest {
     PendingSend first = admitted(3);
     stored.begins(first);
     PendingSend second = admitted(5);
-    assertFalse(underWay);
+    assertFalse(inFlight);
     for (long number = 1; number <= 5; number++) {
       assertTrue(stored.tooLow(numbered(number)), "" + number);
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 class KeyQueueTest {
   private final KeyQueue queue = new KeyQueue("k", 0, 0, new KeyOptions(1, false));
-  private boolean underWay;
+  private boolean inFlight;
   private final KeyQueue pipelined =
       new KeyQueue("k", 0, 0, new KeyOptions(Integer.MAX_VALUE, false));
 
@@ -35,14 +35,14 @@ class KeyQueueTest {
   private PendingSend send(KeyQueue queue) {
     PendingSend send =
         new PendingSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
-    underWay = queue.admit(send);
+    inFlight = queue.admit(send);
     return send;
   }
 
   /** As many messages in flight as asked for, numbered, behind a first one that was confirmed. */
-  private List<PendingSend> underWay(int count) {
+  private List<PendingSend> inFlight(int count) {
     send(pipelined);
-    assertTrue(underWay);
+    assertTrue(inFlight);
     pipelined.confirmed(pipelined.number());
     pipelined.answered();
     List<PendingSend> sends = IntStream.range(0, count).mapToObj(i -> send(pipelined)).toList();
@@ -96,14 +96,14 @@ class KeyQueueTest {
 
     @Test
     void aNumberInTheMidstIsVoidedNotTakenBack() {
-      List<PendingSend> three = underWay(3);
+      List<PendingSend> three = inFlight(3);
       pipelined.takeBack(three.get(1).number);
       assertEquals(new KeyNumber(5, 1, 3, false), pipelined.number());
     }
 
     @Test
     void rangesApartAreReportedOneByOneAndEachUntilItArrived() {
-      underWay(7);
+      inFlight(7);
       pipelined.giveUp(3);
       pipelined.giveUp(5);
       pipelined.giveUp(6);
@@ -119,7 +119,7 @@ class KeyQueueTest {
 
     @Test
     void aRangeThatGrewSinceItWasReportedLeavesTheRest() {
-      underWay(5);
+      inFlight(5);
       pipelined.giveUp(3);
       KeyNumber seventh = pipelined.number();
       pipelined.giveUp(4);
@@ -129,7 +129,7 @@ class KeyQueueTest {
 
     @Test
     void rangesAreBounded() {
-      underWay(3 * KeyQueue.MAX_VOIDED);
+      inFlight(3 * KeyQueue.MAX_VOIDED);
       for (int i = 0; i <= KeyQueue.MAX_VOIDED; i++) {
         pipelined.giveUp(2 + 2L * i);
       }
@@ -142,9 +142,9 @@ class KeyQueueTest {
     @Test
     void strictlyOneGoesAtATime() {
       send(queue);
-      assertTrue(underWay);
+      assertTrue(inFlight);
       PendingSend second = send(queue);
-      assertFalse(underWay);
+      assertFalse(inFlight);
       assertNull(queue.next());
       assertFalse(queue.nothingWaits());
       queue.answered();
@@ -158,31 +158,31 @@ class KeyQueueTest {
     void pipelinedTheFirstGoesAloneAndThenAllGo() {
       send(pipelined);
       PendingSend second = send(pipelined);
-      assertFalse(underWay);
+      assertFalse(inFlight);
       PendingSend third = send(pipelined);
       assertNull(pipelined.next());
       pipelined.confirmed(pipelined.number());
       assertSame(second, pipelined.next());
       send(pipelined);
-      assertFalse(underWay, "one waits before it");
+      assertFalse(inFlight, "one waits before it");
       assertSame(third, pipelined.next());
       assertNotNull(pipelined.next());
       send(pipelined);
-      assertTrue(underWay);
+      assertTrue(inFlight);
     }
 
     @Test
     void afterAFailureNothingNewGoesAndTheFailedGoAgainInOrderOnceAllAreAnswered() {
-      List<PendingSend> three = underWay(3);
+      List<PendingSend> three = inFlight(3);
       pipelined.answered();
       pipelined.failed(three.get(1), 7);
       PendingSend waiting = send(pipelined);
-      assertFalse(underWay);
+      assertFalse(inFlight);
       assertNull(pipelined.next());
-      assertEquals(-1, pipelined.planResend(), "two are under way");
+      assertEquals(-1, pipelined.planResend(), "two are in flight");
       pipelined.answered();
       pipelined.failed(three.get(0), 5);
-      assertEquals(-1, pipelined.planResend(), "one is under way");
+      assertEquals(-1, pipelined.planResend(), "one is in flight");
       pipelined.answered();
       assertFalse(pipelined.confirmed(new KeyNumber(4, 0, false)));
       assertEquals(7, pipelined.planResend(), "the longest back-off");
@@ -194,10 +194,10 @@ class KeyQueueTest {
 
     @Test
     void nothingNewGoesFromTheMomentAFailureIsReportedUntilItIsHandled() {
-      underWay(1);
+      inFlight(1);
       pipelined.failureReported();
       PendingSend next = send(pipelined);
-      assertFalse(underWay);
+      assertFalse(inFlight);
       assertNull(pipelined.next());
       assertFalse(pipelined.nothingWaits());
       pipelined.failureHandled();
@@ -206,21 +206,21 @@ class KeyQueueTest {
 
     @Test
     void whoIsConfirmedBehindALaterOneBreaksTheOrder() {
-      List<PendingSend> two = underWay(2);
+      List<PendingSend> two = inFlight(2);
       assertFalse(pipelined.confirmed(requireNonNull(two.get(1).keyNumber)));
       assertTrue(pipelined.confirmed(requireNonNull(two.get(0).keyNumber)));
     }
 
     @Test
     void aFailedOneThatWasStoredAfterAllIsNotSentAgain() {
-      PendingSend only = underWay(1).get(0);
+      PendingSend only = inFlight(1).get(0);
       pipelined.answered();
       pipelined.failed(only, 7);
       assertEquals(7, pipelined.planResend());
       pipelined.recovered(only);
       send(pipelined);
-      assertTrue(underWay);
-      assertEquals(List.of(), pipelined.resend(), "while another is under way");
+      assertTrue(inFlight);
+      assertEquals(List.of(), pipelined.resend(), "while another is in flight");
       assertEquals(-1, pipelined.planResend(), "nothing failed");
     }
   }

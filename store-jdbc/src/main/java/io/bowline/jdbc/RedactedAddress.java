@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/** The address of a database for messages: without user, password and settings. */
+final class RedactedAddress {
+  private RedactedAddress() {}
+
+  static String of(Connection connection) {
+    try {
+      String url = connection.getMetaData().getURL();
+      return url == null ? "a database" : bare(url);
+    } catch (SQLException unknown) {
+      return "a database";
+    }
+  }
+
+  /** Removes user, password and settings from a JDBC URL. */
+  static String bare(String url) {
+    return url.replaceFirst("[?;&].*", "").replaceFirst("//[^/]*@", "//");
+  }
+}
