@@ -99,12 +99,11 @@ final class UpgradedService {
   }
 
   private void write(JdbcOutbox outbox, String key, int number) throws Exception {
-    String unused =
-        outbox.inTransaction(
-            connection -> {
-              insert(connection, "insert into sent (message_key, number, service)", key, number);
-              return outbox.append(connection, Message.to(TOPIC).key(key).text("" + number));
-            });
+    outbox.inTransaction(
+        connection -> {
+          insert(connection, "insert into sent (message_key, number, service)", key, number);
+          return outbox.append(connection, Message.to(TOPIC).key(key).text("" + number));
+        });
   }
 
   private void insert(Connection connection, String into, String key, int number)

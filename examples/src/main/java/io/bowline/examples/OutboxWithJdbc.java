@@ -99,13 +99,11 @@ public final class OutboxWithJdbc {
       String user = TradeService.user(i % USERS);
       boolean fails = i % FAILS == 0;
       try {
-        var unused =
-            outbox.inTransaction(
-                connection -> {
-                  insert(connection, trade);
-                  return appended(
-                      outbox, connection, Message.to(story).key(user).text(trade), fails);
-                });
+        outbox.inTransaction(
+            connection -> {
+              insert(connection, trade);
+              return appended(outbox, connection, Message.to(story).key(user).text(trade), fails);
+            });
       } catch (IllegalStateException rolledBack) {
         failed++;
       }

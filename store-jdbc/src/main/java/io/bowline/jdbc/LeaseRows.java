@@ -69,8 +69,8 @@ final class LeaseRows {
       shorten(row, now);
     }
     for (int worker = range.first(); worker <= range.last(); worker++) {
-      int unused = worker;
-      if (rows.stream().noneMatch(row -> row.worker == unused)) {
+      int candidate = worker;
+      if (rows.stream().noneMatch(row -> row.worker == candidate)) {
         insert(worker, stored(owner, terms), freeAt(now, terms), terms.upTo());
         return Optional.of(new WorkerLease(worker, owner));
       }

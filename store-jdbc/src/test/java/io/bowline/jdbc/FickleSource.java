@@ -48,11 +48,10 @@ final class FickleSource {
   private static void readOnly(Connection connection) throws SQLException {
     boolean postgresql = connection.getMetaData().getDatabaseProductName().equals("PostgreSQL");
     try (Statement statement = connection.createStatement()) {
-      boolean unused =
-          statement.execute(
-              postgresql
-                  ? "set session characteristics as transaction read only"
-                  : "set session transaction read only");
+      statement.execute(
+          postgresql
+              ? "set session characteristics as transaction read only"
+              : "set session transaction read only");
     }
   }
 

@@ -80,13 +80,11 @@ final class JdbcInboxOutageIT {
   private void fill(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       if (kind == TestDatabases.POSTGRESQL) {
-        boolean unused =
-            statement.execute("do $$ begin raise exception using errcode = '53100'; end $$");
+        statement.execute("do $$ begin raise exception using errcode = '53100'; end $$");
         return;
       }
       statement.execute("set max_heap_table_size = 16384");
-      boolean unusedTable =
-          statement.execute("create temporary table small (t char(250)) engine = memory");
+      statement.execute("create temporary table small (t char(250)) engine = memory");
       for (int i = 0; i < 10_000; i++) {
         statement.executeUpdate("insert into small values ('x')");
       }
@@ -193,8 +191,7 @@ final class JdbcInboxOutageIT {
               .retry(Retry.attempts(2).backoff(Duration.ofMillis(1), Duration.ofMillis(20)))
               .deadLetters("dead")
               .start(handler);
-      var unused =
-          bowline.producer("trade").open().send(Message.to(stage.topic).id("m").text("1")).join();
+      bowline.producer("trade").open().send(Message.to(stage.topic).id("m").text("1")).join();
       Patience.until("it is reported", () -> consumer.health().status() == Status.DEGRADED);
       assertEquals(1, InMemoryBroker.named(name).unaccepted(stage.topic, "billing"));
       repair.run();

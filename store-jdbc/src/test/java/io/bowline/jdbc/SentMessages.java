@@ -118,8 +118,7 @@ abstract class SentMessages {
   void messagesAreSentAgainByTheirIdsInTheOrderOfSending() throws Exception {
     String odd = "\u00e4\u4e2d 'quoted' % _ " + "x".repeat(300);
     append("k", "a", odd, "c");
-    var unused =
-        outbox.inTransaction(c -> outbox.append(c, Message.to(topic).id("no key").text("bean")));
+    outbox.inTransaction(c -> outbox.append(c, Message.to(topic).id("no key").text("bean")));
     send(outbox);
     Resent<String> answer = outbox.sent().resend(List.of("c", odd, "A", "nobody", "no key", "c"));
     assertEquals(List.of("A", "nobody"), answer.missing());

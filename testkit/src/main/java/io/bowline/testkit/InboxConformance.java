@@ -86,9 +86,8 @@ public abstract class InboxConformance {
   final void makeTable() throws SQLException {
     try (Connection connection = database().getConnection();
         Statement statement = connection.createStatement()) {
-      boolean unused =
-          statement.execute(
-              "create table if not exists bowline_kit_effect (effect varchar(400) not null)");
+      statement.execute(
+          "create table if not exists bowline_kit_effect (effect varchar(400) not null)");
     }
   }
 

@@ -291,14 +291,13 @@ final class Scene implements AutoCloseable {
 
   /** The same for a call that returns nothing. */
   void returns(String what, Runnable letGo, Runnable call) {
-    boolean unused =
-        returned(
-            what,
-            letGo,
-            () -> {
-              call.run();
-              return true;
-            });
+    returned(
+        what,
+        letGo,
+        () -> {
+          call.run();
+          return true;
+        });
   }
 
   /** The next delivery, polled on this thread. */

@@ -161,11 +161,9 @@ final class BrokenWorkerLeases {
               new Healthy() {
                 @Override
                 public void giveBack(WorkerLease lease, LeaseTerms terms) {
-                  boolean unused =
-                      behind.renew(
-                          lease,
-                          new LeaseTerms(
-                              Duration.ZERO, terms.coolDown(), terms.from(), terms.upTo()));
+                  behind.renew(
+                      lease,
+                      new LeaseTerms(Duration.ZERO, terms.coolDown(), terms.from(), terms.upTo()));
                 }
               });
     }

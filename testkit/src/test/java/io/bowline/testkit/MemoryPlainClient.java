@@ -46,8 +46,7 @@ public final class MemoryPlainClient implements PlainClient {
             feature == Feature.PROPERTIES ? Map.of("tag", "t") : Map.of());
     byte[] body = feature == Feature.NO_BODY ? new byte[0] : "body".getBytes(UTF_8);
     String key = feature == Feature.BINARY_KEY ? "0x00ff07" : null;
-    var unused =
-        transport.send(new Outgoing("id", topic, 0, key, Map.of(), body, Optional.of(raw))).join();
+    transport.send(new Outgoing("id", topic, 0, key, Map.of(), body, Optional.of(raw))).join();
   }
 
   private static List<Header> headers(Feature feature) {

@@ -70,15 +70,14 @@ final class SentLedger {
     // What was confirmed counts; with a single active consumer nothing can be got one by one.
     long count = plain.messageCount(queue);
     AtomicLong read = new AtomicLong();
-    var unused =
-        plain.basicConsume(
-            queue,
-            true,
-            (tag, delivery) -> {
-              stored.add(delivery.getProperties().getMessageId());
-              read.incrementAndGet();
-            },
-            tag -> {});
+    plain.basicConsume(
+        queue,
+        true,
+        (tag, delivery) -> {
+          stored.add(delivery.getProperties().getMessageId());
+          read.incrementAndGet();
+        },
+        tag -> {});
     Patience.until("the queue is read", () -> read.get() >= count);
     for (Map.Entry<String, CompletableFuture<Receipt>> each : sends.entrySet()) {
       check(each.getKey(), each.getValue(), stored);

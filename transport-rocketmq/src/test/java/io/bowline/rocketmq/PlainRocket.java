@@ -42,18 +42,17 @@ final class PlainRocket implements PlainClient {
 
   @Override
   public void write(String topic, Feature feature) {
-    String unused =
-        send(
-            client
-                .newMessageBuilder()
-                .setTopic(RocketNames.topic(topic))
-                .setMessageGroup("user-7")
-                .setTag("tagged")
-                .setKeys("key-1", "key-2")
-                .addProperty("type", "Order")
-                .addProperty("TRACE_ID", "4711")
-                .setBody("plain".getBytes(UTF_8))
-                .build());
+    send(
+        client
+            .newMessageBuilder()
+            .setTopic(RocketNames.topic(topic))
+            .setMessageGroup("user-7")
+            .setTag("tagged")
+            .setKeys("key-1", "key-2")
+            .addProperty("type", "Order")
+            .addProperty("TRACE_ID", "4711")
+            .setBody("plain".getBytes(UTF_8))
+            .build());
   }
 
   /** Sends a message; its id. */

@@ -71,20 +71,19 @@ final class ReleasedRocketTopicIT {
             .build();
     try (Producer producer =
         client.newProducerBuilder().setClientConfiguration(configuration).build()) {
-      var unused =
-          producer.send(
-              client
-                  .newMessageBuilder()
-                  .setTopic("released--" + id)
-                  .setMessageGroup("L4")
-                  .setKeys("user-7")
-                  .addProperty("bowline-key", "user-7")
-                  .addProperty("bowline-stamp", "1;i=before;s=shop;e=ff;k=1;f;l=4;n=1;o=1")
-                  .addProperty("bowline-header:bowline-replays", "1")
-                  .addProperty("empty", "bowline-text:")
-                  .addProperty("bowline-empty-body", "true")
-                  .setBody(new byte[] {0})
-                  .build());
+      producer.send(
+          client
+              .newMessageBuilder()
+              .setTopic("released--" + id)
+              .setMessageGroup("L4")
+              .setKeys("user-7")
+              .addProperty("bowline-key", "user-7")
+              .addProperty("bowline-stamp", "1;i=before;s=shop;e=ff;k=1;f;l=4;n=1;o=1")
+              .addProperty("bowline-header:bowline-replays", "1")
+              .addProperty("empty", "bowline-text:")
+              .addProperty("bowline-empty-body", "true")
+              .setBody(new byte[] {0})
+              .build());
     }
   }
 

@@ -71,12 +71,11 @@ final class AppendScene implements Scene {
 
   private Way appending(JdbcOutbox outbox) {
     return number -> {
-      String unused =
-          outbox.inTransaction(
-              connection -> {
-                database.deduct(connection, number);
-                return outbox.append(connection, Load.message(TOPIC, number));
-              });
+      outbox.inTransaction(
+          connection -> {
+            database.deduct(connection, number);
+            return outbox.append(connection, Load.message(TOPIC, number));
+          });
     };
   }
 

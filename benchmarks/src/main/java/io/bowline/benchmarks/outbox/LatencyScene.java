@@ -95,13 +95,12 @@ final class LatencyScene {
   }
 
   private static void trade(JdbcOutbox outbox, String topic, int number) throws Exception {
-    var unused =
-        outbox.inTransaction(
-            connection -> {
-              insert(connection, number);
-              return outbox.append(
-                  connection, Load.message(topic, number).header("number", "" + number));
-            });
+    outbox.inTransaction(
+        connection -> {
+          insert(connection, number);
+          return outbox.append(
+              connection, Load.message(topic, number).header("number", "" + number));
+        });
   }
 
   private static void insert(Connection connection, int number) throws SQLException {

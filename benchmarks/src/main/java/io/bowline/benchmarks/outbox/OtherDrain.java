@@ -40,9 +40,7 @@ final class OtherDrain implements Drain {
 
   private void call(String method, int messages) throws Exception {
     try {
-      Object unused =
-          module.within(
-              () -> outbox.getClass().getMethod(method, int.class).invoke(outbox, messages));
+      module.within(() -> outbox.getClass().getMethod(method, int.class).invoke(outbox, messages));
     } catch (InvocationTargetException failure) {
       throw new IllegalStateException(method + " of " + outbox + " failed", failure.getCause());
     }

@@ -256,9 +256,7 @@ public final class SendEngine implements ReliableProducer {
   public List<String> flush(Duration timeout) {
     List<PendingSend> open = outcomes.open();
     try {
-      var unused =
-          CompletableFuture.allOf(futures(open))
-              .get(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
+      CompletableFuture.allOf(futures(open)).get(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException unconfirmed) {

@@ -40,8 +40,8 @@ final class CertificateFolders {
       Runtime.getRuntime()
           .addShutdownHook(new Thread(() -> deleteAtTheEnd(folder), "bowline-certificates"));
       // A broker that runs as another user reads here.
-      var unused =
-          folder.toFile().setExecutable(true, false) && folder.toFile().setReadable(true, false);
+      folder.toFile().setExecutable(true, false);
+      folder.toFile().setReadable(true, false);
       Optional<Path> root = Optional.ofNullable(System.getProperty("bowline.root")).map(Path::of);
       if (root.isPresent()) {
         copyKept(root.get().resolve("target"), folder);

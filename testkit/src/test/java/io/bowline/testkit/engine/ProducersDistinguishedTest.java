@@ -154,17 +154,16 @@ final class ProducersDistinguishedTest {
     Outgoing first = broker.stored(TOPIC).get(0);
     try (Transport transport =
         Transports.open(TransportConfig.of(BrokerAddress.parse(broker.address())))) {
-      var unused =
-          transport
-              .send(
-                  new Outgoing(
-                      first.messageId(),
-                      TOPIC,
-                      1 - first.lane(),
-                      first.key(),
-                      first.headers(),
-                      first.body()))
-              .join();
+      transport
+          .send(
+              new Outgoing(
+                  first.messageId(),
+                  TOPIC,
+                  1 - first.lane(),
+                  first.key(),
+                  first.headers(),
+                  first.body()))
+          .join();
     }
     assertEquals("order 0", next());
     send(producer, 3);

@@ -164,8 +164,7 @@ final class TracesTest {
   @Test
   void withoutARegistryNoHeaderIsWritten() throws InterruptedException {
     try (Bowline unobserved = Bowline.connect("memory://" + name)) {
-      Receipt unused =
-          unobserved.producer("plain").open().send(Message.to("orders").text("100")).join();
+      unobserved.producer("plain").open().send(Message.to("orders").text("100")).join();
       assertNull(handledBy(seen::add).headers().get("traceparent"));
     }
   }

@@ -220,11 +220,9 @@ public final class InMemoryOutboxStore implements OutboxStore {
         Message message = row.message();
         String line = new Waiting(row, 0).line();
         String id = message.id().orElseThrow();
-        var unused =
-            parked.putIfAbsent(
-                line,
-                new Parked(
-                    line, message.topic(), message.key().orElse(""), id, reason, Instant.EPOCH));
+        parked.putIfAbsent(
+            line,
+            new Parked(line, message.topic(), message.key().orElse(""), id, reason, Instant.EPOCH));
       }
       return held;
     }
