@@ -35,7 +35,7 @@ final class TailCommand implements Callable<Integer> {
   /** RabbitMQ deletes the queue after 5 min, since unread messages would accumulate. */
   private static final String EXPIRE_MILLIS = "300000";
 
-  private static final Duration LOOK = Duration.ofMillis(100);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
   @Mixin private final Output output;
   @Mixin private final Access access;
@@ -100,7 +100,7 @@ final class TailCommand implements Callable<Integer> {
 
   /** Whether it ended normally. */
   private boolean await(Stop stop) {
-    while (!stop.isAsked(LOOK)) {
+    while (!stop.isAsked(CHECK_INTERVAL)) {
       if (idle != null && System.nanoTime() - lastMessage > idle.toNanos()) {
         output.remark("Nothing arrived for " + Spans.shown(idle));
         return false;

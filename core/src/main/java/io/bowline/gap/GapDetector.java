@@ -36,7 +36,7 @@ public final class GapDetector {
   private final KeyTable keys = new KeyTable();
   private final LaneKeys laneKeys = new LaneKeys(keys);
   private final KeyGaps keyGaps = new KeyGaps(keys);
-  private final WatermarkDeadlines silences = new WatermarkDeadlines();
+  private final WatermarkDeadlines watermarkDeadlines = new WatermarkDeadlines();
   private final OpenGaps open;
   private final Set<Integer> kept = new HashSet<>();
   private final Set<Integer> known = new HashSet<>();
@@ -97,7 +97,7 @@ public final class GapDetector {
       supersedes(chain, number);
     }
     chain.marked(number, again, now);
-    silences.marked(chain, mark.withinMillis(), mark.last());
+    watermarkDeadlines.marked(chain, mark.withinMillis(), mark.last());
     touch(chain);
   }
 
@@ -161,7 +161,7 @@ public final class GapDetector {
    * the broker had until now has arrived.
    */
   public List<Silence> silent(long now) {
-    return silences.due(now, this::name);
+    return watermarkDeadlines.due(now, this::name);
   }
 
   private Gap.Chain name(LaneTrack chain) {
@@ -189,7 +189,7 @@ public final class GapDetector {
     Set<Integer> gone = new HashSet<>(lanes);
     chains.removeIf(chain -> gone.contains(chain.lane));
     open.forget(gone);
-    silences.removeIf(chain -> gone.contains(chain.lane));
+    watermarkDeadlines.removeIf(chain -> gone.contains(chain.lane));
     keyGaps.forget(gone);
     kept.removeAll(gone);
     known.removeAll(gone);

@@ -30,7 +30,7 @@ final class LaneQueue {
   private final Set<Line> held = new LinkedHashSet<>();
   private final Set<Long> confirmed = new LinkedHashSet<>();
   private final Set<Long> finishing = new HashSet<>();
-  private final RecentlyDeleted bygone = new RecentlyDeleted();
+  private final RecentlyDeleted recentlyDeleted = new RecentlyDeleted();
   private final List<Refused> refused = new ArrayList<>();
   private int inFlight;
   private long bytes;
@@ -77,8 +77,8 @@ final class LaneQueue {
     return known.containsKey(id)
         || confirmed.contains(id)
         || finishing.contains(id)
-        || bygone.contains(id)
-        || bygone.contains(row.line());
+        || recentlyDeleted.contains(id)
+        || recentlyDeleted.contains(row.line());
   }
 
   /** The next message to send, which then counts as in flight. */
@@ -192,7 +192,7 @@ final class LaneQueue {
     Set<Long> gone = new HashSet<>(ids);
     confirmed.removeAll(gone);
     finishing.removeAll(gone);
-    gone.forEach(id -> bygone.add(id, reading));
+    gone.forEach(id -> recentlyDeleted.add(id, reading));
   }
 
   boolean isFinishing() {
@@ -201,7 +201,7 @@ final class LaneQueue {
 
   /** All queries up to this one were processed. */
   void looked(long reading) {
-    bygone.forget(reading);
+    recentlyDeleted.forget(reading);
   }
 
   /** Messages to be parked. */
@@ -216,7 +216,7 @@ final class LaneQueue {
    */
   void parked(Refused one, long reading) {
     refused.remove(one);
-    bygone.add(one.row.line(), reading);
+    recentlyDeleted.add(one.row.line(), reading);
     Place place = known.get(one.row.id());
     if (place != null) {
       drop(place.line);

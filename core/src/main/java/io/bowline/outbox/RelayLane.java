@@ -35,7 +35,7 @@ final class RelayLane {
   /** Confined to the turns. */
   private final LaneQueue queue = new LaneQueue();
 
-  private final ReadPacing appetite;
+  private final ReadPacing pacing;
 
   private long firstConfirmed;
 
@@ -54,7 +54,7 @@ final class RelayLane {
   RelayLane(int lane, RelayWork work) {
     this.lane = lane;
     this.work = work;
-    this.appetite = new ReadPacing(work.nanos());
+    this.pacing = new ReadPacing(work.nanos());
   }
 
   @Nullable LaneLease lease() {
@@ -80,7 +80,7 @@ final class RelayLane {
       }
       lease = fresh;
     }
-    appetite.ask();
+    pacing.ask();
     signal();
   }
 
@@ -103,8 +103,8 @@ final class RelayLane {
    */
   Optional<LaneLease> looks() {
     LaneLease mine = leaving ? null : lease;
-    if (mine != null && (appetite.readsItself() || work.memory().isFull())) {
-      appetite.ask();
+    if (mine != null && (pacing.readsItself() || work.memory().isFull())) {
+      pacing.ask();
       signal();
       return Optional.empty();
     }
@@ -113,7 +113,7 @@ final class RelayLane {
 
   /** Whether its messages are large, so that it reads by itself. */
   boolean readsLarge() {
-    return appetite.readsLarge();
+    return pacing.readsLarge();
   }
 
   /** Passes rows of a shared query to the lane; if there are more, it reads them by itself. */
@@ -123,7 +123,7 @@ final class RelayLane {
         known -> {
           shown = false;
           if (reader.equals(lease)) {
-            appetite.shown(rows, learned(rows), work.nanos());
+            pacing.shown(rows, learned(rows), work.nanos());
           }
         });
     signal();
@@ -132,7 +132,7 @@ final class RelayLane {
   /** Retries failed messages now. */
   void retryNow() {
     events.add(LaneQueue::retryNow);
-    appetite.ask();
+    pacing.ask();
     signal();
   }
 
@@ -161,7 +161,7 @@ final class RelayLane {
       work.troubled(lane, failure);
     }
     busy = queue.size() > 0 || queue.isFinishing() || queue.hasConfirmed();
-    appetite.knows(queue.size(), queue.bytes());
+    pacing.knows(queue.size(), queue.bytes());
     work.memory().changed(queue.bytes() - heldBytes);
     heldBytes = queue.bytes();
     if (!signals.compareAndSet(seen, 0)) {
@@ -171,7 +171,7 @@ final class RelayLane {
   }
 
   private void turn() {
-    long looked = work.readings().done();
+    long looked = work.queries().done();
     for (var event = events.poll(); event != null; event = events.poll()) {
       event.accept(queue);
     }
@@ -189,7 +189,7 @@ final class RelayLane {
     }
     send();
     settle(mine, false);
-    if (mine.equals(lease) && appetite.wantsMore(queue, work.memory().isFull(), work.nanos())) {
+    if (mine.equals(lease) && pacing.wantsMore(queue, work.memory().isFull(), work.nanos())) {
       read(mine);
       send();
     }
@@ -207,11 +207,11 @@ final class RelayLane {
   }
 
   private void read(LaneLease mine) {
-    int most = appetite.rows(queue);
+    int most = pacing.rows(queue);
     long bytes = work.memory().isFull() ? 1 : ReadPacing.READ_BYTES + queue.bytes();
-    appetite.begins();
+    pacing.begins();
     List<OutboxRow> rows = work.store().read(mine, most, bytes);
-    appetite.ended(rows, learned(rows), work.nanos());
+    pacing.ended(rows, learned(rows), work.nanos());
   }
 
   private boolean learned(List<OutboxRow> rows) {
@@ -249,7 +249,7 @@ final class RelayLane {
     long now = work.nanos();
     if (failure == null) {
       firstConfirmed = known.hasConfirmed() ? firstConfirmed : now;
-      appetite.progressed(now);
+      pacing.progressed(now);
       known.confirmed(row.id());
       work.sent();
     } else if (failure instanceof SendException send && send.isRefused()) {
@@ -269,7 +269,7 @@ final class RelayLane {
         lostTo(mine);
         return;
       }
-      queue.parked(one, work.readings().begun());
+      queue.parked(one, work.queries().begun());
       work.parked(lane, one);
     }
     List<Long> confirmed = queue.confirmed();
@@ -278,7 +278,7 @@ final class RelayLane {
     }
     if (all || confirmed.size() >= FINISHED_AT_ONCE) {
       if (work.store().finish(mine, confirmed)) {
-        queue.finished(confirmed, work.readings().begun());
+        queue.finished(confirmed, work.queries().begun());
       } else {
         lostTo(mine);
       }
@@ -296,7 +296,7 @@ final class RelayLane {
 
   private void finishEnded(
       LaneLease mine, List<Long> ids, boolean held, @Nullable Throwable failure) {
-    long reading = work.readings().begun();
+    long reading = work.queries().begun();
     events.add(
         known -> {
           if (failure == null && held) {

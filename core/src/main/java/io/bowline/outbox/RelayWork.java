@@ -32,7 +32,7 @@ final class RelayWork {
   private final Executor threads;
   private final OutboxMeters meters;
   private final OncePerMinute warnings = new OncePerMinute();
-  private final QueryCounter readings = new QueryCounter();
+  private final QueryCounter queries = new QueryCounter();
   private final BatchedDeletes finished;
   private final RelayMemory memory = new RelayMemory();
   private final String source;
@@ -68,8 +68,8 @@ final class RelayWork {
     return memory;
   }
 
-  QueryCounter readings() {
-    return readings;
+  QueryCounter queries() {
+    return queries;
   }
 
   /**
@@ -78,7 +78,7 @@ final class RelayWork {
    */
   boolean readNewRows(
       List<LaneLease> small, List<LaneLease> large, BiConsumer<LaneLease, List<OutboxRow>> lanes) {
-    readings.begin();
+    queries.begin();
     try {
       Map<LaneLease, List<OutboxRow>> first =
           small.isEmpty()
@@ -91,7 +91,7 @@ final class RelayWork {
           .forEach(lease -> lanes.accept(lease, List.of()));
       return !first.isEmpty() || !ready.isEmpty();
     } finally {
-      readings.end();
+      queries.end();
     }
   }
 

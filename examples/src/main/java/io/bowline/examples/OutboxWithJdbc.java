@@ -33,7 +33,7 @@ public final class OutboxWithJdbc {
   private static final int TRADES = 200;
   private static final int FAILS = 5;
   private static final int USERS = 20;
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final PrintStream out = System.out;
   private final String story = "trades." + Long.toString(System.nanoTime(), 36);
@@ -70,7 +70,7 @@ public final class OutboxWithJdbc {
         Set<String> expected = trades();
         long end = System.nanoTime() + Patience.limit().toNanos();
         while (!arrived.containsAll(expected) && System.nanoTime() - end < 0) {
-          LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+          LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
         }
         boolean right = arrived.equals(expected);
         out.printf(

@@ -27,7 +27,7 @@ final class TradeService implements Runnable {
   private static final int BEANS = 100;
   private static final String SOURCE = "trade-service";
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(90);
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final Bowline bowline;
   private final HikariDataSource database;
@@ -94,7 +94,7 @@ final class TradeService implements Runnable {
   private void awaitSent(JdbcOutbox outbox) {
     long end = System.nanoTime() + PATIENCE_NANOS;
     while (outbox.pending().rows() > 0 && System.nanoTime() - end < 0) {
-      LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
 }

@@ -35,7 +35,7 @@ public final class JdbcGapStore implements GapStore {
   private static final String CHAINS = "bowline_gap_chain";
 
   /** One in this many saves checks whether its lane has too many chains; each claim does. */
-  private static final int SAVES_PER_LOOK = 256;
+  private static final int SAVES_PER_CHECK = 256;
 
   private static final String LOCK =
       "select claim from " + LANES + " where lane_key = ? for update";
@@ -165,7 +165,7 @@ public final class JdbcGapStore implements GapStore {
           if (!changed.isEmpty()) {
             write(transaction, key, changed);
           }
-          if (ThreadLocalRandom.current().nextInt(SAVES_PER_LOOK) == 0) {
+          if (ThreadLocalRandom.current().nextInt(SAVES_PER_CHECK) == 0) {
             forgetOldest(transaction, key);
           }
           return true;

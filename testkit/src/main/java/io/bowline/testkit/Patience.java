@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  */
 public final class Patience {
   private static final Duration USUAL = Duration.ofMinutes(2);
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private Patience() {}
 
@@ -68,7 +68,7 @@ public final class Patience {
         throw new AssertionError(
             "Waited " + limit.toSeconds() + " s until " + what + "; found " + found.get());
       }
-      LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
 }

@@ -41,7 +41,7 @@ import org.opentest4j.AssertionFailedError;
 final class Scene implements AutoCloseable {
   private static final String RUN = UUID.randomUUID().toString().substring(0, 8);
   private static final AtomicInteger NAMES = new AtomicInteger();
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final int MAX_UNSETTLED = 500;
 
   private final BrokerFixture fixture;
@@ -131,7 +131,7 @@ final class Scene implements AutoCloseable {
       if (deadline - System.nanoTime() < 0) {
         throw new AssertionFailedError("No send was confirmed within " + patience(), failure);
       }
-      LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
 
@@ -331,7 +331,7 @@ final class Scene implements AutoCloseable {
       if (deadline - System.nanoTime() < 0) {
         return false;
       }
-      LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
     return true;
   }

@@ -12,7 +12,7 @@ final class BufferPressure {
   static final String CAUSE = "buffer";
 
   /** How long after a send found no room the next one may wait for it. */
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final BrokerEvents events;
   private volatile boolean full;
@@ -27,7 +27,7 @@ final class BufferPressure {
     if (!full) {
       return false;
     }
-    if (now - lastTried < LOOK_AGAIN_NANOS) {
+    if (now - lastTried < CHECK_INTERVAL_NANOS) {
       return true;
     }
     lastTried = now;

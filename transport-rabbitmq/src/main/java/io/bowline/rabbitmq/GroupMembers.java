@@ -21,20 +21,20 @@ final class GroupMembers {
   private static final long PAUSE = Duration.ofSeconds(1).toNanos();
 
   private final String queue;
-  private final QueueProbe trial;
+  private final QueueProbe probe;
   private @Nullable Channel channel;
   private @Nullable CompletableFuture<Integer> answer;
   private long askedAt;
 
   GroupMembers(String queue, SupervisedConnection consuming, PollSignal signal) {
     this.queue = queue;
-    this.trial = new QueueProbe(consuming, List.of(queue), signal::ring);
+    this.probe = new QueueProbe(consuming, List.of(queue), signal::ring);
   }
 
   /** Whether it has not joined, and may do so now. */
   boolean isWaiting() {
     Channel last = channel;
-    return (last == null || !last.isOpen()) && trial.isOver();
+    return (last == null || !last.isOpen()) && probe.isOver();
   }
 
   /** Joins, unless it has. */
@@ -47,7 +47,7 @@ final class GroupMembers {
       joining.basicConsume(queue, true, (consumer, message) -> {}, consumer -> {});
     } catch (IOException | RuntimeException e) {
       Channels.abort(joining);
-      if (trial.failed(e)) {
+      if (probe.failed(e)) {
         return;
       }
       throw e;
@@ -90,7 +90,7 @@ final class GroupMembers {
   }
 
   void leave() {
-    trial.close();
+    probe.close();
     Channel last = channel;
     channel = null;
     if (last != null) {

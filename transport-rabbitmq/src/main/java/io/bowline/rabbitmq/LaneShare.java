@@ -19,7 +19,7 @@ final class LaneShare {
   private final List<Integer> lanes;
   private final PollSignal signal;
   private final PrefetchLimit limit;
-  private final QueueProbe trial;
+  private final QueueProbe probe;
   private final Set<Integer> assigned = new TreeSet<>();
   private @Nullable ConsumeChannel channel;
 
@@ -33,7 +33,7 @@ final class LaneShare {
     this.lanes = lanes;
     this.signal = signal;
     this.limit = limit;
-    this.trial =
+    this.probe =
         new QueueProbe(consuming, lanes.stream().map(target::queue).toList(), signal::ring);
   }
 
@@ -45,14 +45,14 @@ final class LaneShare {
 
   /** Whether the channel is closed and may be opened now. */
   boolean isWaiting() {
-    return channel() == null && trial.isOver();
+    return channel() == null && probe.isOver();
   }
 
   void open(Connection connection) throws IOException {
     try {
       channel = ConsumeChannel.open(connection, target, lanes, signal, limit);
     } catch (IOException | ShutdownSignalException e) {
-      if (!trial.failed(e)) {
+      if (!probe.failed(e)) {
         throw e;
       }
     }
@@ -74,7 +74,7 @@ final class LaneShare {
 
   /** Releases all lanes in order; false if the broker did not answer. */
   boolean leave() {
-    trial.close();
+    probe.close();
     ConsumeChannel current = channel();
     forget();
     return current == null || current.leave();

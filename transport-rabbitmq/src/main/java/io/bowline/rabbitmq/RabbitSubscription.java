@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RabbitSubscription implements Subscription {
   private static final Logger log = LoggerFactory.getLogger(RabbitSubscription.class);
-  private static final Duration LOOK = Duration.ofMillis(100);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
   private static final Duration RETRY = Duration.ofMillis(250);
   private static final long WIDEN_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -117,7 +117,7 @@ final class RabbitSubscription implements Subscription {
     long atMost = max > 0 ? held.untilNext(now, end - now) : end - now;
     try {
       // A reopened connection sends no signal.
-      signal.await(heard, isWaiting() ? Math.min(atMost, LOOK.toNanos()) : atMost);
+      signal.await(heard, isWaiting() ? Math.min(atMost, CHECK_INTERVAL.toNanos()) : atMost);
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -29,7 +29,7 @@ final class RocketSender {
 
   private final RocketSettings settings;
   private final RocketMessages messages;
-  private final ReplaceableProducer publishing;
+  private final ReplaceableProducer producer;
   private final long patience;
   private final KeySends sends = new KeySends();
 
@@ -48,10 +48,10 @@ final class RocketSender {
 
   private volatile boolean closed;
 
-  RocketSender(RocketSettings settings, RocketMessages messages, ReplaceableProducer publishing) {
+  RocketSender(RocketSettings settings, RocketMessages messages, ReplaceableProducer producer) {
     this.settings = settings;
     this.messages = messages;
-    this.publishing = publishing;
+    this.producer = producer;
     patience = settings.confirmTimeout().toNanos();
     long every =
         Math.max(1, Math.min(MOST_LATE.toMillis(), settings.confirmTimeout().toMillis() / 10));
@@ -102,7 +102,7 @@ final class RocketSender {
   /** Calls the client, unless the time limit passed while the message waited. */
   private void call(RocketSend send) {
     if (send.begin()) {
-      publishing.send(
+      producer.send(
           send.written,
           receipt -> {
             saw(send.message.topic());
@@ -176,7 +176,7 @@ final class RocketSender {
     clock.shutdown();
     thread.shutdownNow();
     inFlight.forEach(send -> giveUp(send, "before the transport was closed"));
-    publishing.close();
+    producer.close();
   }
 
   private void awaitNone(long end) throws InterruptedException {

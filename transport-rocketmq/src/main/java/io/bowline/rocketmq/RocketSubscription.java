@@ -30,7 +30,7 @@ final class RocketSubscription implements Subscription {
   private final Receivers receivers;
   private final LaneListener lanes;
   private final RocketMessages messages;
-  private final HeldMessages holdings = new HeldMessages();
+  private final HeldMessages heldMessages = new HeldMessages();
   private final InvisibleLeases<Held> leases;
   private final Settlements settlements;
   private boolean assigned;
@@ -49,7 +49,7 @@ final class RocketSubscription implements Subscription {
     this.messages = messages;
     this.lanes = lanes;
     leases = new InvisibleLeases<>(member.invisible());
-    settlements = new Settlements(member, holdings, leases);
+    settlements = new Settlements(member, heldMessages, leases);
   }
 
   void start() {
@@ -102,7 +102,7 @@ final class RocketSubscription implements Subscription {
     if (left <= 0 || receivers.broken() != null || Thread.currentThread().isInterrupted()) {
       return false;
     }
-    long due = Math.min(holdings.untilReady(now), leases.untilDue(now));
+    long due = Math.min(heldMessages.untilReady(now), leases.untilDue(now));
     try {
       long wait = Math.max(1, Math.min(left, Math.min(due, settlements.untilAgain(now))));
       Receivers.Batch batch = receivers.next(wait);
@@ -135,7 +135,7 @@ final class RocketSubscription implements Subscription {
               member.who(),
               lost.place,
               member.invisible());
-      forget(holdings.lose(lost));
+      forget(heldMessages.lose(lost));
     }
     settlements.renew(now);
     settlements.again(now);
@@ -150,8 +150,8 @@ final class RocketSubscription implements Subscription {
         member.whenOutOfOrder().run();
       }
       checkAcknowledged(popped.place(), batch.receivedAt());
-      HeldMessages.Arrival arrival = holdings.arrived(popped, view);
-      Held held = holdings.at(popped.place());
+      HeldMessages.Arrival arrival = heldMessages.arrived(popped, view);
+      Held held = heldMessages.at(popped.place());
       if (held == null) {
         throw new IllegalStateException("Not held after its arrival: " + popped.place());
       }
@@ -163,14 +163,14 @@ final class RocketSubscription implements Subscription {
         accepted.add(held);
       }
     }
-    forget(holdings.leftOut());
+    forget(heldMessages.leftOut());
     uncount(accepted);
     accepted.forEach(settlements::accepted);
   }
 
   /** Decides about a message that is redelivered although it was acknowledged, and logs it. */
   private void checkAcknowledged(MessagePosition place, long receivedAt) {
-    if (holdings.forgetIfReset(place, receivedAt, receivers.failedAt())) {
+    if (heldMessages.forgetIfReset(place, receivedAt, receivers.failedAt())) {
       member
           .warnings()
           .about(
@@ -178,7 +178,7 @@ final class RocketSubscription implements Subscription {
               "The position of {} was reset: {} and others are processed again",
               member.who(),
               place);
-    } else if (holdings.isConfirmed(place)) {
+    } else if (heldMessages.isConfirmed(place)) {
       member
           .warnings()
           .about(
@@ -194,7 +194,7 @@ final class RocketSubscription implements Subscription {
   private List<Delivery> handedOut(int max) {
     List<Delivery> deliveries = new ArrayList<>();
     long now = System.nanoTime();
-    for (Held held : holdings.next(max, now)) {
+    for (Held held : heldMessages.next(max, now)) {
       held.delivery = messages.read(held.view, held.place, held.attempt, member.topic());
       deliveries.add(held.delivery);
     }
@@ -207,10 +207,10 @@ final class RocketSubscription implements Subscription {
     if (held == null) {
       return false;
     }
-    holdings.accept(held);
+    heldMessages.accept(held);
     uncount(List.of(held));
-    if (holdings.behindLost(held)) {
-      holdings.end(held);
+    if (heldMessages.behindLost(held)) {
+      heldMessages.end(held);
       leases.ended(held);
     } else {
       settlements.accepted(held);
@@ -224,21 +224,21 @@ final class RocketSubscription implements Subscription {
     if (held == null) {
       return false;
     }
-    holdings.release(held, System.nanoTime() + delay.toNanos());
+    heldMessages.release(held, System.nanoTime() + delay.toNanos());
     return true;
   }
 
   /** The held message of a delivery; null, and dropped, if it is settled or lost. */
   private @Nullable Held stillOurs(Delivery delivery) {
-    Held held = delivery instanceof RocketDelivery ours ? holdings.out(ours) : null;
+    Held held = delivery instanceof RocketDelivery ours ? heldMessages.out(ours) : null;
     if (held == null || closed) {
       return null;
     }
     if (leases.valid(held, System.nanoTime())) {
       return held;
     }
-    forget(holdings.lose(held));
-    holdings.end(held);
+    forget(heldMessages.lose(held));
+    heldMessages.end(held);
     forget(List.of(held));
     return null;
   }

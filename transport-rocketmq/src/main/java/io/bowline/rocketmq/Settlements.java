@@ -35,22 +35,22 @@ final class Settlements {
       Held held, MessageView view, boolean renewal, long asked, @Nullable Throwable failure) {}
 
   private final RocketMember member;
-  private final HeldMessages holdings;
+  private final HeldMessages heldMessages;
   private final InvisibleLeases<Held> leases;
   private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
   private final List<Held> again = new ArrayList<>();
   private List<CompletableFuture<?>> flying = new ArrayList<>();
   private long againAt;
 
-  Settlements(RocketMember member, HeldMessages holdings, InvisibleLeases<Held> leases) {
+  Settlements(RocketMember member, HeldMessages heldMessages, InvisibleLeases<Held> leases) {
     this.member = member;
-    this.holdings = holdings;
+    this.heldMessages = heldMessages;
     this.leases = leases;
   }
 
   /** Acknowledges this message, and later ones of its batch that only waited for it. */
   void accepted(Held held) {
-    for (Held each : holdings.acknowledgeable(held)) {
+    for (Held each : heldMessages.acknowledgeable(held)) {
       if (leases.renewing(each) && !each.ordered) {
         // The answer contains a new handle, which replaces the old one.
         again.add(each);
@@ -110,9 +110,9 @@ final class Settlements {
         again.add(answer.held);
       } else {
         if (answer.failure == null) {
-          holdings.confirmed(answer.held, System.nanoTime());
+          heldMessages.confirmed(answer.held, System.nanoTime());
         }
-        holdings.end(answer.held);
+        heldMessages.end(answer.held);
         leases.ended(answer.held);
         ended.add(answer.held);
       }
@@ -191,7 +191,7 @@ final class Settlements {
     answers();
     List<CompletableFuture<?>> changes = new ArrayList<>();
     int unprocessed = 0;
-    for (Held each : holdings.all()) {
+    for (Held each : heldMessages.all()) {
       if (each.state != State.LOST) {
         changes.add(member.changeInvisible(each.view, VISIBLE_NOW));
         unprocessed += each.state == State.ACCEPTED ? 0 : 1;

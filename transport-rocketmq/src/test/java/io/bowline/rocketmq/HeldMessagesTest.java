@@ -21,18 +21,18 @@ import org.apache.rocketmq.client.apis.message.MessageView;
 import org.junit.jupiter.api.Test;
 
 final class HeldMessagesTest {
-  private final HeldMessages holdings = new HeldMessages();
+  private final HeldMessages heldMessages = new HeldMessages();
   private final List<MessageId> ids =
       List.of(Views.newId(), Views.newId(), Views.newId(), Views.newId());
 
   private Arrival arrive(int offset, long popTime) {
     MessageView view = Views.popped(ids.get(offset), offset, popTime);
-    return holdings.arrived(MessagePosition.of(view), view);
+    return heldMessages.arrived(MessagePosition.of(view), view);
   }
 
   private Held at(int offset) {
     return Objects.requireNonNull(
-        holdings.at(new MessagePosition("broker-a/3", offset, ids.get(offset).toString())));
+        heldMessages.at(new MessagePosition("broker-a/3", offset, ids.get(offset).toString())));
   }
 
   /** All arrive together and are handed out. */
@@ -40,7 +40,7 @@ final class HeldMessagesTest {
     for (int i = 0; i < many; i++) {
       assertEquals(Arrival.NEW, arrive(i, 1));
     }
-    for (Held held : holdings.next(many, 0)) {
+    for (Held held : heldMessages.next(many, 0)) {
       held.delivery = delivery(held);
     }
   }
@@ -68,13 +68,13 @@ final class HeldMessagesTest {
   @Test
   void aLaterOneWaitsForTheEarlierOnesOfItsQueue() {
     handOut(3);
-    holdings.accept(at(2));
-    assertEquals(List.of(), offsets(holdings.acknowledgeable(at(2))));
-    holdings.accept(at(0));
-    assertEquals(List.of(0L), offsets(holdings.acknowledgeable(at(0))));
-    holdings.end(at(0));
-    holdings.accept(at(1));
-    assertEquals(List.of(1L, 2L), offsets(holdings.acknowledgeable(at(1))));
+    heldMessages.accept(at(2));
+    assertEquals(List.of(), offsets(heldMessages.acknowledgeable(at(2))));
+    heldMessages.accept(at(0));
+    assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
+    heldMessages.end(at(0));
+    heldMessages.accept(at(1));
+    assertEquals(List.of(1L, 2L), offsets(heldMessages.acknowledgeable(at(1))));
   }
 
   @Test
@@ -83,54 +83,55 @@ final class HeldMessagesTest {
     RocketDelivery first = Objects.requireNonNull(at(0).delivery);
     assertEquals(Arrival.KNOWN, arrive(0, 2));
     assertEquals(Arrival.KNOWN, arrive(1, 2));
-    assertEquals(List.of(), holdings.leftOut());
-    assertNotNull(holdings.out(first), "the same delivery settles it");
-    assertEquals(List.of(), holdings.next(10, 0), "nobody sees it twice");
-    holdings.accept(at(0));
-    assertEquals(List.of(0L), offsets(holdings.acknowledgeable(at(0))));
+    assertEquals(List.of(), heldMessages.leftOut());
+    assertNotNull(heldMessages.out(first), "the same delivery settles it");
+    assertEquals(List.of(), heldMessages.next(10, 0), "nobody sees it twice");
+    heldMessages.accept(at(0));
+    assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
   }
 
   @Test
   void acceptedAndHandedOutAgainIsSeenByNobody() {
     handOut(2);
-    holdings.accept(at(1));
-    assertEquals(List.of(1L), offsets(holdings.lose(at(0))), "it would keep the queue closed");
+    heldMessages.accept(at(1));
+    assertEquals(List.of(1L), offsets(heldMessages.lose(at(0))), "it would keep the queue closed");
     assertEquals(Arrival.KNOWN, arrive(0, 2));
     assertEquals(Arrival.DONE, arrive(1, 2));
     assertEquals(State.ACCEPTED, at(1).state);
-    assertEquals(List.of(), offsets(holdings.acknowledgeable(at(1))), "0 is still at work");
-    holdings.accept(at(0));
-    assertEquals(List.of(0L, 1L), offsets(holdings.acknowledgeable(at(0))));
+    assertEquals(List.of(), offsets(heldMessages.acknowledgeable(at(1))), "0 is still at work");
+    heldMessages.accept(at(0));
+    assertEquals(List.of(0L, 1L), offsets(heldMessages.acknowledgeable(at(0))));
   }
 
   @Test
   void anotherMessageAtTheSameOffsetIsNew() {
     handOut(1);
-    holdings.accept(at(0));
-    holdings.end(at(0));
+    heldMessages.accept(at(0));
+    heldMessages.end(at(0));
     MessageView other = Views.popped(Views.newId(), 0, 2);
-    assertEquals(Arrival.NEW, holdings.arrived(MessagePosition.of(other), other));
+    assertEquals(Arrival.NEW, heldMessages.arrived(MessagePosition.of(other), other));
   }
 
   @Test
   void nothingBehindALostOneIsAcknowledged() {
     handOut(3);
-    holdings.accept(at(0));
-    assertEquals(List.of(), offsets(holdings.lose(at(1))), "the core has it still");
-    assertEquals(List.of(0L), offsets(holdings.acknowledgeable(at(0))));
-    holdings.accept(at(2));
-    assertTrue(holdings.behindLost(at(2)));
-    assertFalse(holdings.behindLost(at(0)));
-    holdings.end(at(1));
-    holdings.end(at(0));
-    assertEquals(List.of(), offsets(holdings.acknowledgeable(at(2))), "not even when it is gone");
+    heldMessages.accept(at(0));
+    assertEquals(List.of(), offsets(heldMessages.lose(at(1))), "the core has it still");
+    assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
+    heldMessages.accept(at(2));
+    assertTrue(heldMessages.behindLost(at(2)));
+    assertFalse(heldMessages.behindLost(at(0)));
+    heldMessages.end(at(1));
+    heldMessages.end(at(0));
+    assertEquals(
+        List.of(), offsets(heldMessages.acknowledgeable(at(2))), "not even when it is gone");
   }
 
   @Test
   void whatANewHandingOutLeavesOutIsLost() {
     handOut(3);
     assertEquals(Arrival.KNOWN, arrive(0, 2));
-    assertEquals(List.of(), holdings.leftOut());
+    assertEquals(List.of(), heldMessages.leftOut());
     assertEquals(State.OUT, at(0).state);
     assertEquals(State.LOST, at(1).state);
     assertEquals(State.LOST, at(2).state);
@@ -141,21 +142,21 @@ final class HeldMessagesTest {
   @Test
   void aLostOneThatNobodySawIsForgotten() {
     assertEquals(Arrival.NEW, arrive(0, 1));
-    assertEquals(List.of(0L), offsets(holdings.lose(at(0))));
-    assertEquals(List.of(), holdings.next(10, 0));
+    assertEquals(List.of(0L), offsets(heldMessages.lose(at(0))));
+    assertEquals(List.of(), heldMessages.next(10, 0));
     assertEquals(Arrival.NEW, arrive(0, 2));
-    assertEquals(1, holdings.next(10, 0).size());
+    assertEquals(1, heldMessages.next(10, 0).size());
   }
 
   @Test
   void aReleasedOneWaitsForItsTime() {
     handOut(2);
     RocketDelivery first = Objects.requireNonNull(at(0).delivery);
-    holdings.release(at(0), 500);
-    assertNull(holdings.out(first), "it is settled");
-    assertEquals(List.of(), holdings.next(10, 499));
-    assertEquals(1, holdings.untilReady(499));
-    List<Held> again = holdings.next(10, 500);
+    heldMessages.release(at(0), 500);
+    assertNull(heldMessages.out(first), "it is settled");
+    assertEquals(List.of(), heldMessages.next(10, 499));
+    assertEquals(1, heldMessages.untilReady(499));
+    List<Held> again = heldMessages.next(10, 500);
     assertEquals(List.of(0L), offsets(again));
     assertEquals(2, again.get(0).attempt);
   }
@@ -164,14 +165,14 @@ final class HeldMessagesTest {
   void attemptsDoNotFallWhenTheBrokerCountsLess() {
     handOut(1);
     for (int i = 0; i < 4; i++) {
-      holdings.release(at(0), 0);
-      assertEquals(1, holdings.next(1, 0).size());
+      heldMessages.release(at(0), 0);
+      assertEquals(1, heldMessages.next(1, 0).size());
     }
-    holdings.release(at(0), 0);
+    heldMessages.release(at(0), 0);
     assertEquals(6, at(0).attempt);
-    assertEquals(List.of(0L), offsets(holdings.lose(at(0))));
+    assertEquals(List.of(0L), offsets(heldMessages.lose(at(0))));
     MessageView again = Views.popped(ids.get(0), 0, 2, 2);
-    assertEquals(Arrival.NEW, holdings.arrived(MessagePosition.of(again), again));
+    assertEquals(Arrival.NEW, heldMessages.arrived(MessagePosition.of(again), again));
     assertEquals(7, at(0).attempt);
   }
 
@@ -179,12 +180,12 @@ final class HeldMessagesTest {
   void outsideOrderEachIsAcknowledgedByItself() {
     MessageView plain = Views.of(message());
     MessageView other = Views.of(message());
-    holdings.arrived(MessagePosition.of(plain), plain);
-    holdings.arrived(MessagePosition.of(other), other);
-    assertEquals(2, holdings.next(10, 0).size());
-    Held later = Objects.requireNonNull(holdings.at(MessagePosition.of(other).place()));
-    holdings.accept(later);
-    assertEquals(List.of(later), holdings.acknowledgeable(later));
+    heldMessages.arrived(MessagePosition.of(plain), plain);
+    heldMessages.arrived(MessagePosition.of(other), other);
+    assertEquals(2, heldMessages.next(10, 0).size());
+    Held later = Objects.requireNonNull(heldMessages.at(MessagePosition.of(other).place()));
+    heldMessages.accept(later);
+    assertEquals(List.of(later), heldMessages.acknowledgeable(later));
   }
 
   private static Message message() {

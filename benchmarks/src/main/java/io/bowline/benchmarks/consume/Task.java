@@ -9,7 +9,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** The task of a reader: read a topic as a group. Thread-safe. */
 final class Task {
-  private static final long LOOK_AGAIN = Duration.ofNanos(200_000).toNanos();
+  private static final long CHECK_INTERVAL_NANOS = Duration.ofNanos(200_000).toNanos();
 
   /** The topic and the group. */
   final Place place;
@@ -65,7 +65,7 @@ final class Task {
         throw new IllegalStateException(
             "%d of %d messages of %s were handled".formatted(handled.sum(), messages, place));
       }
-      LockSupport.parkNanos(LOOK_AGAIN);
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
 }

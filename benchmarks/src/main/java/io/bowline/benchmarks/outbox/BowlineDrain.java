@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** One relay of Bowline with default settings. */
 final class BowlineDrain implements Drain {
   private static final int AT_ONCE = 500;
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final String WAITING = "select 1 from bowline_outbox limit 1";
 
   private final Place place;
@@ -50,7 +50,7 @@ final class BowlineDrain implements Drain {
   public void drain(int messages) throws Exception {
     relay = OutboxRelay.of(outbox, place.bowline().producer(topic)).metrics(metrics).start();
     while (metrics.get("bowline.outbox.sent").counter().count() < messages) {
-      LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
     place.awaitNone(WAITING);
   }

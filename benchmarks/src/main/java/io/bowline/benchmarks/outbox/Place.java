@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class Place implements AutoCloseable {
   static final int LANES = 8;
   private static final int CONNECTIONS = 16;
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final BrokerServer postgres =
       LocalPostgres.startNew("fsync=on", "shared_buffers=128MB", "max_wal_size=4GB");
@@ -115,7 +115,7 @@ final class Place implements AutoCloseable {
     try (Connection connection = pool.getConnection();
         Statement statement = connection.createStatement()) {
       while (any(statement, sql)) {
-        LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+        LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
       }
     }
   }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Counts the outcomes of one contestant. Thread-safe. */
 final class Tally {
-  private static final long LOOK_AGAIN = Duration.ofNanos(100_000).toNanos();
+  private static final long CHECK_INTERVAL_NANOS = Duration.ofNanos(100_000).toNanos();
 
   private final LongAdder confirmed = new LongAdder();
   private final LongAdder failed = new LongAdder();
@@ -46,7 +46,7 @@ final class Tally {
   void await(long wanted, Duration longest) {
     long end = System.nanoTime() + longest.toNanos();
     while (outcomes() < wanted && System.nanoTime() < end) {
-      LockSupport.parkNanos(LOOK_AGAIN);
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
     if (outcomes() != wanted || failed.sum() > 0) {
       throw new IllegalStateException(

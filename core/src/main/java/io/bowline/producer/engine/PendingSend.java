@@ -123,14 +123,14 @@ public final class PendingSend implements SendCallback {
   @Override
   public void confirmed(Receipt stored) {
     LaneSender by = Objects.requireNonNull(lane);
-    by.out.confirmed(by, this, 1, stored);
+    by.dispatcher.confirmed(by, this, 1, stored);
   }
 
   /** The transport reports the first attempt as failed. */
   @Override
   public void failed(TransportException why) {
     LaneSender by = Objects.requireNonNull(lane);
-    by.out.failed(by, this, 1, why);
+    by.dispatcher.failed(by, this, 1, why);
   }
 
   /** Sets the observation of this send. */

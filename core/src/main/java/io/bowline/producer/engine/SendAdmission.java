@@ -16,7 +16,7 @@ final class SendAdmission {
    * How often a caller that waits for a blocked broker checks whether the producer was closed: 100
    * ms.
    */
-  private static final Duration LOOK = Duration.ofMillis(100);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
   private final BrokerState broker;
   private final SendWindow window;
@@ -72,8 +72,8 @@ final class SendAdmission {
   private boolean awaitBroker(long start) throws InterruptedException {
     while (!window.closed()) {
       Duration left = left(start);
-      boolean last = left.compareTo(LOOK) <= 0;
-      if (broker.awaitUnblocked(last ? left : LOOK)) {
+      boolean last = left.compareTo(CHECK_INTERVAL) <= 0;
+      if (broker.awaitUnblocked(last ? left : CHECK_INTERVAL)) {
         return true;
       }
       if (last) {

@@ -58,8 +58,8 @@ public final class SendEngine implements ReliableProducer {
   private final SteadyClock clock;
   private final SendThreads threads;
   private final SendMeters meters;
-  private final SendFactory naming;
-  private final SendAdmission entrance;
+  private final SendFactory factory;
+  private final SendAdmission admission;
   private final SendOutcomes outcomes;
   private final TopicLanes topics;
   private final SendProgress progress;
@@ -79,7 +79,7 @@ public final class SendEngine implements ReliableProducer {
     SendWindow window = new SendWindow(settings.window());
     meters.inFlight(window::messages, window::bytes);
     meters.window(settings.window().messages(), settings.window().bytes());
-    entrance = new SendAdmission(broker.state(), window, clock, settings, meters);
+    admission = new SendAdmission(broker.state(), window, clock, settings, meters);
     outcomes =
         new SendOutcomes(
             window,
@@ -87,22 +87,23 @@ public final class SendEngine implements ReliableProducer {
             clock,
             meters);
     SendContext.Sender sender = new SendContext.Sender(broker.system(), settings.source());
-    naming =
+    factory =
         new SendFactory(
             settings, clock, new SendObservations(broker.telemetry(), sender), outcomes);
     this.instance = instance;
     Transport transport = broker.transport();
-    SendDispatcher handOver = new SendDispatcher(broker, new Stamping(instance), outcomes, threads);
+    SendDispatcher dispatcher =
+        new SendDispatcher(broker, new Stamping(instance), outcomes, threads);
     boolean pipelined =
         transport.keepsStrictOrder()
             || (settings.order() == Order.PIPELINED && transport.keepsPipelinedOrder());
     KeySequences sequences = settings.sequences();
     KeyOptions keys = new KeyOptions(pipelined ? Integer.MAX_VALUE : 1, sequences != null);
-    topics = new TopicLanes(transport, handOver, threads, keys);
+    topics = new TopicLanes(transport, dispatcher, threads, keys);
     sequencing =
         sequences == null
             ? null
-            : new KeySequencer(sequences, settings.source(), entrance, this::reject);
+            : new KeySequencer(sequences, settings.source(), admission, this::reject);
     progress = new SendProgress(settings, instance.epoch(), topics, threads, clock);
     progress.start();
     log.info("Producer {} opened, epoch {}", instance.source(), Long.toHexString(instance.epoch()));
@@ -110,7 +111,7 @@ public final class SendEngine implements ReliableProducer {
 
   @Override
   public CompletableFuture<Receipt> send(Message message) {
-    PendingSend send = naming.named(message);
+    PendingSend send = factory.named(message);
     if (send.failure == null) {
       enter(send, send.began);
     }
@@ -120,7 +121,7 @@ public final class SendEngine implements ReliableProducer {
   @Override
   public CompletableFuture<BatchResult> sendAll(List<Message> messages) {
     long start = clock.nanos();
-    List<PendingSend> sends = naming.named(messages, start);
+    List<PendingSend> sends = factory.named(messages, start);
     List<PendingSend> run = new ArrayList<>();
     boolean room = true;
     for (PendingSend send : sends) {
@@ -144,7 +145,7 @@ public final class SendEngine implements ReliableProducer {
    * together.
    */
   private boolean join(List<PendingSend> run, PendingSend send, long start, KeySequencer numbers) {
-    if (run.size() == KeySequences.MOST_AT_ONCE || !entrance.enterNow(send.size)) {
+    if (run.size() == KeySequences.MOST_AT_ONCE || !admission.enterNow(send.size)) {
       boolean offered =
           numbers.offer(run, start); // its messages hold the room that this one waits for
       run.clear();
@@ -189,7 +190,7 @@ public final class SendEngine implements ReliableProducer {
   private boolean awaitRoom(PendingSend send, long start) {
     String refusal;
     try {
-      refusal = entrance.enter(send.size, start);
+      refusal = admission.enter(send.size, start);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       refusal = INTERRUPTED;
@@ -216,7 +217,7 @@ public final class SendEngine implements ReliableProducer {
   private @Nullable LaneSender laneOf(PendingSend send, long start) {
     try {
       LaneSender known = topics.known(send);
-      return known == null ? topics.find(send, entrance.left(start)) : known;
+      return known == null ? topics.find(send, admission.left(start)) : known;
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       reject(send, INTERRUPTED, null);

@@ -22,7 +22,7 @@ final class SendFuture extends CompletableFuture<Receipt> {
   private static final VarHandle WAITER = waiterHandle();
 
   /** How often a waiting thread checks for a completion that it missed, in nanoseconds: 1 s. */
-  private static final long LOOK_NANOS = 1_000_000_000L;
+  private static final long CHECK_INTERVAL_NANOS = 1_000_000_000L;
 
   /** Null after completion, so that a future that is kept does not keep its message in memory. */
   private @Nullable PendingSend send;
@@ -108,7 +108,7 @@ final class SendFuture extends CompletableFuture<Receipt> {
     long start = System.nanoTime();
     long left = nanos;
     while (!ended && !isDone() && left > 0 && !me.isInterrupted()) {
-      LockSupport.parkNanos(this, Math.min(left, LOOK_NANOS));
+      LockSupport.parkNanos(this, Math.min(left, CHECK_INTERVAL_NANOS));
       left = nanos - (System.nanoTime() - start);
     }
     waiter =

@@ -25,7 +25,7 @@ public final class SendWindow {
   private static final long BYTES = ONE_MESSAGE - 1;
 
   /** How often a waiting thread checks for room: every millisecond. */
-  private static final long LOOK_NANOS = 1_000_000;
+  private static final long CHECK_INTERVAL_NANOS = 1_000_000;
 
   private static final long CLOSED = Long.MIN_VALUE;
 
@@ -113,7 +113,7 @@ public final class SendWindow {
       counts.incrementAndGet(WAITING);
       Entry entry = tryEnter(size);
       while (entry == Entry.FULL && left > 0) {
-        long slept = Math.min(left, LOOK_NANOS);
+        long slept = Math.min(left, CHECK_INTERVAL_NANOS);
         left -= slept - Math.min(slept, Math.max(0, changed.awaitNanos(slept)));
         entry = tryEnter(size);
       }
@@ -187,7 +187,7 @@ public final class SendWindow {
     try {
       counts.incrementAndGet(WAITING);
       while (messages() > 0 && left > 0) {
-        long slept = Math.min(left, LOOK_NANOS);
+        long slept = Math.min(left, CHECK_INTERVAL_NANOS);
         left -= slept - Math.max(0, changed.awaitNanos(slept));
       }
     } catch (InterruptedException interrupted) {

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 /** A member of a group. Settlements are sent with the next poll, as with a real broker. */
 final class MemorySubscription implements Subscription {
   /** The longest wait before leases and delays are checked again. */
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final MemoryTransport transport;
   private final InMemoryBroker broker;
@@ -74,7 +74,7 @@ final class MemorySubscription implements Subscription {
           List<MemoryDelivery> taken = broker.reachable() ? take(max) : List.of();
           long left = deadline - System.nanoTime();
           if (taken.isEmpty() && left > 0) {
-            awaitChange(Math.min(left, LOOK_AGAIN_NANOS));
+            awaitChange(Math.min(left, CHECK_INTERVAL_NANOS));
           }
           return taken;
         });

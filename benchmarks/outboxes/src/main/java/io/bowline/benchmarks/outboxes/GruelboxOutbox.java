@@ -26,7 +26,7 @@ public final class GruelboxOutbox implements AutoCloseable {
   private static final int AT_ONCE = 500;
   private static final int FLUSHED_AT_ONCE = 4_096;
   private static final Duration NOT_AGAIN = Duration.ofMinutes(30);
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final HikariDataSource pool;
   private final Sends sends;
@@ -84,7 +84,7 @@ public final class GruelboxOutbox implements AutoCloseable {
       Thread.onSpinWait();
     }
     while (sends.sent() < messages || isAny()) {
-      LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
 

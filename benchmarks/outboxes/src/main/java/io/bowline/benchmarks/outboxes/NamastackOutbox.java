@@ -23,7 +23,7 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
 
 /** Namastack Outbox in its own Spring Boot application, configured for speed. */
 public final class NamastackOutbox implements AutoCloseable {
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final String BEGUN = "begun";
 
   private final CountDownLatch begun = new CountDownLatch(1);
@@ -112,7 +112,7 @@ public final class NamastackOutbox implements AutoCloseable {
     }
     application.getBean(PlatformTransactionManager.class).commit(filled);
     while (sends.sent() < messages || isAny()) {
-      LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
 

@@ -16,7 +16,7 @@ import java.util.Map;
  */
 public final class HeldBacklog {
   /** The most messages whose keys are counted, so that a check stays short. */
-  private static final int MOST_LOOKED = 10_000;
+  private static final int MAX_SCANNED = 10_000;
 
   private final boolean counts;
   private volatile Seen seen = new Seen(Map.of(), 0, 0, WorkSum.ZERO);
@@ -68,7 +68,7 @@ public final class HeldBacklog {
     for (LaneMessages lane : held.all()) {
       atWork += lane.running();
       for (InFlightMessage inFlight = lane.oldest();
-          inFlight != null && looked < MOST_LOOKED;
+          inFlight != null && looked < MAX_SCANNED;
           inFlight = inFlight.next) {
         looked++;
         String key = inFlight.delivery.key();

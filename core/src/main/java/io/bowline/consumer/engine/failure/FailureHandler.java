@@ -29,7 +29,7 @@ public final class FailureHandler {
   private static final Logger log = LoggerFactory.getLogger(FailureHandler.class);
 
   /** How often a message that would go to the dead letters checks whether a pause has ended. */
-  private static final Duration PAUSED_LOOK = Duration.ofMillis(250);
+  private static final Duration PAUSE_CHECK_INTERVAL = Duration.ofMillis(250);
 
   private final KeyScheduler scheduler;
   private final HandlerThreads threads;
@@ -145,7 +145,7 @@ public final class FailureHandler {
       scheduler.takeApart(queue);
       threads.execute(() -> steps.run(queue));
     } else if (rules.watch().gate().isPaused()) {
-      pause(queue, inFlight, PAUSED_LOOK);
+      pause(queue, inFlight, PAUSE_CHECK_INTERVAL);
     } else if (inFlight.begin()) {
       inFlight.failedLast = true; // it counts among the dead letters
       deadLetter(queue, inFlight, new KeyParked(first));

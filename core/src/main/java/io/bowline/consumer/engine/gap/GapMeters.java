@@ -33,7 +33,7 @@ public final class GapMeters {
   private final @Nullable MeterSet meters;
   private final Tags tags;
   private final Map<State, Counter> numbers = new EnumMap<>(State.class);
-  private final Map<Sight, Counter> sights = new EnumMap<>(Sight.class);
+  private final Map<Sight, Counter> counters = new EnumMap<>(Sight.class);
   private final @Nullable Counter garbled;
 
   private GapMeters() {
@@ -55,7 +55,7 @@ public final class GapMeters {
     for (Sight sight : COUNTED) {
       String what = "Messages whose numbers are not simply the next ones of their lanes";
       String seen = sight.name().toLowerCase(Locale.ROOT).replace('_', ' ');
-      sights.put(sight, counter("bowline.consumer.numbers", what, tags.and("seen", seen)));
+      counters.put(sight, counter("bowline.consumer.numbers", what, tags.and("seen", seen)));
     }
     garbled =
         counter("bowline.consumer.stamps.garbled", "Messages whose stamp cannot be read", tags);
@@ -100,7 +100,7 @@ public final class GapMeters {
 
   /** A message arrived. */
   void saw(Sight sight) {
-    Counter counter = meters == null ? null : sights.get(sight);
+    Counter counter = meters == null ? null : counters.get(sight);
     if (counter != null) {
       counter.increment();
     }

@@ -37,7 +37,7 @@ public final class GapTracker {
   private static final long LISTEN_AGAIN_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** How often to check whether lanes with open gaps have moved to another member: 1 s. */
-  private static final long LOOK_EVERY_MILLIS = 1_000;
+  private static final long CHECK_INTERVAL_MILLIS = 1_000;
 
   private final ConsumerSettings settings;
   private final SteadyClock clock;
@@ -183,7 +183,7 @@ public final class GapTracker {
         reporter.report(gap);
       }
     }
-    if (turns != null && !view.gaps().isEmpty() && moment - lookedAt >= LOOK_EVERY_MILLIS) {
+    if (turns != null && !view.gaps().isEmpty() && moment - lookedAt >= CHECK_INTERVAL_MILLIS) {
       lookedAt = moment;
       lookAfter(turns);
     }

@@ -28,7 +28,7 @@ public final class Gate {
   private static final long SHORTEST_WAIT = Duration.ofMillis(1).toNanos();
 
   /** How often to check whether the probe still exists. */
-  private static final long PROBE_LOOK = Duration.ofSeconds(1).toNanos();
+  private static final long PROBE_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final String who;
   private final Admission admission;
@@ -151,7 +151,7 @@ public final class Gate {
   private void wakeInTime() {
     long wait = admission.untilNext(nanos.getAsLong());
     if (wait == Admission.UNKNOWN_WAIT && probe != null) {
-      wait = PROBE_LOOK;
+      wait = PROBE_CHECK_NANOS;
     }
     if (wait == Admission.UNKNOWN_WAIT) {
       return;

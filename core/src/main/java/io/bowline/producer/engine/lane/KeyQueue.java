@@ -116,7 +116,7 @@ public final class KeyQueue {
   }
 
   /**
-   * Assigns the next number to a message that starts, or keeps the one that a store drew for it.
+   * Assigns the next number to a message that starts, or keeps the one that a store assigned to it.
    */
   public void begins(PendingSend send) {
     KeyNumber number = send.again ? again(send.number) : next(send);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LaneSender implements UnconfirmedNumbers.Settling {
   private final LaneId laneId;
-  public final SendDispatcher out;
+  public final SendDispatcher dispatcher;
   private final KeyQueues queues;
   private final LaneChain chain;
   private final Digest digests;
@@ -39,13 +39,13 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   /** The same, for threads without the lock. */
   private volatile int seenAwaiting;
 
-  LaneSender(LaneId laneId, SendDispatcher out, KeyQueues queues) {
+  LaneSender(LaneId laneId, SendDispatcher dispatcher, KeyQueues queues) {
     this.laneId = laneId;
-    this.out = out;
+    this.dispatcher = dispatcher;
     this.queues = queues;
-    this.chain = new LaneChain(laneId.lane(), out.stamping.previousEpoch());
+    this.chain = new LaneChain(laneId.lane(), dispatcher.stamping.previousEpoch());
     this.digests = new Digest(laneId.topic());
-    this.watermarks = new LaneWatermarks(laneId, this, chain, out);
+    this.watermarks = new LaneWatermarks(laneId, this, chain, dispatcher);
   }
 
   /** Locks, and applies confirms that arrived. */
@@ -84,10 +84,10 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   public void confirmed(KeyQueue queue, long keyNumber) {
     queue.answered();
     if (queue.confirmed(keyNumber)) {
-      out.reordered(laneId.topic(), "", keyNumber);
+      dispatcher.reordered(laneId.topic(), "", keyNumber);
     }
     if (queue.awaitsAnswers) {
-      sendNext(queue, out.clock.nanos());
+      sendNext(queue, dispatcher.clock.nanos());
     }
   }
 
@@ -96,7 +96,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     chain.announced(send);
     stored(send, send.queue);
     if (send.queue != null) {
-      sendNext(send.queue, out.clock.nanos());
+      sendNext(send.queue, dispatcher.clock.nanos());
     }
   }
 
@@ -110,7 +110,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       if (!send.unresolved) {
         return;
       }
-      long now = out.clock.nanos();
+      long now = dispatcher.clock.nanos();
       send.attempts.accepted(now);
       KeyQueue queue = send.key == null ? null : queues.queue(send.key);
       send.queue = queue;
@@ -150,20 +150,20 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       queue.begins(send);
     }
     send.laneNumber = chain.begin(send);
-    send.outgoing = out.stamping.stamped(send, laneId, stamp);
+    send.outgoing = dispatcher.stamping.stamped(send, laneId, stamp);
     handOver(send, now);
   }
 
   private void reject(PendingSend send, Reason reason) {
     send.state = State.OVER;
-    out.outcomes.failed(send, send.failure(Outcome.REJECTED, reason.why, null));
+    dispatcher.outcomes.failed(send, send.failure(Outcome.REJECTED, reason.why, null));
   }
 
   private void handOver(PendingSend send, long now) {
     int attempt = send.attempts.tried();
     send.state = State.IN_FLIGHT;
     send.tryBegan = now;
-    out.give(this, send, attempt);
+    dispatcher.give(this, send, attempt);
   }
 
   /**
@@ -173,7 +173,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   private void resend(KeyQueue queue) {
     enter();
     try {
-      long now = out.clock.nanos();
+      long now = dispatcher.clock.nanos();
       for (PendingSend send : queue.resend()) {
         if (queue.hasUnhandledFailure()) {
           // An earlier one failed again at once, and must not be overtaken.
@@ -193,7 +193,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     enter();
     try {
       if (unkeyed.state == State.FAILED) {
-        tryAgain(unkeyed, out.clock.nanos());
+        tryAgain(unkeyed, dispatcher.clock.nanos());
       }
     } finally {
       leave();
@@ -218,7 +218,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
    */
   boolean confirmedAtOnce(PendingSend send, int attempt, Receipt receipt) {
     if (attempt == 1 && chain.confirmedInOrder(send)) {
-      out.outcomes.confirmed(send, receipt);
+      dispatcher.outcomes.confirmed(send, receipt);
       if (seenAwaiting > 0 && !lock.isHeldByCurrentThread()) {
         settleSoon();
       }
@@ -246,7 +246,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       settle();
       leave();
     } else {
-      out.soon(
+      dispatcher.soon(
           () -> {
             enter();
             leave();
@@ -268,9 +268,9 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       chain.confirmed(send);
       stored(send, queue);
     }
-    out.outcomes.confirmed(send, receipt);
+    dispatcher.outcomes.confirmed(send, receipt);
     if (queue != null) {
-      sendNext(queue, out.clock.nanos());
+      sendNext(queue, dispatcher.clock.nanos());
     }
   }
 
@@ -283,7 +283,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
         queue.recovered(send);
       }
       if (send.keyNumber != null && queue.confirmed(send.keyNumber) && !send.again) {
-        out.reordered(laneId.topic(), send.id, send.number);
+        dispatcher.reordered(laneId.topic(), send.id, send.number);
       }
     }
     send.state = State.OVER;
@@ -314,7 +314,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       KeyQueue queue = send.queue;
       if (queue != null) {
         queue.failureHandled();
-        sendNext(queue, out.clock.nanos());
+        sendNext(queue, dispatcher.clock.nanos());
       }
     } finally {
       leave();
@@ -328,18 +328,18 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       if (send.state != State.IN_FLIGHT || chain.isOver(send) || attempt != send.attempts.count()) {
         return;
       }
-      long now = out.clock.nanos();
+      long now = dispatcher.clock.nanos();
       KeyQueue queue = send.queue;
-      Next next = send.attempts.failed(failure.verdict(), now, out.random);
+      Next next = send.attempts.failed(failure.verdict(), now, dispatcher.random);
       if (queue != null) {
         queue.answered();
       }
       if (next instanceof Next.TryAgain later) {
         send.state = State.FAILED;
         chain.failed(send);
-        out.retrying(send, failure);
+        dispatcher.retrying(send, failure);
         if (queue == null) {
-          out.threads.again(later.delay(), () -> resend(send));
+          dispatcher.threads.again(later.delay(), () -> resend(send));
         } else {
           queue.failed(send, later.delay());
         }
@@ -358,7 +358,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   private void sendNext(KeyQueue queue, long now) {
     long delay = queue.planResend();
     if (delay >= 0) {
-      out.threads.again(delay, () -> resend(queue));
+      dispatcher.threads.again(delay, () -> resend(queue));
     }
     advance(queue, now);
     note(queue);
@@ -389,7 +389,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   private void giveUp(
       PendingSend send, Outcome outcome, Reason reason, @Nullable TransportException failure) {
     send.state = State.OVER;
-    out.outcomes.failed(send, send.failure(outcome, reason.why, failure));
+    dispatcher.outcomes.failed(send, send.failure(outcome, reason.why, failure));
     KeyQueue queue = send.queue;
     chain.givenUp(send, outcome);
     if (queue != null) {

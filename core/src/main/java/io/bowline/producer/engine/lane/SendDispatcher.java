@@ -133,12 +133,12 @@ public final class SendDispatcher {
       implements SendCallback {
     @Override
     public void confirmed(Receipt receipt) {
-      lane.out.confirmed(lane, send, attempt, receipt);
+      lane.dispatcher.confirmed(lane, send, attempt, receipt);
     }
 
     @Override
     public void failed(TransportException failure) {
-      lane.out.failed(lane, send, attempt, failure);
+      lane.dispatcher.failed(lane, send, attempt, failure);
     }
   }
 

@@ -38,7 +38,7 @@ public final class TopicLanes {
   private static final long RECOUNT_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Transport transport;
-  private final SendDispatcher out;
+  private final SendDispatcher dispatcher;
   private final SendThreads threads;
   private final KeyOptions keys;
   private final Map<String, CompletableFuture<Topic>> topics = new ConcurrentHashMap<>();
@@ -48,12 +48,13 @@ public final class TopicLanes {
 
   private record Topic(LaneSender[] lanes, AtomicInteger turn) {}
 
-  public TopicLanes(Transport transport, SendDispatcher out, SendThreads threads, KeyOptions keys) {
+  public TopicLanes(
+      Transport transport, SendDispatcher dispatcher, SendThreads threads, KeyOptions keys) {
     this.keys = keys;
     this.transport = transport;
-    this.out = out;
+    this.dispatcher = dispatcher;
     this.threads = threads;
-    out.whenNotStored(this::recount);
+    dispatcher.whenNotStored(this::recount);
   }
 
   /** The lane of a message, if its topic is known: by its key, or in rotation without one. */
@@ -176,7 +177,7 @@ public final class TopicLanes {
     LaneSender[] lanes = new LaneSender[count];
     for (int lane = 0; lane < count; lane++) {
       KeyQueues queues = new KeyQueues(Math.max(1, MAX_KEYS / count), keys);
-      lanes[lane] = new LaneSender(new LaneId(name, lane), out, queues);
+      lanes[lane] = new LaneSender(new LaneId(name, lane), dispatcher, queues);
     }
     return new Topic(lanes, new AtomicInteger());
   }

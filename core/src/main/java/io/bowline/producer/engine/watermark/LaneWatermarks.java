@@ -20,14 +20,14 @@ public final class LaneWatermarks {
   final LaneId id;
   private final LaneSender lane;
   private final LaneChain chain;
-  private final SendDispatcher out;
+  private final SendDispatcher dispatcher;
   private final WatermarkSchedule marks = new WatermarkSchedule();
 
-  public LaneWatermarks(LaneId id, LaneSender lane, LaneChain chain, SendDispatcher out) {
+  public LaneWatermarks(LaneId id, LaneSender lane, LaneChain chain, SendDispatcher dispatcher) {
     this.id = id;
     this.lane = lane;
     this.chain = chain;
-    this.out = out;
+    this.dispatcher = dispatcher;
   }
 
   /** Hands over a watermark if one is due. */
@@ -35,7 +35,7 @@ public final class LaneWatermarks {
     lane.enter();
     try {
       LaneNumber number = chain.watermark();
-      if (number != null && marks.begins(number, pace, out.clock.nanos())) {
+      if (number != null && marks.begins(number, pace, dispatcher.clock.nanos())) {
         var unused = give(number, pace, false);
       }
     } finally {
@@ -66,14 +66,14 @@ public final class LaneWatermarks {
   }
 
   private CompletableFuture<Void> give(LaneNumber number, Pace pace, boolean last) {
-    return out.mark(
+    return dispatcher.mark(
         id,
         source ->
             new Watermark(
                 source.name(),
                 source.epoch(),
                 number,
-                out.clock.millis(),
+                dispatcher.clock.millis(),
                 pace.withinMillis(),
                 last),
         stored -> ended(number, stored));
