@@ -21,26 +21,38 @@ final class BareKafka implements Contestant {
   /** A header as large as Bowline's stamp. */
   private static final int HEADER_BYTES = 110;
 
+  /** As large as the same fields would be in binary form. */
+  private static final int SHORT_HEADER_BYTES = 50;
+
   private final KafkaProducer<String, byte[]> producer;
   private final Window window;
   private final Tally tally;
-  private final boolean header;
+  private final int headerBytes;
   private final @Nullable Completions completions;
 
   /** The optional extras. */
   enum With {
-    NOTHING,
-    HEADER,
-    FUTURE,
-    HEADER_AND_FUTURE
+    NOTHING(0, false),
+    HEADER(HEADER_BYTES, false),
+    FUTURE(0, true),
+    HEADER_AND_FUTURE(HEADER_BYTES, true),
+    SHORT_HEADER_AND_FUTURE(SHORT_HEADER_BYTES, true);
+
+    private final int headerBytes;
+    private final boolean future;
+
+    With(int headerBytes, boolean future) {
+      this.headerBytes = headerBytes;
+      this.future = future;
+    }
   }
 
   private BareKafka(Map<String, Object> settings, int window, With with, Tally tally) {
     this.producer = new KafkaProducer<>(settings);
     this.window = new Window(window);
     this.tally = tally;
-    this.header = with == With.HEADER || with == With.HEADER_AND_FUTURE;
-    this.completions = with == With.NOTHING || with == With.HEADER ? null : new Completions();
+    this.headerBytes = with.headerBytes;
+    this.completions = with.future ? new Completions() : null;
   }
 
   static Opener opener(String hosts, int lingerMillis, int window, With with) {
@@ -71,8 +83,8 @@ final class BareKafka implements Contestant {
             }
             : future(completions, size);
     ProducerRecord<String, byte[]> record = new ProducerRecord<>(topic, key, body);
-    if (header) {
-      record.headers().add("bowline-stamp", new byte[HEADER_BYTES]);
+    if (headerBytes > 0) {
+      record.headers().add("bowline-stamp", new byte[headerBytes]);
     }
     var unused = producer.send(record, answered);
   }

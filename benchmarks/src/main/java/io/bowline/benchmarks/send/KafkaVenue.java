@@ -69,6 +69,10 @@ final class KafkaVenue implements Venue {
             "bare, header and future",
             bare,
             BareKafka.opener(hosts, linger, WINDOW, With.HEADER_AND_FUTURE)),
+        new Entry(
+            "bare, short header and future",
+            bare,
+            BareKafka.opener(hosts, linger, WINDOW, With.SHORT_HEADER_AND_FUTURE)),
         new Entry("Bowline", bare, BowlineContestant.opener(lingering, WINDOW)),
         new Entry(
             "Bowline, pipelined order",
