@@ -50,7 +50,7 @@ public final class LeasedLocks implements KeyLock {
   private final Set<Lease> held = ConcurrentHashMap.newKeySet();
   private final CountDownLatch closed = new CountDownLatch(1);
   private final long renewedWithLeft;
-  private final Runnable endOfTelling;
+  private final Runnable stopListening;
   private final ScheduledExecutorService keeper = Machine.REAL.timer(LeasedLocks::daemon, true);
 
   /** Whether the last renewal failed and was logged. Used by the renewing thread. */
@@ -65,7 +65,7 @@ public final class LeasedLocks implements KeyLock {
     this.length = length;
     this.nanos = nanos;
     renewedWithLeft = LeaseMargin.usableNanos(length) - length.dividedBy(RENEWED_AFTER).toNanos();
-    endOfTelling = store.tellWhatIsOver(this::over);
+    stopListening = store.tellWhatIsOver(this::over);
   }
 
   private static Thread daemon(Runnable task) {
@@ -237,7 +237,7 @@ public final class LeasedLocks implements KeyLock {
   @Override
   public void close() {
     closed.countDown();
-    endOfTelling.run();
+    stopListening.run();
     keeper.shutdown(); // no interrupt: H2 closes its file when a writing thread is interrupted
     held.forEach(Lease::close);
   }

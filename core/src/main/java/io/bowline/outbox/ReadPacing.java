@@ -50,7 +50,7 @@ final class ReadPacing {
   private static final long AGAIN_AFTER = TimeUnit.MILLISECONDS.toNanos(100);
 
   private long progress;
-  private long inVain;
+  private long lastEmptyRead;
 
   /** The average size of the messages that were read last. */
   private long size;
@@ -64,7 +64,7 @@ final class ReadPacing {
 
   ReadPacing(long now) {
     this.progress = now;
-    this.inVain = now - AGAIN_AFTER;
+    this.lastEmptyRead = now - AGAIN_AFTER;
   }
 
   /** There may be more rows than the shared query returned. */
@@ -112,7 +112,7 @@ final class ReadPacing {
       return asked;
     }
     int most = now - progress > STUCK_AFTER ? MOST_KNOWN : FEW;
-    boolean due = now - inVain >= AGAIN_AFTER * (1 + queue.bytes() / LARGE);
+    boolean due = now - lastEmptyRead >= AGAIN_AFTER * (1 + queue.bytes() / LARGE);
     return asked && due && !full && queue.size() <= most && queue.bytes() < MOST_BYTES;
   }
 
@@ -152,7 +152,7 @@ final class ReadPacing {
       progress = now;
       asked = true; // there may be more behind them
     } else {
-      inVain = now;
+      lastEmptyRead = now;
     }
   }
 }

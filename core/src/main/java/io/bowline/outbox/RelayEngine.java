@@ -56,8 +56,8 @@ final class RelayEngine {
   private final SteadyClock clock = new SteadyClock(Clock.systemUTC());
   private final ExecutorService turns;
   private final ScheduledExecutorService keeper;
-  private final ExecutorService asker;
-  private final BlockingQueue<Boolean> bell = new ArrayBlockingQueue<>(1);
+  private final ExecutorService reader;
+  private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
   private final OutboxMeters meters;
   private final RelayWork work;
   private final List<RelayLane> lanes = new ArrayList<>();
@@ -75,7 +75,7 @@ final class RelayEngine {
     this.warnAfter = settings.warnAfter;
     this.turns = Executors.newFixedThreadPool(settings.threads, named("lane"));
     this.keeper = Machine.REAL.timer(named("leases"), true);
-    this.asker = Executors.newSingleThreadExecutor(named("asker"));
+    this.reader = Executors.newSingleThreadExecutor(named("asker"));
     this.meters = new OutboxMeters(settings.registry, store.name());
     this.work = new RelayWork(settings, producer, numbers, clock, turns, meters);
     for (int lane = 0; lane < store.lanes(); lane++) {
@@ -95,15 +95,15 @@ final class RelayEngine {
     meters.shows("rows", "messages", () -> pending.rows());
     meters.shows("oldest", "seconds", () -> pending.oldest().toMillis() / 1_000.0);
     meters.shows("keys.parked", "keys", () -> pending.parked());
-    listening = store.listen(this::ring);
+    listening = store.listen(this::wake);
     long every = lease.dividedBy(BEATS).toNanos();
     var unused = keeper.scheduleWithFixedDelay(this::beat, 0, every, TimeUnit.NANOSECONDS);
-    asker.execute(this::askOn);
+    reader.execute(this::readLoop);
     log.info("Relay {} of outbox {} started", relay, store.name());
   }
 
-  private void ring() {
-    bell.offer(true);
+  private void wake() {
+    wakeUps.offer(true);
   }
 
   // Leases.
@@ -160,7 +160,7 @@ final class RelayEngine {
       taken.forEach(lent -> lanes.get(lent.lane()).granted(lent));
       if (!taken.isEmpty()) {
         log.info("Relay {} took {} lanes of outbox {}", relay, taken.size(), store.name());
-        ring();
+        wake();
       }
     }
     for (RelayLane lane : lanes.stream().filter(RelayLane::stays).limit(share.give()).toList()) {
@@ -174,14 +174,14 @@ final class RelayEngine {
 
   // Messages.
 
-  private void askOn() {
+  private void readLoop() {
     PollPace pace = new PollPace();
     long count = clock.nanos();
     while (!closing) {
       long begun = clock.nanos();
       boolean found = false;
       try {
-        found = ask();
+        found = readOnce();
         if (clock.nanos() - count >= 0) {
           count = clock.nanos() + COUNTED_NANOS;
           pending = store.pending();
@@ -194,7 +194,7 @@ final class RelayEngine {
       }
       long pause = pace.after(found);
       boolean busy = lanes.stream().anyMatch(RelayLane::isBusy);
-      if (rung(busy ? Math.min(BUSY_MILLIS, pause) : pause)) {
+      if (awaitWakeUp(busy ? Math.min(BUSY_MILLIS, pause) : pause)) {
         pace.expected();
         LockSupport.parkNanos(begun + LEAST_PAUSE_NANOS - clock.nanos());
       }
@@ -208,13 +208,13 @@ final class RelayEngine {
     log.info("Relay {} of outbox {} retries everything now", relay, store.name());
     producer.retryNow();
     lanes.forEach(RelayLane::retryNow);
-    ring();
+    wake();
     keeper.execute(this::beat);
   }
 
-  private boolean rung(long millis) {
+  private boolean awaitWakeUp(long millis) {
     try {
-      return bell.poll(millis, TimeUnit.MILLISECONDS) != null;
+      return wakeUps.poll(millis, TimeUnit.MILLISECONDS) != null;
     } catch (InterruptedException ended) {
       Thread.currentThread().interrupt();
       closing = true;
@@ -222,7 +222,7 @@ final class RelayEngine {
     }
   }
 
-  private boolean ask() {
+  private boolean readOnce() {
     if (held() == 0) {
       return false;
     }
@@ -255,7 +255,7 @@ final class RelayEngine {
     if (listening != null) {
       listening.close();
     }
-    ring();
+    wake();
     boolean all = left(timeout);
     long end = begun + timeout.toNanos();
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
@@ -263,10 +263,10 @@ final class RelayEngine {
     awaitEnd(keeper, end); // so that no running renewal takes a lane after all were returned
     producer.close(Duration.ofNanos(Math.max(0, end - clock.nanos())));
     turns.shutdown();
-    asker.shutdown();
+    reader.shutdown();
     leave();
     awaitEnd(turns, end);
-    awaitEnd(asker, end);
+    awaitEnd(reader, end);
     meters.close();
     log.info("Relay {} of outbox {} closed", relay, store.name());
     return all;

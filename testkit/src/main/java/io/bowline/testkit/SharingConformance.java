@@ -205,9 +205,9 @@ abstract class SharingConformance extends SettlingConformance {
     scene().store(place, 0, "a");
     try (Subscription subscription = subscribe(place)) {
       scene().awaitOne(subscription);
-      assertEquals(List.of(), pollInVain(place, subscription, Duration.ZERO));
+      assertEquals(List.of(), pollEmpty(place, subscription, Duration.ZERO));
       long start = System.nanoTime();
-      assertEquals(List.of(), pollInVain(place, subscription, Duration.ofSeconds(1)));
+      assertEquals(List.of(), pollEmpty(place, subscription, Duration.ofSeconds(1)));
       long waited = NANOSECONDS.toMillis(System.nanoTime() - start);
       assertTrue(waited >= 500, "a poll of 1 s gave up after " + waited + " ms");
     }
@@ -217,7 +217,7 @@ abstract class SharingConformance extends SettlingConformance {
    * Polls while there is no message. A poll that exceeds its timeout receives a late message in the
    * end, and the test fails.
    */
-  private List<Delivery> pollInVain(Place place, Subscription subscription, Duration timeout) {
+  private List<Delivery> pollEmpty(Place place, Subscription subscription, Duration timeout) {
     return scene()
         .returned(
             "An empty poll of " + timeout,
@@ -235,7 +235,7 @@ abstract class SharingConformance extends SettlingConformance {
       CompletableFuture<Void> alarm =
           CompletableFuture.runAsync(
               poller::interrupt, CompletableFuture.delayedExecutor(300, MILLISECONDS));
-      assertEquals(List.of(), pollInVain(place, subscription, Duration.ofHours(1)));
+      assertEquals(List.of(), pollEmpty(place, subscription, Duration.ofHours(1)));
       alarm.join();
       assertTrue(Thread.interrupted(), "the flag was cleared");
       scene().store(place, 0, "b");

@@ -19,10 +19,10 @@ final class NoHostException extends IOException {
         seen.entrySet().stream()
             .map(each -> each.getKey() + " " + RabbitVerdicts.describe(each.getValue()))
             .collect(Collectors.joining(", ")),
-        mostTelling(seen));
+        mostSpecific(seen));
   }
 
-  private static Exception mostTelling(Map<String, Exception> seen) {
+  private static Exception mostSpecific(Map<String, Exception> seen) {
     return seen.values().stream()
         .filter(each -> ConnectFailures.row(each).verdict() == Verdict.REFUSED)
         .findFirst()
