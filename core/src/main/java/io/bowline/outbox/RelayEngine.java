@@ -148,6 +148,10 @@ final class RelayEngine {
         store.giveBack(List.of(lent));
       } else if (lane.lease() == null) {
         lane.granted(lent);
+      } else if (lane.isLeaving()) {
+        // Its release may have stopped at an expired lease or a failure of the store. No other
+        // relay can take the lane while this one renews it.
+        lane.signal();
       }
     }
   }

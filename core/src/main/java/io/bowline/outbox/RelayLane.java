@@ -198,11 +198,14 @@ final class RelayLane {
   private void leftIfIdle(@Nullable LaneLease mine) {
     if (leaving && queue.inFlight() == 0 && !queue.isFinishing()) {
       queue.lost();
-      if (mine != null) {
-        lease = null;
-        work.store().giveBack(List.of(mine));
+      try {
+        if (mine != null) {
+          lease = null;
+          work.store().giveBack(List.of(mine));
+        }
+      } finally {
+        left.complete(true); // the next renewal, or the closing, retries a failed release
       }
-      left.complete(true);
     }
   }
 
