@@ -42,6 +42,11 @@ abstract class Dialect {
     return name();
   }
 
+  /** Runs a statement of the schema with auto-commit, while others may be running it too. */
+  void createIfMissing(Statement statement, String sql) throws SQLException {
+    statement.execute(sql);
+  }
+
   // Statements
 
   /** An expression for the current time: milliseconds since 1970, in any time zone. */

@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -38,6 +39,14 @@ final class H2Dialect extends Dialect {
   @Override
   Set<String> products() {
     return Set.of("h2");
+  }
+
+  /** H2 fails with an internal error if two sessions create the same index at once. */
+  @Override
+  void createIfMissing(Statement statement, String sql) throws SQLException {
+    synchronized (H2Dialect.class) {
+      statement.execute(sql);
+    }
   }
 
   @Override

@@ -68,7 +68,8 @@ public final class JdbcSchema {
 
   /**
    * Creates missing tables, for development and tests. In production use a migration, with rights
-   * that the service itself does not need.
+   * that the service itself does not need. Several instances of a service may call this at the same
+   * time; on H2 only if they run in one JVM.
    *
    * @throws JdbcStoreException if a table cannot be created; earlier ones may exist then
    * @throws IllegalArgumentException if the database is not supported
@@ -84,7 +85,7 @@ public final class JdbcSchema {
       connection.setAutoCommit(true);
       try (Statement statement = connection.createStatement()) {
         for (String sql : statements(ddl(dialect))) {
-          statement.execute(sql);
+          dialect.createIfMissing(statement, sql);
         }
       } finally {
         connection.setAutoCommit(autoCommit);

@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +32,9 @@ final class PostgresqlDialect extends Dialect {
   /** Idle for too long, shutting down, crashed, starting up. */
   private static final Set<String> BROKEN = Set.of("25P03", "57P01", "57P02", "57P03");
 
+  /** Duplicate key in the catalog, duplicate table or index, duplicate type. */
+  private static final Set<String> NAME_TAKEN = Set.of("23505", "42P07", "42710");
+
   private static final String READ_ONLY_TRANSACTION = "25006";
   private static final String IO_ERROR = "58030";
 
@@ -45,6 +49,22 @@ final class PostgresqlDialect extends Dialect {
   @Override
   Set<String> products() {
     return Set.of("postgresql");
+  }
+
+  /**
+   * {@code if not exists} does not see what another session is still creating. The statement then
+   * fails once that session has committed, so a second run finds the table or index.
+   */
+  @Override
+  void createIfMissing(Statement statement, String sql) throws SQLException {
+    try {
+      statement.execute(sql);
+    } catch (SQLException failure) {
+      if (!NAME_TAKEN.contains(state(failure))) {
+        throw failure;
+      }
+      statement.execute(sql);
+    }
   }
 
   @Override
