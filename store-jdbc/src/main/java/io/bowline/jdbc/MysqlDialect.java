@@ -120,6 +120,15 @@ final class MysqlDialect extends Dialect {
 
   @Override
   boolean isReadOnly(SQLException failure) {
-    return READ_ONLY.contains(failure.getErrorCode());
+    return READ_ONLY.contains(failure.getErrorCode()) || isWriteRefusedByDriver(failure);
+  }
+
+  /**
+   * MySQL's driver does not send a write on a read-only session. Its error has no code, and the
+   * state of any illegal argument, so only the text identifies it.
+   */
+  private static boolean isWriteRefusedByDriver(SQLException failure) {
+    return state(failure).equals("S1009")
+        && String.valueOf(failure.getMessage()).startsWith("Connection is read-only");
   }
 }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,15 +74,18 @@ final class ReplacedServerIT {
 
   private void recovers(JdbcKeySequences sequences) {
     long begun = System.nanoTime();
+    AtomicReference<JdbcStoreException> last = new AtomicReference<>();
     Patience.until(
         "numbers are drawn",
         () -> {
           try {
             return drawn(sequences) == 1;
           } catch (JdbcStoreException notYet) {
+            last.set(notYet);
             return false;
           }
-        });
+        },
+        last::toString);
     System.out.println(
         kind + " recovered after " + (System.nanoTime() - begun) / 1_000_000 + " ms");
   }
