@@ -14,7 +14,7 @@ final class BenchmarksIT {
   @Test
   void kafkaIsMeasured() throws Exception {
     String printed = BenchmarksTest.printed("send", "kafka");
-    assertEquals(9, BenchmarksTest.lines(printed, "bare"), printed);
+    assertEquals(11, BenchmarksTest.lines(printed, "bare"), printed);
     assertEquals(6, BenchmarksTest.lines(printed, "Bowline"), printed);
     assertEquals(3, BenchmarksTest.lines(printed, "Spring"), printed);
   }
@@ -60,13 +60,17 @@ final class BenchmarksIT {
   void effectsAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("effects", "none");
     List<String> ways = ways(printed);
-    List<String> inbox = List.of("the transaction alone", "Bowline's inbox");
-    for (int at = 0; at < 8; at += 2) {
-      assertEquals(inbox, ways.subList(at, at + 2), printed);
+    List<String> inbox =
+        List.of(
+            "the transaction alone",
+            "Bowline's inbox",
+            "Bowline's inbox, 10 messages in a transaction");
+    for (int at = 0; at < 12; at += 3) {
+      assertEquals(inbox, ways.subList(at, at + 3), printed);
     }
     assertEquals(
         List.of("two bare SETs", "Bowline's claim and done", "no purge", "while purged"),
-        ways.subList(8, ways.size()),
+        ways.subList(12, ways.size()),
         printed);
   }
 
