@@ -68,6 +68,7 @@ public final class LocalMariaDb {
             "/usr/bin/mariadb-install-db",
             "--no-defaults",
             "--datadir=" + folder.resolve("data"),
+            "--tmpdir=" + folder, // a start deletes all temporary tables in it
             "--auth-root-authentication-method=normal",
             "--skip-test-db",
             "--skip-name-resolve"));
@@ -82,6 +83,7 @@ public final class LocalMariaDb {
             SERVER.toString(),
             "--no-defaults",
             "--datadir=" + folder.resolve("data"),
+            "--tmpdir=" + folder,
             "--port=" + port,
             "--bind-address=127.0.0.1",
             "--socket=" + folder.resolve("s.sock"),

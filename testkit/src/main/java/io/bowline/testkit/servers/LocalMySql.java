@@ -51,6 +51,7 @@ final class LocalMySql {
                   "--initialize-insecure",
                   "--user=root",
                   "--datadir=" + inside + "/data",
+                  "--tmpdir=" + inside,
                   NO_WAIT_FOR_DISK)),
           Patience.limit());
       // Without a look-up of names root@localhost is not root of 127.0.0.1.
@@ -85,6 +86,7 @@ final class LocalMySql {
             "--no-defaults",
             "--user=root",
             "--datadir=" + folder + "/data",
+            "--tmpdir=" + folder,
             "--port=" + port,
             "--bind-address=127.0.0.1",
             "--socket=" + folder + "/s.sock",
