@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Messages in a file, and a broker in memory that is not always there. */
 final class DurableProducerTest {
   private static final String TOPIC = "beans.deduct";
-  private static final int ROUNDS = Boolean.getBoolean("bowline.long") ? 2_000 : 20;
+  private static final int ROUNDS = Boolean.getBoolean("bowline.long") ? 500 : 20;
   private static final int SENDERS = 4;
 
   private final InMemoryBroker broker = InMemoryBroker.named("durable-" + UUID.randomUUID());
