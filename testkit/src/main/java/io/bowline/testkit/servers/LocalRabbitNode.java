@@ -87,6 +87,7 @@ final class LocalRabbitNode {
             "rabbitmq",
             root.command(List.of("/usr/lib/rabbitmq/bin/rabbitmq-server")),
             environment());
+    server.useOwnSession(); // otherwise Erlang takes minutes to start on a busy machine
     epmd =
         folder.process(
             "epmd",
@@ -130,7 +131,7 @@ final class LocalRabbitNode {
     List<String> words = new ArrayList<>(List.of(CONTROL, "-n", self.node()));
     words.addAll(List.of(order));
     ProcessBuilder builder =
-        new ProcessBuilder(root.command(words))
+        new ProcessBuilder(ServerProcess.inOwnSession(root.command(words)))
             .redirectErrorStream(true)
             .redirectOutput(folder.path().resolve("control.log").toFile());
     builder.environment().clear();

@@ -31,6 +31,8 @@ final class ServerProcess implements AutoCloseable {
 
   private static final int TAIL_LINES = 60;
 
+  private static final String SETSID = "/usr/bin/setsid";
+
   /**
    * The script of the watcher, which reads until the JVM has ended. It only kills a child that is
    * still its own, so its pid is never outdated.
@@ -59,6 +61,7 @@ final class ServerProcess implements AutoCloseable {
   private final Map<String, String> environment;
   private @Nullable Process guard;
   private @Nullable ProcessHandle server;
+  private boolean ownSession;
   private boolean closed;
 
   /**
@@ -74,6 +77,24 @@ final class ServerProcess implements AutoCloseable {
     this.environment = Map.copyOf(environment);
   }
 
+  /** Starts this process and its watcher {@linkplain #inOwnSession in a session of their own}. */
+  synchronized void useOwnSession() {
+    ownSession = true;
+  }
+
+  /**
+   * The command that runs this one in a new session; unchanged without {@code setsid}. With
+   * autogroups, Linux divides processor time among sessions before threads, so a process with few
+   * threads is not starved by tests with many.
+   */
+  static List<String> inOwnSession(List<String> command) {
+    List<String> words = new ArrayList<>(command);
+    if (Files.isExecutable(Path.of(SETSID))) {
+      words.add(0, SETSID);
+    }
+    return words;
+  }
+
   /** Starts the command with an empty log file, without waiting until it is ready. */
   synchronized void start() {
     if (closed || alive()) {
@@ -81,7 +102,8 @@ final class ServerProcess implements AutoCloseable {
     }
     List<String> guarded = new ArrayList<>(List.of("/bin/sh", "-c", GUARD, name, log().toString()));
     guarded.addAll(command);
-    ProcessBuilder builder = new ProcessBuilder(guarded).directory(folder.toFile());
+    ProcessBuilder builder =
+        new ProcessBuilder(ownSession ? inOwnSession(guarded) : guarded).directory(folder.toFile());
     builder.environment().clear();
     builder.environment().putAll(environment);
     builder.redirectError(ProcessBuilder.Redirect.DISCARD);

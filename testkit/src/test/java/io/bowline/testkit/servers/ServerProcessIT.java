@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,6 +17,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 @Tag("long")
 class ServerProcessIT {
@@ -57,6 +60,20 @@ class ServerProcessIT {
       assertThrows(
           IllegalStateException.class, () -> process.awaitReady(() -> false, Duration.ZERO));
       assertFalse(process.alive());
+    }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aSessionOfItsOwnIsLedByTheWatcher() {
+    try (ServerFolder folder = ServerFolder.create("test")) {
+      ServerProcess process = sh(folder, "exec cat /proc/self/stat");
+      process.useOwnSession();
+      process.start();
+      List<String> stat = List.of(process.awaitEnd(Patience.limit()).split(" ", -1));
+      String parent = stat.get(3);
+      String session = stat.get(5);
+      assertEquals(parent, session);
     }
   }
 
