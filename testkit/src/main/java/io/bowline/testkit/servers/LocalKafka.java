@@ -51,7 +51,7 @@ public final class LocalKafka implements BrokerServer {
   /**
    * Starts a new node.
    *
-   * @throws IllegalStateException if the server is not built, or does not serve clients in 2 min
+   * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalKafka startNew() {
     return started(new LocalKafka(false));

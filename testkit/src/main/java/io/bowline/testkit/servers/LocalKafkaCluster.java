@@ -50,7 +50,7 @@ public final class LocalKafkaCluster implements AutoCloseable {
    * Starts a new cluster, in about 7 s on a quiet machine with two cores. The last node is in
    * another rack.
    *
-   * @throws IllegalStateException if the server is not built, or does not serve clients in 2 min
+   * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalKafkaCluster startNew() {
     return startNew(Map.of());
@@ -59,7 +59,7 @@ public final class LocalKafkaCluster implements AutoCloseable {
   /**
    * Starts a new cluster with further settings for each node.
    *
-   * @throws IllegalStateException if the server is not built, or does not serve clients in 2 min
+   * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalKafkaCluster startNew(Map<String, String> settings) {
     LocalKafkaCluster cluster = new LocalKafkaCluster(settings);

@@ -23,7 +23,7 @@ public final class LocalMariaDb {
    * the disk, so data survives a kill but not a power failure.
    *
    * @param settings further ones, such as {@code "--innodb-flush-log-at-trx-commit=1"}
-   * @throws IllegalStateException if MariaDB is not installed, or does not serve clients in 60 s
+   * @throws IllegalStateException if MariaDB is not installed, or does not serve clients in time
    */
   public static BrokerServer startNew(String... settings) {
     return startOwn(settings);

@@ -26,7 +26,7 @@ public final class LocalPostgres {
    * disk, so data survives a kill but not a power failure.
    *
    * @param settings further ones, such as {@code "fsync=on"}
-   * @throws IllegalStateException if PostgreSQL is not installed, or does not serve clients in 60 s
+   * @throws IllegalStateException if PostgreSQL is not installed, or does not serve clients in time
    */
   public static BrokerServer startNew(String... settings) {
     return startOwn(settings);

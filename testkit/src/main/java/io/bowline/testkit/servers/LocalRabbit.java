@@ -36,7 +36,7 @@ public final class LocalRabbit implements BrokerServer {
    * Starts the newest RabbitMQ on this machine: the 4.x installed by {@code scripts/rabbitmq-4},
    * otherwise the system's.
    *
-   * @throws IllegalStateException if there is none, or if it does not serve clients in 90 s
+   * @throws IllegalStateException if there is none, or if it does not serve clients in time
    */
   public static LocalRabbit startNewest() {
     return startNewest(LocalRabbitSetup.plain());
@@ -50,7 +50,7 @@ public final class LocalRabbit implements BrokerServer {
   /**
    * Starts the system's RabbitMQ: 3.10 on Debian 12.
    *
-   * @throws IllegalStateException if there is none, or if it does not serve clients in 90 s
+   * @throws IllegalStateException if there is none, or if it does not serve clients in time
    */
   public static LocalRabbit startOldest() {
     return started(LocalRabbitInstallation.ofMachine(), LocalRabbitSetup.plain());

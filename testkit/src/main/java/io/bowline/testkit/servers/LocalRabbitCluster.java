@@ -58,7 +58,7 @@ public final class LocalRabbitCluster implements AutoCloseable {
    * Starts a new cluster, in about 6 s on a quiet machine with two cores.
    *
    * @throws IllegalStateException if RabbitMQ is not installed, or its nodes do not serve clients
-   *     as one cluster in 2 min
+   *     as one cluster in time
    */
   public static LocalRabbitCluster startNewest() {
     LocalRabbitInstallation installation =

@@ -24,7 +24,7 @@ public final class LocalRedis {
    * Starts a new server, at {@code redis://127.0.0.1:<port>}.
    *
    * @param settings further ones, such as {@code "--maxmemory-policy", "allkeys-lru"}
-   * @throws IllegalStateException if Redis is not installed, or does not serve clients in 60 s
+   * @throws IllegalStateException if Redis is not installed, or does not serve clients in time
    */
   public static BrokerServer startNew(String... settings) {
     return startOwn(settings);
@@ -40,7 +40,7 @@ public final class LocalRedis {
    *
    * @param name the name of the Redis, for clients of the sentinel
    * @param port the port of the Redis, which is replaced when it has not answered for a second
-   * @throws IllegalStateException if Redis is not installed, or does not serve clients in 60 s
+   * @throws IllegalStateException if Redis is not installed, or does not serve clients in time
    */
   public static BrokerServer startSentinel(String name, int port) {
     String address = "redis-sentinel://127.0.0.1:%d#" + name;

@@ -176,7 +176,7 @@ public final class LocalRocket implements BrokerServer {
   /**
    * Starts a new broker.
    *
-   * @throws IllegalStateException if the server is not built, or does not serve clients in 2 min
+   * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalRocket startNew() {
     return startNew(LocalRocketSetup.plain());

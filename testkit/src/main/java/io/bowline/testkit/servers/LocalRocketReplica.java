@@ -30,7 +30,7 @@ public final class LocalRocketReplica implements AutoCloseable {
   /**
    * Starts a replica.
    *
-   * @throws IllegalStateException if it does not start within a minute
+   * @throws IllegalStateException if it does not start in time
    */
   public static LocalRocketReplica of(LocalRocket master) {
     return started(master::replicaConfig);

@@ -35,7 +35,7 @@ public final class LocalZooKeeper {
   /**
    * Starts a new server, at {@code zookeeper://127.0.0.1:<port>}.
    *
-   * @throws IllegalStateException if the server is not built, or does not serve clients in 60 s
+   * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static BrokerServer startNew() {
     return startOwn();
