@@ -47,6 +47,7 @@ record BrokerAnswer(OptionalInt code, String text) {
     }
     Throwable cause = seen.getCause();
     String why = cause == null || depth == DEEPEST ? "" : " (" + words(cause, depth + 1) + ")";
-    return seen.getClass().getSimpleName() + ": " + seen.getMessage() + why;
+    String text = seen.getMessage() == null ? "" : ": " + seen.getMessage();
+    return seen.getClass().getSimpleName() + text + why;
   }
 }

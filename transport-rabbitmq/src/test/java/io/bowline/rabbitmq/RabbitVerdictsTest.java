@@ -13,6 +13,7 @@ import java.net.ConnectException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 /** What the rows of {@link VerdictRuleTest} do not say. */
@@ -78,6 +79,13 @@ final class RabbitVerdictsTest {
   void everyFailureNamesItsMessageAndPlace() {
     String text = String.valueOf(RabbitVerdicts.nacked(MESSAGE).getMessage());
     assertTrue(text.startsWith("Message m-1 to orders, lane 3,"), text);
+  }
+
+  @Test
+  void aFailureWithoutAMessageIsDescribedByItsType() {
+    assertEquals(
+        "IOException (TimeoutException)",
+        RabbitVerdicts.describe(new IOException(null, new TimeoutException())));
   }
 
   private static void holds(Verdict expected, TransportException failure) {

@@ -199,8 +199,8 @@ final class RocketVerdicts {
   /** Class and first line, because the client's texts end with links and stack traces. */
   static String described(Throwable failure) {
     Throwable cause = unwrapped(failure);
-    String text = String.valueOf(cause.getMessage());
+    String text = cause.getMessage() == null ? "" : ": " + cause.getMessage();
     int end = text.indexOf('\n');
-    return cause.getClass().getSimpleName() + ": " + (end < 0 ? text : text.substring(0, end));
+    return cause.getClass().getSimpleName() + (end < 0 ? text : text.substring(0, end));
   }
 }

@@ -277,4 +277,9 @@ final class RocketVerdictsTest {
     String text = RocketVerdicts.described(new IllegalArgumentException("wrong\nsee https://x"));
     assertEquals("IllegalArgumentException: wrong", text);
   }
+
+  @Test
+  void aFailureWithoutAMessageIsDescribedByItsType() {
+    assertEquals("TimeoutException", RocketVerdicts.described(new TimeoutException()));
+  }
 }
