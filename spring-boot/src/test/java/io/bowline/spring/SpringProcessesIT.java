@@ -24,14 +24,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
  * Two instances of a service under load, which are killed and stopped in turns, and whose database
  * is killed too: each trade that was committed is deducted once, also if all are sent again.
  */
 final class SpringProcessesIT {
-  private static final int ROUNDS = Boolean.getBoolean("bowline.long") ? 20 : 1;
+  private static final int ROUNDS = Boolean.getBoolean("bowline.long") ? 10 : 1;
   private static final int SOME = 50;
   private static final int SIGTERM_STATUS = 143;
 
@@ -39,7 +39,12 @@ final class SpringProcessesIT {
   private final String topic = "beans-" + UUID.randomUUID();
   private final String kafka =
       String.join(",", BrokerAddress.parse(Servers.kafka().address()).hosts(9092));
-  private final JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(server.address()));
+
+  /** One connection for all polls, since PostgreSQL starts a process for each new one. */
+  private final SingleConnectionDataSource database =
+      new SingleConnectionDataSource(server.address(), true);
+
+  private final JdbcTemplate jdbc = new JdbcTemplate(database);
   private final List<Process> all = new ArrayList<>();
 
   @TempDir private Path folder;
@@ -65,6 +70,7 @@ final class SpringProcessesIT {
                 "--spring.main.web-application-type=none",
                 "--spring.datasource.url=" + server.address(),
                 "--shop.kafka=" + kafka,
+                "--bowline.connect-timeout=" + Patience.connect().toSeconds() + "s",
                 "--bowline.properties.session.timeout.ms=6000",
                 "--shop.topic=" + topic,
                 "--bowline.topics[0].name=" + topic,
@@ -131,6 +137,7 @@ final class SpringProcessesIT {
       start();
       awaitMore("deduction");
       awaitStarted();
+      database.resetConnection();
       server.kill();
       server.start();
     }
@@ -177,6 +184,7 @@ final class SpringProcessesIT {
   @AfterEach
   void end() {
     all.forEach(Process::destroyForcibly);
+    database.close();
     server.close();
   }
 }

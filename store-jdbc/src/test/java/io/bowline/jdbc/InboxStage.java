@@ -32,6 +32,11 @@ final class InboxStage {
     sql("insert into " + table + " values ('user-7', 0), ('user-8', 0)");
   }
 
+  /** For thousands of messages: without an index each effect reads the whole table. */
+  void indexEffects() throws SQLException {
+    sql("create index " + table + "_id on " + table + " (id)");
+  }
+
   void sql(String text) throws SQLException {
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {

@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -26,6 +27,7 @@ final class JdbcInboxPurgeIT {
   private static final long SEED = Long.getLong("bowline.seed", System.nanoTime());
   private static final int OF_EACH_AGE = Boolean.getBoolean("bowline.long") ? 2_000 : 100;
   private static final int MEMBERS = 3;
+  private static final long PURGE_INTERVAL_MILLIS = 50;
   private static final long OLD = Duration.ofDays(16).toMillis();
 
   private final InboxStage stage;
@@ -34,6 +36,7 @@ final class JdbcInboxPurgeIT {
 
   JdbcInboxPurgeIT(TestDatabases kind) throws SQLException {
     stage = new InboxStage(kind.pooled());
+    stage.indexEffects();
     group = "of-" + stage.topic;
   }
 
@@ -86,11 +89,12 @@ final class JdbcInboxPurgeIT {
                 return true;
               }));
     }
+    threads.shutdown();
     long purged = 0;
     try (JdbcInbox inbox = inbox()) {
-      while (!members.stream().allMatch(Future::isDone)) {
+      do {
         purged += inbox.purge();
-      }
+      } while (!threads.awaitTermination(PURGE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS));
       for (Future<?> member : members) {
         member.get();
       }
