@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import static io.bowline.cli.Shell.patient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -33,7 +34,7 @@ final class CommandLineKafkaIT {
 
   @Test
   void oneBrokerFailsForItsReplicationFactor() {
-    Result audit = Jar.run("audit", address, topic, "--json");
+    Result audit = Jar.run(patient("audit", address, topic, "--json"));
     assertEquals(Exit.FINDINGS, audit.status(), audit.err());
     JsonNode findings = audit.json().get("topics").get(0).get("findings");
     assertTrue(
@@ -48,48 +49,51 @@ final class CommandLineKafkaIT {
   @Test
   void aTopicIsPlannedMadeAndThere() {
     String[] ensure = {"ensure", address, topic + "-2", "--dead-letters", dead, "--dry-run"};
-    Result plan = Jar.run(ensure);
+    Result plan = Jar.run(patient(ensure));
     assertEquals(Exit.FINDINGS, plan.status(), plan.err());
     assertTrue(plan.out().contains("MISSING"), plan.out());
-    Result made = Jar.run("ensure", address, topic + "-2", "--dead-letters", dead);
+    Result made = Jar.run(patient("ensure", address, topic + "-2", "--dead-letters", dead));
     assertTrue(made.out().contains("MADE"), made.out() + made.err());
-    Result there = Shell.run(ensure);
+    Result there = Shell.run(patient(ensure));
     assertTrue(there.out().contains("PRESENT"), there.out());
     assertFalse(there.out().contains("MISSING"), there.out());
-    assertTrue(Shell.run("audit", address, "--json").out().contains(topic + "-2"));
+    assertTrue(Shell.run(patient("audit", address, "--json")).out().contains(topic + "-2"));
   }
 
   @Test
   void whatIsSentIsCountedAndTailed() {
-    Result sent = Jar.run("send", address, topic, "100", "--key", "user-7", "--id", "id-1");
+    Result sent =
+        Jar.run(patient("send", address, topic, "100", "--key", "user-7", "--id", "id-1"));
     assertEquals(Exit.FINE, sent.status(), sent.err());
     assertTrue(sent.out().startsWith("CONFIRMED id id-1 in lane "), sent.out());
-    Result misspelled = Jar.run("backlog", address, topic, "service");
+    Result misspelled = Jar.run(patient("backlog", address, topic, "service"));
     assertEquals(Exit.FINDINGS, misspelled.status(), misspelled.err());
     assertTrue(misspelled.err().contains("has no members and no committed"), misspelled.err());
     Result tail =
-        Jar.run("tail", address, topic, "--count", "1", "--idle", "2m", "--group", "service");
+        Jar.run(
+            patient("tail", address, topic, "--count", "1", "--idle", "2m", "--group", "service"));
     assertEquals("user-7\t100", tail.out().strip(), tail.err());
-    Result next = Shell.run("send", address, topic, "200", "--key", "user-7");
+    Result next = Shell.run(patient("send", address, topic, "200", "--key", "user-7"));
     assertEquals(Exit.FINE, next.status(), next.err());
-    Result backlog = Jar.run("backlog", address, topic, "service", "--most", "0");
+    Result backlog = Jar.run(patient("backlog", address, topic, "service", "--most", "0"));
     assertEquals(Exit.FINDINGS, backlog.status(), backlog.err());
     assertTrue(backlog.out().contains("service  1 "), backlog.out());
   }
 
   @Test
   void deadLettersGoBack() {
-    Result sent = Shell.run("send", address, topic, "100", "--key", "user-7", "--id", "bad-1");
+    Result sent =
+        Shell.run(patient("send", address, topic, "100", "--key", "user-7", "--id", "bad-1"));
     assertEquals(Exit.FINE, sent.status(), sent.err());
     kill();
-    Result list = Jar.run("dead-letters", "list", address, dead, "service", "--json");
+    Result list = Jar.run(patient("dead-letters", "list", address, dead, "service", "--json"));
     assertEquals("bad-1", list.json().get("letters").get(0).get("id").asText(), list.err());
-    Result show = Shell.run("dead-letters", "show", address, dead, "service", "bad-1");
+    Result show = Shell.run(patient("dead-letters", "show", address, dead, "service", "bad-1"));
     assertTrue(show.out().contains("no such bean"), show.out());
-    Result replay = Jar.run("dead-letters", "replay", address, dead, "service", "--all");
+    Result replay = Jar.run(patient("dead-letters", "replay", address, dead, "service", "--all"));
     assertEquals(Exit.FINE, replay.status(), replay.err());
     assertTrue(replay.out().contains("1 replayed"), replay.out());
-    Result left = Shell.run("dead-letters", "list", address, dead, "service", "--json");
+    Result left = Shell.run(patient("dead-letters", "list", address, dead, "service", "--json"));
     assertEquals(0, left.json().get("letters").size(), left.out());
   }
 

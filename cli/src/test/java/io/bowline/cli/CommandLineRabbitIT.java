@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import static io.bowline.cli.Shell.patient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,9 +29,9 @@ final class CommandLineRabbitIT {
 
   @Test
   void theJarSendsAndCounts() {
-    Result sent = Jar.run("send", address, topic, "100", "--key", "user-7");
+    Result sent = Jar.run(patient("send", address, topic, "100", "--key", "user-7"));
     assertEquals(Exit.FINE, sent.status(), sent.err());
-    Result backlog = Jar.run("backlog", address, topic, "service", "--json");
+    Result backlog = Jar.run(patient("backlog", address, topic, "service", "--json"));
     assertEquals(1, backlog.json().get("groups").get(0).get("messages").asLong(), backlog.err());
   }
 
@@ -55,18 +56,19 @@ final class CommandLineRabbitIT {
         CompletableFuture.supplyAsync(
             () ->
                 Shell.run(
-                    "tail",
-                    address,
-                    topic,
-                    "--group",
-                    "look",
-                    "--count",
-                    "1",
-                    "--property",
-                    "queues.expire=5000"));
+                    patient(
+                        "tail",
+                        address,
+                        topic,
+                        "--group",
+                        "look",
+                        "--count",
+                        "1",
+                        "--property",
+                        "queues.expire=5000")));
     try (Bowline bowline = Patience.connect(address)) {
       Patience.until("the group is there", () -> isThere(bowline));
-      Shell.run("send", address, topic, "100", "--key", "user-7");
+      Shell.run(patient("send", address, topic, "100", "--key", "user-7"));
       assertEquals("user-7\t100", tail.join().out().strip());
       Patience.until("it is gone", () -> !isThere(bowline));
     }

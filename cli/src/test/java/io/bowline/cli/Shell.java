@@ -5,11 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.bowline.testkit.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 
 /** Runs commands in this JVM, and keeps what they say. */
@@ -30,6 +33,16 @@ final class Shell {
 
   static Result run(String... args) {
     return new Shell().execute(args);
+  }
+
+  /** The command with timeouts that suffice for a real broker on a busy machine. */
+  static String[] patient(String... args) {
+    List<String> words = new ArrayList<>(List.of(args));
+    words.add("--timeout=" + Patience.connect().toSeconds() + "s");
+    if (args[0].equals("send")) {
+      words.add("--deadline=" + Patience.limit().toSeconds() + "s");
+    }
+    return words.toArray(String[]::new);
   }
 
   Shell input(String text) {

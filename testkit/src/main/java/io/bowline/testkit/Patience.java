@@ -2,6 +2,8 @@
 package io.bowline.testkit;
 
 import io.bowline.Bowline;
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.TransportConfig;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -39,6 +41,11 @@ public final class Patience {
   /** Calls {@link Bowline#connect} with the {@link #connect()} timeout for tests. */
   public static Bowline connect(String address) {
     return Bowline.at(address).connectTimeout(connect()).connect();
+  }
+
+  /** The configuration of a transport with the {@link #connect()} timeout for tests. */
+  public static TransportConfig config(String address) {
+    return TransportConfig.of(BrokerAddress.parse(address)).connectTimeout(connect());
   }
 
   /**

@@ -31,8 +31,7 @@ public class ServerFixture implements BrokerFixture {
 
   @Override
   public TransportConfig config() {
-    return TransportConfig.of(BrokerAddress.parse(server.address()))
-        .connectTimeout(Patience.connect());
+    return Patience.config(server.address());
   }
 
   @Override

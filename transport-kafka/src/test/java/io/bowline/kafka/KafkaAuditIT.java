@@ -259,12 +259,24 @@ final class KafkaAuditIT {
     AuditRefused refused =
         assertThrows(
             AuditRefused.class,
-            () -> Bowline.at(address).audit(AuditMode.ENFORCE, topic).connect());
+            () ->
+                Bowline.at(address)
+                    .connectTimeout(Patience.connect())
+                    .audit(AuditMode.ENFORCE, topic)
+                    .connect());
     assertTrue(
         Optional.ofNullable(refused.getMessage()).orElse("").contains("replication factor 1"),
         refused::toString);
-    Bowline.at(address).audit(AuditMode.WARN, topic).connect().close();
-    Bowline.at(cluster.address()).audit(AuditMode.ENFORCE, safe).connect().close();
+    Bowline.at(address)
+        .connectTimeout(Patience.connect())
+        .audit(AuditMode.WARN, topic)
+        .connect()
+        .close();
+    Bowline.at(cluster.address())
+        .connectTimeout(Patience.connect())
+        .audit(AuditMode.ENFORCE, safe)
+        .connect()
+        .close();
   }
 
   @Test
@@ -331,7 +343,7 @@ final class KafkaAuditIT {
   @Tag("long")
   void withoutAnAnswerThereIsNoReport() {
     try (LocalKafka other = LocalKafka.startNew();
-        Bowline patient = Bowline.connect(other.address())) {
+        Bowline patient = Patience.connect(other.address())) {
       String topic = PlainKafka.name();
       patient.admin().ensure(TopicSpec.of(topic).lanes(1));
       other.kill();

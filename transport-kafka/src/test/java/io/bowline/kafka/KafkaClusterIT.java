@@ -5,11 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafkaCluster;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
-import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
 import io.bowline.transport.Verdict;
@@ -50,8 +49,7 @@ final class KafkaClusterIT {
   private Transport transport = open();
 
   private Transport open() {
-    return Transports.open(
-        TransportConfig.of(BrokerAddress.parse(cluster.address())).confirmTimeout(CONFIRM));
+    return Transports.open(Patience.config(cluster.address()).confirmTimeout(CONFIRM));
   }
 
   @BeforeEach

@@ -13,7 +13,6 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
@@ -50,8 +49,7 @@ final class KafkaReadingIT {
   private static final Duration WAIT = Duration.ofMillis(100);
 
   private final TransportConfig config =
-      TransportConfig.of(BrokerAddress.parse(Servers.kafka().address()))
-          .properties(Map.of("metadata.max.age.ms", "500"));
+      Patience.config(Servers.kafka().address()).properties(Map.of("metadata.max.age.ms", "500"));
   private final PlainKafka kafka = new PlainKafka(Servers.kafka().address());
   private final Transport transport = Transports.open(config);
   private final String topic = PlainKafka.name();

@@ -19,7 +19,6 @@ import io.bowline.testkit.Disclosure;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafkaDoor;
 import io.bowline.testkit.tls.TestCertificates;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Part.State;
@@ -339,8 +338,7 @@ final class KafkaSecurityIT {
   @Test
   void aTopicIsCreatedWithoutTheSettingsThatAClusterRefuses() {
     String managed = "managed-" + PlainKafka.name();
-    try (Transport transport =
-        Transports.open(TransportConfig.of(BrokerAddress.parse(kafka.server.address())))) {
+    try (Transport transport = Transports.open(Patience.config(kafka.server.address()))) {
       Provisioning made = transport.admin().ensure(TopicSpec.of(managed).lanes(2));
       assertEquals(2, transport.lanes(managed));
       assertTrue(made.toString().contains("2 lanes, 1 replicas, {}"), made::toString);

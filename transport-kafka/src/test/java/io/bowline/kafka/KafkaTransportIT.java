@@ -44,8 +44,7 @@ import org.junit.jupiter.api.Test;
 
 /** Opening, topics and sending, as far as it is Kafka's own: the rest is in the kit. */
 final class KafkaTransportIT {
-  private final TransportConfig config =
-      TransportConfig.of(BrokerAddress.parse(Servers.kafka().address()));
+  private final TransportConfig config = Patience.config(Servers.kafka().address());
   private final PlainKafka kafka = new PlainKafka(Servers.kafka().address());
   private final String topic = PlainKafka.name();
 
@@ -194,7 +193,11 @@ final class KafkaTransportIT {
   @Test
   void aProducerGoesOnWithTheLanesOfATopicMadeAnew() {
     Duration soon = Duration.ofSeconds(2);
-    try (Bowline bowline = Bowline.at(Servers.kafka().address()).confirmTimeout(soon).connect();
+    try (Bowline bowline =
+            Bowline.at(Servers.kafka().address())
+                .connectTimeout(Patience.connect())
+                .confirmTimeout(soon)
+                .connect();
         ReliableProducer producer = bowline.producer("shop").deadline(soon).open()) {
       bowline.admin().ensure(TopicSpec.of(topic).lanes(8));
       PlainKafka.await(() -> areConfirmed(producer));

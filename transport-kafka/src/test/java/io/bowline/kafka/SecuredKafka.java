@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.testkit.servers.LocalKafkaDoor;
 import io.bowline.testkit.tls.TestCertificates;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.TransportConfig;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ final class SecuredKafka implements AutoCloseable {
     String address = "kafka://" + login + server.hostOf(door);
     Map<String, String> all = new HashMap<>(properties);
     all.putIfAbsent("security.protocol", door.protocol());
-    return TransportConfig.of(BrokerAddress.parse(address)).properties(all);
+    return Patience.config(address).properties(all);
   }
 
   static Map<String, String> trusting() {

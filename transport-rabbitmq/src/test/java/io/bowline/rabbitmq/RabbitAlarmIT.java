@@ -174,9 +174,7 @@ final class RabbitAlarmIT {
 
   private Transport open(Duration confirmTimeout) {
     TransportConfig config =
-        TransportConfig.of(BrokerAddress.parse(server.address()))
-            .confirmTimeout(confirmTimeout)
-            .events(events);
+        Patience.config(server.address()).confirmTimeout(confirmTimeout).events(events);
     Transport transport = Transports.open(config);
     transport.admin().ensure(new TopicSpec(topic, 1, List.of("g")));
     return transport;

@@ -268,21 +268,25 @@ final class RabbitAuditIT {
     }
     assertThrows(
         AuditRefused.class,
-        () -> Bowline.at(withoutManagement()).audit(AuditMode.ENFORCE, topic).connect());
+        () ->
+            Bowline.at(withoutManagement())
+                .connectTimeout(Patience.connect())
+                .audit(AuditMode.ENFORCE, topic)
+                .connect());
   }
 
   @Test
   void whoMayNotAskIsNoPass() {
     management.addUser("mute", "mute", ".*");
     String address = server.address().replace("guest:guest", "mute:mute");
-    try (Bowline mute = Bowline.connect(address)) {
+    try (Bowline mute = Patience.connect(address)) {
       TopicAudit audit = mute.audit(topic).topics().get(0);
       assertEquals(Status.UNVERIFIABLE, status(audit, "queue-type"));
       assertTrue(audit.finding("queue-type").remedy().contains("monitoring"), audit::toString);
       assertFalse(audit.toString().contains("mute:mute"));
     }
     String nowhere = withoutManagement() + "?management=http://127.0.0.1:1";
-    try (Bowline lost = Bowline.connect(nowhere)) {
+    try (Bowline lost = Patience.connect(nowhere)) {
       assertEquals(Status.UNVERIFIABLE, status(lost.audit(topic).topics().get(0), "queue-type"));
     }
   }

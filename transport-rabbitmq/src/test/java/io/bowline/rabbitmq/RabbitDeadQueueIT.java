@@ -7,14 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.rabbitmq.RabbitScene.Diary;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRabbit;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
-import io.bowline.transport.TransportConfig;
 import io.bowline.transport.Transports;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,10 +34,7 @@ final class RabbitDeadQueueIT {
   @Test
   void aQueueWithoutALeaderEndsNoOtherLaneAgainAndAgain() {
     try (LocalRabbit server = LocalRabbit.startNewest();
-        Transport transport =
-            Transports.open(
-                TransportConfig.of(BrokerAddress.parse(server.address()))
-                    .connectTimeout(Patience.connect()))) {
+        Transport transport = Transports.open(Patience.config(server.address()))) {
       transport.admin().ensure(TopicSpec.of("dead").lanes(2).groups("g"));
       transport.admin().ensure(TopicSpec.of("well").lanes(1).groups("g"));
       String queue = RabbitNames.queue("dead", "g", 0);

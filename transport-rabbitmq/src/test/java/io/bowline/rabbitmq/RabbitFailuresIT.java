@@ -9,7 +9,6 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import io.bowline.testkit.servers.LocalRabbit;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
@@ -219,7 +218,7 @@ final class RabbitFailuresIT {
       String second = scene.config().address().hosts(5672).get(0);
       String both =
           first.address().replaceAll("\\?.*", "") + "," + second + "?address.order=listed";
-      TransportConfig config = TransportConfig.of(BrokerAddress.parse(both)).events(events);
+      TransportConfig config = Patience.config(both).events(events);
       Transport transport = scene.open(config);
       transport.admin().ensure(new TopicSpec(scene.topic(), 1, List.of("g")));
       RabbitScene.result(transport.send(scene.message(0, "to the first")));
@@ -258,10 +257,7 @@ final class RabbitFailuresIT {
   private Transport throughProxy(Map<String, String> properties) {
     Map<String, String> all = new HashMap<>(properties);
     TransportConfig config =
-        TransportConfig.of(BrokerAddress.parse(proxy().address()))
-            .confirmTimeout(LONG)
-            .events(events)
-            .properties(all);
+        Patience.config(proxy().address()).confirmTimeout(LONG).events(events).properties(all);
     return scene.open(config);
   }
 

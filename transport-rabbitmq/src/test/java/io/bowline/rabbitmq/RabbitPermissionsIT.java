@@ -7,13 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.rabbitmq.RabbitManagement.Rights;
 import io.bowline.rabbitmq.RabbitScene.Diary;
 import io.bowline.testkit.Patience;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
-import io.bowline.transport.TransportConfig;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -36,7 +34,7 @@ final class RabbitPermissionsIT {
     scene.management().addUser(user, "secret", rights);
     String host = scene.config().address().hosts(5672).get(0);
     String address = "rabbitmq://%s:secret@%s".formatted(user, host);
-    return scene.open(TransportConfig.of(BrokerAddress.parse(address)));
+    return scene.open(Patience.config(address));
   }
 
   @Test

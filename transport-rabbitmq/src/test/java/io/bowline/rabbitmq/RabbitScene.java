@@ -11,7 +11,6 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
@@ -61,7 +60,7 @@ final class RabbitScene implements AutoCloseable {
   }
 
   TransportConfig config() {
-    return TransportConfig.of(BrokerAddress.parse(server.address()));
+    return Patience.config(server.address());
   }
 
   RabbitManagement management() {

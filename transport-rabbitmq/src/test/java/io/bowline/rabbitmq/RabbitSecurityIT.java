@@ -147,8 +147,7 @@ final class RabbitSecurityIT {
     String host = BrokerAddress.parse(server.address()).hosts(5672).get(0);
     management.addUser("leaver", SECRET, ".*");
     String address = "rabbitmq://leaver:" + SECRET + "@" + host + "?connection.name=leaver";
-    TransportConfig config =
-        TransportConfig.of(BrokerAddress.parse(address)).confirmTimeout(Duration.ofSeconds(3));
+    TransportConfig config = Patience.config(address).confirmTimeout(Duration.ofSeconds(3));
     try (Transport transport = Transports.open(config)) {
       transport.admin().ensure(new TopicSpec("revoked", 1, List.of("g")));
       Patience.until(

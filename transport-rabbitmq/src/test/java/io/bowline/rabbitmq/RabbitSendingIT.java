@@ -12,7 +12,6 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.BuiltinExchangeType;
 import com.rabbitmq.client.Delivery;
 import io.bowline.testkit.Patience;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TopicSpec;
@@ -91,8 +90,7 @@ final class RabbitSendingIT {
     scene.management().addUser("reader", "secret", ".*-open.*");
     TransportConfig config = scene.config();
     String host = config.address().hosts(5672).get(0);
-    Transport limited =
-        scene.open(TransportConfig.of(BrokerAddress.parse("rabbitmq://reader:secret@" + host)));
+    Transport limited = scene.open(Patience.config("rabbitmq://reader:secret@" + host));
     Outgoing allowed = new Outgoing("id", other, 0, null, Map.of(), new byte[0]);
     RabbitScene.result(limited.send(allowed));
     TransportException refused =
@@ -260,8 +258,7 @@ final class RabbitSendingIT {
   @Test
   void aDeadHostIsPassedOver() {
     String host = scene.config().address().hosts(5672).get(0);
-    TransportConfig config =
-        TransportConfig.of(BrokerAddress.parse("rabbitmq://127.0.0.1:1," + host));
+    TransportConfig config = Patience.config("rabbitmq://127.0.0.1:1," + host);
     scene.ensure(1);
     RabbitScene.result(scene.open(config).send(scene.message(0, "a")));
   }
@@ -271,7 +268,7 @@ final class RabbitSendingIT {
   }
 
   private static TransportException unopened(String address) {
-    TransportConfig config = TransportConfig.of(BrokerAddress.parse(address));
+    TransportConfig config = Patience.config(address);
     return assertThrows(
         TransportException.class, () -> new RabbitTransportProvider().open(config).close());
   }

@@ -3,6 +3,7 @@ package io.bowline.rocketmq;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.PlainClient;
 import io.bowline.transport.BrokerAddress;
 import java.time.Duration;
@@ -30,7 +31,7 @@ final class PlainRocket implements PlainClient {
         ClientConfiguration.newBuilder()
             .setEndpoints(String.join(";", address.hosts(8081)))
             .enableSsl(false)
-            .setRequestTimeout(Duration.ofSeconds(30))
+            .setRequestTimeout(Patience.connect())
             .build();
   }
 

@@ -68,6 +68,7 @@ final class ReleasedRocketTopicIT {
         ClientConfiguration.newBuilder()
             .setEndpoints(String.join(";", ADDRESS.hosts(8081)))
             .enableSsl(false)
+            .setRequestTimeout(Patience.connect())
             .build();
     try (Producer producer =
         client.newProducerBuilder().setClientConfiguration(configuration).build()) {

@@ -8,14 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketReplica;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
-import io.bowline.transport.TransportConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -34,10 +32,7 @@ final class RocketBrokersIT {
   private final LocalRocket first = LocalRocket.startNew();
   private final Operator operator = new Operator(first.address());
   private final Transport transport =
-      new RocketTransportProvider()
-          .open(
-              TransportConfig.of(BrokerAddress.parse(first.address()))
-                  .connectTimeout(Patience.connect()));
+      new RocketTransportProvider().open(Patience.config(first.address()));
 
   @AfterEach
   void close() {

@@ -9,13 +9,11 @@ import io.bowline.audit.Finding.Status;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
-import io.bowline.transport.TransportConfig;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -55,10 +53,7 @@ final class RocketTornMessageIT {
             .broker("forceVerifyPropCRC", crc);
     try (LocalRocket broker = LocalRocket.startNew(setup);
         Transport transport =
-            new RocketTransportProvider()
-                .open(
-                    TransportConfig.of(BrokerAddress.parse(broker.address()))
-                        .connectTimeout(Patience.connect()))) {
+            new RocketTransportProvider().open(Patience.config(broker.address()))) {
       transport.admin().ensure(TopicSpec.of(TOPIC).lanes(1).groups("billing"));
       assertEquals(audited, transport.admin().audit(TOPIC).finding("property-crc").status());
       transport.send(message("first")).join();

@@ -67,8 +67,7 @@ final class RocketTransportIT {
 
   private static Transport openWithoutNameServer() {
     String address = "rocketmq://" + String.join(",", ADDRESS.hosts(8081));
-    TransportConfig config =
-        TransportConfig.of(BrokerAddress.parse(address)).connectTimeout(Patience.connect());
+    TransportConfig config = Patience.config(address);
     return new RocketTransportProvider().open(config);
   }
 

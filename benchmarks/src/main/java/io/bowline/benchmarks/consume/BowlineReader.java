@@ -4,11 +4,12 @@ package io.bowline.benchmarks.consume;
 import io.bowline.Bowline;
 import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.testkit.Patience;
 import java.time.Duration;
 
 /** Bowline's consumer with its default settings. */
 final class BowlineReader implements Reader {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Patience.limit();
 
   private final Bowline bowline;
   private final ReliableConsumer consumer;
@@ -21,7 +22,7 @@ final class BowlineReader implements Reader {
   /** With this many concurrent handlers. */
   static Opener opener(String address, int concurrency) {
     return task -> {
-      Bowline bowline = Bowline.connect(address);
+      Bowline bowline = Patience.connect(address);
       return new BowlineReader(
           bowline,
           bowline

@@ -6,6 +6,7 @@ import io.bowline.benchmarks.consume.Shelf.Discipline;
 import io.bowline.benchmarks.measure.Medians;
 import io.bowline.benchmarks.measure.Options;
 import io.bowline.benchmarks.measure.Turn;
+import io.bowline.testkit.Patience;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ import java.util.Optional;
 
 /** Measures consumers, and prints their tables as Markdown. */
 public final class Consuming {
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration PATIENCE = Patience.limit().multipliedBy(2);
   private static final String HEAD =
       """
       | body | who | handled/s | ratio (least to most) | CPU us | garbage B |

@@ -6,6 +6,7 @@ import io.bowline.benchmarks.consume.Shelf.Discipline;
 import io.bowline.message.Message;
 import io.bowline.producer.Order;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.atomic.LongAdder;
@@ -20,7 +21,7 @@ import java.util.concurrent.atomic.LongAdder;
  */
 record Fill(long messages, int size, int keys) {
   private static final long MOST_BYTES = 1L << 30;
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration PATIENCE = Patience.limit();
 
   /** The messages for one turn, limited by their bytes. */
   static Fill of(Discipline discipline, int size, Duration turn) {

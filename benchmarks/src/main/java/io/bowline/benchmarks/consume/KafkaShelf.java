@@ -3,6 +3,7 @@ package io.bowline.benchmarks.consume;
 
 import io.bowline.Bowline;
 import io.bowline.benchmarks.consume.Reader.Entry;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.BrokerAddress;
@@ -20,7 +21,7 @@ final class KafkaShelf implements Shelf {
   private final BrokerServer server = Servers.kafka();
   private final String address = server.address();
   private final String hosts = String.join(",", BrokerAddress.parse(address).hosts(9092));
-  private final Bowline bowline = Bowline.connect(address);
+  private final Bowline bowline = Patience.connect(address);
   private final Map<String, String> topics = new HashMap<>();
   private int turn;
 

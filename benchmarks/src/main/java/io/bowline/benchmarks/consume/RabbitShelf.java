@@ -6,6 +6,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.bowline.Bowline;
 import io.bowline.benchmarks.consume.Reader.Entry;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
@@ -25,7 +26,7 @@ final class RabbitShelf implements Shelf {
   private final BrokerServer server = Servers.rabbitmq();
   private final String address = server.address();
   private final String uri = address.replaceFirst("^rabbitmq", "amqp").replaceFirst("[?].*", "");
-  private final Bowline bowline = Bowline.connect(address);
+  private final Bowline bowline = Patience.connect(address);
   private final Connection connection;
 
   RabbitShelf() throws Exception {

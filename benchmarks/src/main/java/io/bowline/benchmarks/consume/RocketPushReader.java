@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.consume;
 
+import io.bowline.testkit.Patience;
 import java.io.IOException;
 import java.util.Map;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
@@ -22,7 +23,11 @@ final class RocketPushReader implements Reader {
   static Opener opener(String endpoints) {
     return task -> {
       ClientConfiguration configuration =
-          ClientConfiguration.newBuilder().setEndpoints(endpoints).enableSsl(false).build();
+          ClientConfiguration.newBuilder()
+              .setEndpoints(endpoints)
+              .enableSsl(false)
+              .setRequestTimeout(Patience.connect())
+              .build();
       return new RocketPushReader(
           CLIENT
               .newPushConsumerBuilder()

@@ -4,6 +4,7 @@ package io.bowline.benchmarks.consume;
 import io.bowline.Bowline;
 import io.bowline.benchmarks.consume.Reader.Entry;
 import io.bowline.benchmarks.rocket.WithoutOrder;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.BrokerAddress;
@@ -29,7 +30,7 @@ final class RocketShelf implements Shelf {
   private final BrokerServer server = Servers.rocketmq();
   private final String address = server.address();
   private final String endpoints = String.join(";", BrokerAddress.parse(address).hosts(8081));
-  private final Bowline bowline = Bowline.connect(address);
+  private final Bowline bowline = Patience.connect(address);
   private final String topic = "to-read-" + LANES;
 
   RocketShelf() throws Exception {
@@ -78,7 +79,11 @@ final class RocketShelf implements Shelf {
   private void fillWithoutOrder(Fill fill) throws Exception {
     ClientServiceProvider client = ClientServiceProvider.loadService();
     ClientConfiguration configuration =
-        ClientConfiguration.newBuilder().setEndpoints(endpoints).enableSsl(false).build();
+        ClientConfiguration.newBuilder()
+            .setEndpoints(endpoints)
+            .enableSsl(false)
+            .setRequestTimeout(Patience.connect())
+            .build();
     byte[] body = new byte[fill.size()];
     new Random(7).nextBytes(body);
     Semaphore window = new Semaphore(WINDOW);

@@ -3,6 +3,7 @@ package io.bowline.benchmarks.outbox;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 /** A plain consumer that records when each message arrived. */
 final class Arrivals implements AutoCloseable {
   private static final Duration POLL = Duration.ofMillis(100);
-  private static final long PATIENCE_SECONDS = 60;
+  private static final long PATIENCE_SECONDS = Patience.limit().toSeconds();
 
   private final Delays delays;
   private final CountDownLatch ready = new CountDownLatch(1);

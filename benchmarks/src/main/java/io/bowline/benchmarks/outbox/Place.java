@@ -5,6 +5,7 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.jdbc.JdbcSchema;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPostgres;
 import io.bowline.testkit.servers.Servers;
@@ -40,7 +41,7 @@ final class Place implements AutoCloseable {
   private final BrokerServer kafka = Servers.kafka();
   private final String hosts = String.join(",", BrokerAddress.parse(kafka.address()).hosts(9092));
   private final Admin admin = Admin.create(Map.of("bootstrap.servers", hosts));
-  private final Bowline bowline = Bowline.connect(kafka.address());
+  private final Bowline bowline = Patience.connect(kafka.address());
   private final HikariDataSource pool = pool(postgres.address());
   private @Nullable String topic;
 

@@ -2,6 +2,7 @@
 package io.bowline.benchmarks.send;
 
 import io.bowline.message.Lanes;
+import io.bowline.testkit.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -42,7 +43,11 @@ final class BareRocket implements Contestant {
   static Opener opener(String endpoints, int groups, int window) {
     return tally -> {
       ClientConfiguration configuration =
-          ClientConfiguration.newBuilder().setEndpoints(endpoints).enableSsl(false).build();
+          ClientConfiguration.newBuilder()
+              .setEndpoints(endpoints)
+              .enableSsl(false)
+              .setRequestTimeout(Patience.connect())
+              .build();
       Producer producer = CLIENT.newProducerBuilder().setClientConfiguration(configuration).build();
       return new BareRocket(producer, groups, new Window(window), tally);
     };

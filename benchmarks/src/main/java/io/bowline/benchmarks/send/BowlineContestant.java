@@ -6,6 +6,7 @@ import io.bowline.message.Message;
 import io.bowline.producer.Order;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.testkit.Patience;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +34,7 @@ final class BowlineContestant implements Contestant {
 
   private static Opener opener(String address, UnaryOperator<ProducerBuilder> settings) {
     return tally -> {
-      Bowline bowline = Bowline.connect(address);
+      Bowline bowline = Patience.connect(address);
       return new BowlineContestant(
           bowline, settings.apply(bowline.producer("benchmark")).open(), tally);
     };

@@ -5,6 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.benchmarks.send.BareKafka.With;
 import io.bowline.benchmarks.send.Contestant.Entry;
 import io.bowline.producer.Order;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.BrokerAddress;
@@ -27,7 +28,7 @@ final class KafkaVenue implements Venue {
   private final String address = server.address();
   private final String hosts = String.join(",", BrokerAddress.parse(address).hosts(9092));
   private final Admin admin = Admin.create(Map.of("bootstrap.servers", hosts));
-  private final Bowline bowline = Bowline.connect(address);
+  private final Bowline bowline = Patience.connect(address);
   private @Nullable String topic;
   private int turn;
 

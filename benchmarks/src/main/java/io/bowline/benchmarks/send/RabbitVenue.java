@@ -7,6 +7,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.bowline.Bowline;
 import io.bowline.benchmarks.send.Contestant.Entry;
 import io.bowline.producer.Order;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
@@ -27,7 +28,7 @@ final class RabbitVenue implements Venue {
   RabbitVenue() throws Exception {
     String uri = address.replaceFirst("^rabbitmq", "amqp").replaceFirst("[?].*", "");
     place = new BareRabbit.Place(uri, LANES);
-    try (Bowline bowline = Bowline.connect(address)) {
+    try (Bowline bowline = Patience.connect(address)) {
       bowline.admin().ensure(TopicSpec.of(TOPIC).lanes(LANES).groups(GROUP));
     }
     ConnectionFactory factory = new ConnectionFactory();

@@ -4,6 +4,7 @@ package io.bowline.benchmarks.send;
 import io.bowline.Bowline;
 import io.bowline.benchmarks.rocket.WithoutOrder;
 import io.bowline.benchmarks.send.Contestant.Entry;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.BrokerAddress;
@@ -20,7 +21,7 @@ final class RocketVenue implements Venue {
   private final String endpoints = String.join(";", BrokerAddress.parse(address).hosts(8081));
 
   RocketVenue() throws Exception {
-    try (Bowline bowline = Bowline.connect(address)) {
+    try (Bowline bowline = Patience.connect(address)) {
       for (int lanes : LANES) {
         bowline.admin().ensure(TopicSpec.of(topic(lanes)).lanes(lanes));
       }

@@ -3,12 +3,13 @@ package io.bowline.benchmarks.send;
 
 import io.bowline.benchmarks.measure.Meter;
 import io.bowline.benchmarks.measure.Turn;
+import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.Arrays;
 
 /** One contestant's turn. */
 final class Round {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration PATIENCE = Patience.limit();
 
   /** The limits of a round, which also limit the disk space. */
   private static final long MOST_MESSAGES = 20_000_000;
