@@ -5,11 +5,9 @@ import io.bowline.Bowline;
 import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
-import java.time.Duration;
 
 /** Bowline's consumer with its default settings. */
 final class BowlineReader implements Reader {
-  private static final Duration PATIENCE = Patience.limit();
 
   private final Bowline bowline;
   private final ReliableConsumer consumer;
@@ -34,7 +32,7 @@ final class BowlineReader implements Reader {
 
   @Override
   public void close() {
-    DrainReport report = consumer.close(PATIENCE);
+    DrainReport report = consumer.close(Patience.limit());
     bowline.close();
     if (report.returned() > 0) {
       throw new IllegalStateException("Something was left in memory: " + report);

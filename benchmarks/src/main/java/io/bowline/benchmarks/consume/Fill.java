@@ -21,7 +21,6 @@ import java.util.concurrent.atomic.LongAdder;
  */
 record Fill(long messages, int size, int keys) {
   private static final long MOST_BYTES = 1L << 30;
-  private static final Duration PATIENCE = Patience.limit();
 
   /** The messages for one turn, limited by their bytes. */
   static Fill of(Discipline discipline, int size, Duration turn) {
@@ -43,7 +42,7 @@ record Fill(long messages, int size, int keys) {
                 .send(message)
                 .whenComplete((receipt, failure) -> failed.add(failure == null ? 0 : 1));
       }
-      if (!producer.flush(PATIENCE).isEmpty() || failed.sum() > 0) {
+      if (!producer.flush(Patience.limit()).isEmpty() || failed.sum() > 0) {
         throw new IllegalStateException(failed.sum() + " sends to " + topic + " failed");
       }
     }

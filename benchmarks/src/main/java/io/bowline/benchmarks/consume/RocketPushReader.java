@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.consume;
 
-import io.bowline.testkit.Patience;
+import io.bowline.benchmarks.rocket.BareClients;
 import java.io.IOException;
 import java.util.Map;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
@@ -22,12 +22,7 @@ final class RocketPushReader implements Reader {
 
   static Opener opener(String endpoints) {
     return task -> {
-      ClientConfiguration configuration =
-          ClientConfiguration.newBuilder()
-              .setEndpoints(endpoints)
-              .enableSsl(false)
-              .setRequestTimeout(Patience.connect())
-              .build();
+      ClientConfiguration configuration = BareClients.configuration(endpoints);
       return new RocketPushReader(
           CLIENT
               .newPushConsumerBuilder()

@@ -3,6 +3,7 @@ package io.bowline.benchmarks.consume;
 
 import io.bowline.Bowline;
 import io.bowline.benchmarks.consume.Reader.Entry;
+import io.bowline.benchmarks.rocket.BareClients;
 import io.bowline.benchmarks.rocket.WithoutOrder;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
@@ -78,12 +79,7 @@ final class RocketShelf implements Shelf {
 
   private void fillWithoutOrder(Fill fill) throws Exception {
     ClientServiceProvider client = ClientServiceProvider.loadService();
-    ClientConfiguration configuration =
-        ClientConfiguration.newBuilder()
-            .setEndpoints(endpoints)
-            .enableSsl(false)
-            .setRequestTimeout(Patience.connect())
-            .build();
+    ClientConfiguration configuration = BareClients.configuration(endpoints);
     byte[] body = new byte[fill.size()];
     new Random(7).nextBytes(body);
     Semaphore window = new Semaphore(WINDOW);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What RocketMQ offers and Bowline does not use. */
+/** Uses RocketMQ without Bowline, for comparison. */
 @NullMarked
 package io.bowline.benchmarks.rocket;
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
+import io.bowline.benchmarks.rocket.BareClients;
 import io.bowline.message.Lanes;
-import io.bowline.testkit.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -42,12 +42,7 @@ final class BareRocket implements Contestant {
   /** With this many message groups, or without order if 0. */
   static Opener opener(String endpoints, int groups, int window) {
     return tally -> {
-      ClientConfiguration configuration =
-          ClientConfiguration.newBuilder()
-              .setEndpoints(endpoints)
-              .enableSsl(false)
-              .setRequestTimeout(Patience.connect())
-              .build();
+      ClientConfiguration configuration = BareClients.configuration(endpoints);
       Producer producer = CLIENT.newProducerBuilder().setClientConfiguration(configuration).build();
       return new BareRocket(producer, groups, new Window(window), tally);
     };

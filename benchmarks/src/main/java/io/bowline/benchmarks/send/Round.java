@@ -4,12 +4,10 @@ package io.bowline.benchmarks.send;
 import io.bowline.benchmarks.measure.Meter;
 import io.bowline.benchmarks.measure.Turn;
 import io.bowline.testkit.Patience;
-import java.time.Duration;
 import java.util.Arrays;
 
 /** One contestant's turn. */
 final class Round {
-  private static final Duration PATIENCE = Patience.limit();
 
   /** The limits of a round, which also limit the disk space. */
   private static final long MOST_MESSAGES = 20_000_000;
@@ -42,7 +40,7 @@ final class Round {
       contestant.send(topic, Load.key(number++), body);
       sent++;
     }
-    tally.await(before + sent, PATIENCE);
+    tally.await(before + sent, Patience.limit());
     return new Result(new Turn(sent, meter.read()), new long[0]);
   }
 
