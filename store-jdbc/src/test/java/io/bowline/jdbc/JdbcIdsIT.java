@@ -87,7 +87,7 @@ final class JdbcIdsIT extends IdsAcrossProcesses {
 
     @Override
     public MessageIds open(String address, String name, Clock clock) {
-      return BlockIds.of(JdbcIdBlocks.counter(new UrlDataSource(address), name))
+      return BlockIds.of(JdbcIdBlocks.counter(TestDatabases.pool(address, 2), name))
           .blockSize(50)
           .open();
     }
@@ -102,7 +102,7 @@ final class JdbcIdsIT extends IdsAcrossProcesses {
 
     @Override
     public MessageIds open(String address, String name, Clock clock) {
-      KeySequences keys = JdbcKeySequences.in(new UrlDataSource(address));
+      KeySequences keys = JdbcKeySequences.in(TestDatabases.pool(address, 2));
       return () -> {
         String key = KEYS.get(ThreadLocalRandom.current().nextInt(KEYS.size()));
         return key + keys.next(name, List.of(new SequenceKey("orders", key)), LONGEST);
@@ -117,7 +117,7 @@ final class JdbcIdsIT extends IdsAcrossProcesses {
 
     @Override
     public MessageIds open(String address, String name, Clock clock) {
-      return BlockIds.of(JdbcIdBlocks.autoIncrement(new UrlDataSource(address)))
+      return BlockIds.of(JdbcIdBlocks.autoIncrement(TestDatabases.pool(address, 2)))
           .blockSize(50)
           .open();
     }
