@@ -60,6 +60,8 @@
     <bowline.hang>10 m</bowline.hang>
     <!-- Most test JVMs end before the optimizing compiler has paid for itself. -->
     <bowline.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</bowline.jvm>
+    <!-- The same for unit tests; in the long tier their property tests are worth compiling. -->
+    <bowline.unit-jvm>${bowline.jvm}</bowline.unit-jvm>
     <!-- More options of Error Prone, for one module. -->
     <bowline.errorprone />
     <bowline.url>https://example.org/bowline</bowline.url>
@@ -319,7 +321,7 @@
           <version>3.6.1</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
-            <argLine>${bowline.jvm}</argLine>
+            <argLine>${bowline.unit-jvm}</argLine>
             <forkCount>${bowline.forks}</forkCount>
             <systemPropertyVariables>
               <bowline.root>${maven.multiModuleProjectDirectory}</bowline.root>
@@ -564,7 +566,7 @@
       <properties>
         <bowline.excluded />
         <bowline.hang>90 m</bowline.hang>
-        <bowline.jvm>-XX:+UseSerialGC</bowline.jvm>
+        <bowline.unit-jvm>-XX:+UseSerialGC</bowline.unit-jvm>
       </properties>
     </profile>
     <profile>
