@@ -15,17 +15,8 @@ final class DedupeVictim {
   private DedupeVictim() {}
 
   static Process start(String database, String id, Path book) throws IOException {
-    Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-    String classPath = System.getProperty("java.class.path");
     return new ProcessBuilder(
-            java.toString(),
-            "-Xmx192m",
-            "-cp",
-            classPath,
-            DedupeVictim.class.getName(),
-            database,
-            id,
-            book.toString())
+            JavaCommand.of("192m", DedupeVictim.class, database, id, book.toString()))
         .redirectErrorStream(true)
         .redirectOutput(book.resolveSibling("log").toFile())
         .start();

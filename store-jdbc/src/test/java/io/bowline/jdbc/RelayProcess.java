@@ -13,7 +13,6 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
@@ -35,22 +34,8 @@ final class RelayProcess {
   /** Starts one with so large a heap. */
   static RelayProcess start(String heap, File log, String... arguments) {
     try {
-      String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-      String[] command = {
-        java,
-        "-Xmx" + heap,
-        "-XX:+ExitOnOutOfMemoryError",
-        "-XX:+UseSerialGC",
-        "-XX:TieredStopAtLevel=1",
-        "-cp",
-        System.getProperty("java.class.path"),
-        RelayProcess.class.getName(),
-        arguments[0],
-        arguments[1],
-        arguments[2]
-      };
       return new RelayProcess(
-          new ProcessBuilder(command)
+          new ProcessBuilder(JavaCommand.of(heap, RelayProcess.class, arguments))
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.appendTo(log))
               .start(),

@@ -38,22 +38,9 @@ final class StoringProcess {
    * @param arguments file, broker, topic, and the number of the first message
    */
   static StoringProcess start(File log, String limit, String... arguments) {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                "/bin/sh",
-                "-c",
-                limit + "; exec \"$@\"",
-                "sh",
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:-UsePerfData",
-                StoringProcess.class.getName()));
-    command.addAll(List.of(arguments));
+    List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", limit + "; exec \"$@\"", "sh"));
+    command.addAll(JavaCommand.of("128m", StoringProcess.class, arguments));
     ProcessBuilder builder = new ProcessBuilder(command);
-    builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
     try {
       return new StoringProcess(
           builder.redirectError(ProcessBuilder.Redirect.appendTo(log)).start());

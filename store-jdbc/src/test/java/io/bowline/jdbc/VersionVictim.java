@@ -29,17 +29,8 @@ final class VersionVictim {
 
   static Process start(String database, VersionStage stage, long seed, Path log)
       throws IOException {
-    Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-    return new ProcessBuilder(
-            java.toString(),
-            "-Xmx192m",
-            "-cp",
-            System.getProperty("java.class.path"),
-            VersionVictim.class.getName(),
-            database,
-            stage.topic,
-            stage.table,
-            Long.toString(seed))
+    String[] arguments = {database, stage.topic, stage.table, Long.toString(seed)};
+    return new ProcessBuilder(JavaCommand.of("192m", VersionVictim.class, arguments))
         .redirectErrorStream(true)
         .redirectOutput(log.toFile())
         .start();
