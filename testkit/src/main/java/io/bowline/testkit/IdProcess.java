@@ -13,6 +13,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -30,7 +31,7 @@ final class IdProcess {
 
   private final IdOrders orders;
   private final PrintStream out;
-  private volatile boolean leaving;
+  private final CountDownLatch leaving = new CountDownLatch(1);
 
   private IdProcess(IdOrders orders, PrintStream out) {
     this.orders = orders;
@@ -46,7 +47,7 @@ final class IdProcess {
     Thread drawing = new Thread(process::draw, "drawing");
     drawing.start();
     if (in.read() == LEAVE) {
-      process.leaving = true;
+      process.leaving.countDown();
       drawing.join();
     }
     Runtime.getRuntime().halt(0);
@@ -57,12 +58,13 @@ final class IdProcess {
       MessageIds ids = open();
       out.println(ChildJvm.JOINED);
       long drawn = 0;
-      while (!leaving) {
-        drawn += drawn < orders.most() ? some(ids, file) : 0;
+      while (leaving.getCount() > 0 && drawn < orders.most()) {
+        drawn += some(ids, file);
         file.flush();
         out.println(DREW + drawn);
         LockSupport.parkNanos(PAUSE);
       }
+      leaving.await();
       if (ids instanceof AutoCloseable open) {
         open.close();
       }
