@@ -30,7 +30,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -51,8 +53,14 @@ final class OutboxKillsIT {
   private static final int KEYS = LONG ? 10_000 : 200;
   private static final int WRITERS = 4;
 
-  /** The longest rest of a writer between two transactions. */
-  private static final Duration REST = Duration.ofMillis(LONG ? 5 : 50);
+  /**
+   * The transactions around one fault. Writers without this limit take the processors from the
+   * relays that are starting, so the slower the machine, the more they write.
+   */
+  private static final int BURST = 200;
+
+  /** The longest rest of a writer between two transactions: a burst lasts beyond its fault. */
+  private static final Duration REST = Duration.ofMillis(20);
 
   private static final Duration LEASE = Duration.ofSeconds(2);
 
@@ -66,6 +74,8 @@ final class OutboxKillsIT {
   private final Set<String> arrived = ConcurrentHashMap.newKeySet();
   private final List<RelayProcess> relays = new ArrayList<>();
   private final List<ReliableConsumer> consumers = new ArrayList<>();
+  private final Semaphore transactionsAllowed = new Semaphore(0);
+  private final AtomicInteger duplicates = new AtomicInteger();
   private volatile boolean writing = true;
 
   @TempDir private File folder;
@@ -129,6 +139,8 @@ final class OutboxKillsIT {
       long number = message.stamp().orElseThrow().keyNumber().orElseThrow().sequence();
       String key = message.key().orElseThrow();
       firstNumbers.computeIfAbsent(key, first -> new ArrayList<>()).add(number);
+    } else {
+      duplicates.incrementAndGet();
     }
   }
 
@@ -137,7 +149,7 @@ final class OutboxKillsIT {
     Random random = new Random(seed);
     JdbcOutbox outbox = JdbcOutbox.in(database, name).keySequences(name);
     int transactions = 0;
-    while (writing) {
+    while (awaitTurn()) {
       List<Message> messages = new ArrayList<>();
       for (int i = random.nextInt(3); i >= 0; i--) {
         messages.add(Message.to(name).key("k" + random.nextInt(KEYS)).text("bean"));
@@ -159,6 +171,12 @@ final class OutboxKillsIT {
     return transactions;
   }
 
+  /** Returns false once the writers are to end. */
+  private boolean awaitTurn() throws InterruptedException {
+    transactionsAllowed.acquire();
+    return writing;
+  }
+
   @Test
   void relaysThatAreKilledAndFrozenLoseNothingAndKeepTheOrder() throws Exception {
     Random random = new Random(7);
@@ -174,12 +192,15 @@ final class OutboxKillsIT {
         writers.add(threads.submit(() -> write(seed)));
       }
       for (int kill = 0; kill < KILLS; kill++) {
-        int before = arrived.size();
-        Patience.until("relays send", () -> arrived.size() > before + 20);
-        LockSupport.parkNanos(random.nextInt(1_000_000_000));
-        trouble(relays.remove(random.nextInt(relays.size())), kill);
+        RelayProcess victim = relays.get(random.nextInt(relays.size()));
+        victim.awaitStarted();
+        int inMidBurst = arrived.size() + 20 + random.nextInt(BURST / 2);
+        transactionsAllowed.release(BURST);
+        Patience.until("relays send", () -> arrived.size() > inMidBurst);
+        trouble(victim, kill);
       }
       writing = false;
+      transactionsAllowed.release(WRITERS);
       for (Future<Integer> writer : writers) {
         assertTrue(writer.get(Patience.limit().toSeconds(), TimeUnit.SECONDS) > 0);
       }
@@ -194,11 +215,12 @@ final class OutboxKillsIT {
   private void trouble(RelayProcess relay, int kill) throws Exception {
     if (kill % 3 == 2) {
       relay.pause();
+      transactionsAllowed.release(BURST); // for those that take over its lanes
       LockSupport.parkNanos(LEASE.multipliedBy(2).toNanos());
       relay.resume();
-      relays.add(relay);
     } else {
       relay.kill();
+      relays.remove(relay);
       relay();
     }
   }
@@ -216,5 +238,8 @@ final class OutboxKillsIT {
         (key, numbers) ->
             assertEquals(numbers.stream().sorted().toList(), numbers, "first arrivals of " + key));
     assertTrue(relays.stream().allMatch(RelayProcess::isAlive));
+    System.out.printf(
+        "[bowline] OutboxKillsIT: %d faults, %d messages, %d duplicates%n",
+        KILLS, committed.size(), duplicates.get());
   }
 }

@@ -11,6 +11,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Signals;
 import java.io.File;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -36,12 +37,26 @@ final class RelayProcess {
     try {
       return new RelayProcess(
           new ProcessBuilder(JavaCommand.of(heap, RelayProcess.class, arguments))
-              .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.appendTo(log))
+              .redirectError(ProcessBuilder.Redirect.appendTo(log))
               .start(),
           log);
     } catch (IOException e) {
       throw new UncheckedIOException("Starting a relay", e);
+    }
+  }
+
+  /** Returns once its relay runs. */
+  void awaitStarted() {
+    Patience.until("a relay has started", () -> hasStarted() || !isAlive(), this::said);
+    assertTrue(isAlive(), () -> "a relay ended by itself: " + said());
+  }
+
+  /** Its only output stays unread. */
+  private boolean hasStarted() {
+    try {
+      return process.getInputStream().available() > 0;
+    } catch (IOException e) {
+      throw new UncheckedIOException("Reading from a relay", e);
     }
   }
 
@@ -85,6 +100,8 @@ final class RelayProcess {
    * @param arguments the broker, the database, the outbox, which is the source too
    */
   public static void main(String[] arguments) throws IOException {
+    PrintStream parent = System.out;
+    System.setOut(System.err);
     HikariConfig config = new HikariConfig();
     config.setJdbcUrl(arguments[1]);
     config.setMaximumPoolSize(8);
@@ -97,6 +114,8 @@ final class RelayProcess {
             OutboxRelay.of(JdbcOutbox.in(database, name).keySequences(name), bowline.producer(name))
                 .lease(Duration.ofSeconds(2))
                 .start()) {
+      parent.println("started");
+      parent.flush();
       int ended = System.in.read();
       if (ended >= 0) {
         throw new IllegalStateException("Nobody talks to a relay, which has " + relay.lanes());
