@@ -87,7 +87,6 @@ final class LocalRabbitNode {
             "rabbitmq",
             root.command(List.of("/usr/lib/rabbitmq/bin/rabbitmq-server")),
             environment());
-    server.useOwnSession(); // otherwise Erlang takes minutes to start on a busy machine
     epmd =
         folder.process(
             "epmd",

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * it: it reads from a pipe that only this JVM has open, and kills the child when the pipe ends.
  * Signals of the terminal reach neither.
  *
+ * <p>Both run {@linkplain #inOwnSession in a session of their own}. Otherwise clients that retry can
+ * slow the restart of their server from seconds to minutes.
+ *
  * <p>Commands that replace themselves by {@code exec} keep their pid and are covered; commands that
  * fork are not. Thread-safe.
  */
@@ -61,7 +64,6 @@ final class ServerProcess implements AutoCloseable {
   private final Map<String, String> environment;
   private @Nullable Process guard;
   private @Nullable ProcessHandle server;
-  private boolean ownSession;
   private boolean closed;
 
   /**
@@ -75,11 +77,6 @@ final class ServerProcess implements AutoCloseable {
     this.folder = folder;
     this.command = List.copyOf(command);
     this.environment = Map.copyOf(environment);
-  }
-
-  /** Starts this process and its watcher {@linkplain #inOwnSession in a session of their own}. */
-  synchronized void useOwnSession() {
-    ownSession = true;
   }
 
   /**
@@ -103,7 +100,7 @@ final class ServerProcess implements AutoCloseable {
     List<String> guarded = new ArrayList<>(List.of("/bin/sh", "-c", GUARD, name, log().toString()));
     guarded.addAll(command);
     ProcessBuilder builder =
-        new ProcessBuilder(ownSession ? inOwnSession(guarded) : guarded).directory(folder.toFile());
+        new ProcessBuilder(inOwnSession(guarded)).directory(folder.toFile());
     builder.environment().clear();
     builder.environment().putAll(environment);
     builder.redirectError(ProcessBuilder.Redirect.DISCARD);

@@ -68,7 +68,6 @@ class ServerProcessIT {
   void aSessionOfItsOwnIsLedByTheWatcher() {
     try (ServerFolder folder = ServerFolder.create("test")) {
       ServerProcess process = sh(folder, "exec cat /proc/self/stat");
-      process.useOwnSession();
       process.start();
       List<String> stat = List.of(process.awaitEnd(Patience.limit()).split(" ", -1));
       String parent = stat.get(3);
