@@ -62,6 +62,8 @@
     <bowline.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</bowline.jvm>
     <!-- The same for unit tests; in the long tier their property tests are worth compiling. -->
     <bowline.unit-jvm>${bowline.jvm}</bowline.unit-jvm>
+    <!-- The folder of class archives for JVMs that tests start; they pay only in the long tier. -->
+    <bowline.archives />
     <!-- More options of Error Prone, for one module. -->
     <bowline.errorprone />
     <bowline.url>https://example.org/bowline</bowline.url>
@@ -346,6 +348,7 @@
             <forkCount>${bowline.forks}</forkCount>
             <systemPropertyVariables>
               <bowline.root>${maven.multiModuleProjectDirectory}</bowline.root>
+              <bowline.archives>${bowline.archives}</bowline.archives>
               <bowline.long>${bowline.long}</bowline.long>
               <bowline.patience>${bowline.patience}</bowline.patience>
             </systemPropertyVariables>
@@ -566,6 +569,7 @@
       <properties>
         <bowline.excluded />
         <bowline.hang>90 m</bowline.hang>
+        <bowline.archives>${maven.multiModuleProjectDirectory}/target/archives</bowline.archives>
         <bowline.unit-jvm>-XX:+UseSerialGC</bowline.unit-jvm>
       </properties>
     </profile>

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.testkit.servers.LocalPostgres;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
@@ -108,16 +109,11 @@ final class RollingUpgradeIT {
 
   private Process start(String classPath, String name) throws IOException {
     Path folder = Files.createDirectories(Path.of("target", "upgrade"));
-    Path arguments = folder.resolve(name + ".args");
-    Files.writeString(arguments, "-Xmx256m -XX:TieredStopAtLevel=1 -cp \"" + classPath + "\"");
+    List<String> arguments = List.of(broker.address(), server.address(), name);
+    JavaCommand java =
+        JavaCommand.of(classPath, UpgradedService.class.getName(), arguments).withinHeap("256m");
     Process service =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "@" + arguments,
-                UpgradedService.class.getName(),
-                broker.address(),
-                server.address(),
-                name)
+        new ProcessBuilder(java.words(folder.resolve(name + ".args")))
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve(name + ".log").toFile())
             .start();

@@ -9,6 +9,7 @@ import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.testkit.servers.LocalPostgres;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.BrokerAddress;
@@ -59,13 +60,6 @@ final class SpringProcessesIT {
     List<String> words =
         new ArrayList<>(
             List.of(
-                Path.of(System.getProperty("java.home"), "bin/java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-Dorg.springframework.boot.logging.LoggingSystem=none",
-                "-cp",
-                System.getProperty("java.class.path"),
-                ShopProcess.class.getName(),
                 "--spring.application.name=shop",
                 "--spring.main.web-application-type=none",
                 "--spring.datasource.url=" + server.address(),
@@ -77,9 +71,15 @@ final class SpringProcessesIT {
                 "--bowline.outbox.name=trades",
                 "--bowline.create-tables=always"));
     words.addAll(List.of(more));
+    JavaCommand java =
+        JavaCommand.of(ShopProcess.class, words.toArray(String[]::new))
+            .options(List.of("-Dorg.springframework.boot.logging.LoggingSystem=none"));
     try {
       Process process =
-          new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+          new ProcessBuilder(java.words())
+              .redirectErrorStream(true)
+              .redirectOutput(log.toFile())
+              .start();
       all.add(process);
       return process;
     } catch (IOException failure) {

@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import io.bowline.Bowline;
 import io.bowline.message.Message;
+import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.transport.TopicSpec;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +17,9 @@ final class DedupeVictim {
 
   static Process start(String database, String id, Path book) throws IOException {
     return new ProcessBuilder(
-            JavaCommand.of("192m", DedupeVictim.class, database, id, book.toString()))
+            JavaCommand.of(DedupeVictim.class, database, id, book.toString())
+                .withinHeap("192m")
+                .words())
         .redirectErrorStream(true)
         .redirectOutput(book.resolveSibling("log").toFile())
         .start();

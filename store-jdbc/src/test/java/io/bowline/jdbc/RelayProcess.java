@@ -8,6 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.testkit.servers.Signals;
 import java.io.File;
 import java.io.IOException;
@@ -36,7 +37,7 @@ final class RelayProcess {
   static RelayProcess start(String heap, File log, String... arguments) {
     try {
       return new RelayProcess(
-          new ProcessBuilder(JavaCommand.of(heap, RelayProcess.class, arguments))
+          new ProcessBuilder(JavaCommand.of(RelayProcess.class, arguments).withinHeap(heap).words())
               .redirectError(ProcessBuilder.Redirect.appendTo(log))
               .start(),
           log);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.JavaCommand;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -39,7 +40,7 @@ final class StoringProcess {
    */
   static StoringProcess start(File log, String limit, String... arguments) {
     List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", limit + "; exec \"$@\"", "sh"));
-    command.addAll(JavaCommand.of("128m", StoringProcess.class, arguments));
+    command.addAll(JavaCommand.of(StoringProcess.class, arguments).withinHeap("128m").words());
     ProcessBuilder builder = new ProcessBuilder(command);
     try {
       return new StoringProcess(

@@ -5,6 +5,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.message.Received;
+import io.bowline.testkit.servers.JavaCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -30,7 +31,8 @@ final class VersionVictim {
   static Process start(String database, VersionStage stage, long seed, Path log)
       throws IOException {
     String[] arguments = {database, stage.topic, stage.table, Long.toString(seed)};
-    return new ProcessBuilder(JavaCommand.of("192m", VersionVictim.class, arguments))
+    return new ProcessBuilder(
+            JavaCommand.of(VersionVictim.class, arguments).withinHeap("192m").words())
         .redirectErrorStream(true)
         .redirectOutput(log.toFile())
         .start();

@@ -9,6 +9,7 @@ import io.bowline.lock.HeldLock;
 import io.bowline.lock.KeyLock;
 import io.bowline.lock.LeasedLocks;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.testkit.servers.Signals;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -19,7 +20,6 @@ import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.apache.curator.framework.CuratorFramework;
 
@@ -40,12 +40,7 @@ final class LockProcess implements AutoCloseable {
   }
 
   static LockProcess start(String... orders) throws IOException {
-    Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-    List<String> command = new ArrayList<>(List.of(java.toString(), "-Xmx128m"));
-    command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.add(LockProcess.class.getName());
-    command.addAll(List.of(orders));
+    List<String> command = JavaCommand.of(LockProcess.class, orders).withinHeap("128m").words();
     return new LockProcess(
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start());
   }

@@ -3,6 +3,7 @@ package io.bowline.testkit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.testkit.servers.Signals;
 import java.io.BufferedReader;
 import java.io.DataOutputStream;
@@ -32,6 +33,7 @@ final class ChildJvm {
   static final String JOINED = "joined";
 
   private static final int TAIL_LINES = 40;
+  private static final List<String> OPTIONS = List.of("-Xmx192m", "-Dfile.encoding=UTF-8");
 
   private final Process process;
   private final Path arguments;
@@ -60,8 +62,8 @@ final class ChildJvm {
   static ChildJvm start(Class<?> main, Orders orders, Predicate<String> understood) {
     try {
       Path arguments = Files.createTempFile("bowline-member", ".args");
-      Files.writeString(arguments, "-cp " + quoted(System.getProperty("java.class.path")));
-      ChildJvm child = new ChildJvm(launch(main, arguments), arguments);
+      JavaCommand java = JavaCommand.of(main).options(OPTIONS);
+      ChildJvm child = new ChildJvm(new ProcessBuilder(java.words(arguments)).start(), arguments);
       child.follow(child.process.getInputStream(), line -> child.heard(line, understood));
       child.follow(child.process.getErrorStream(), child::complained);
       // Stays open: when it closes, the child knows that this JVM has ended.
@@ -71,23 +73,6 @@ final class ChildJvm {
     } catch (IOException e) {
       throw new UncheckedIOException("Starting a process for " + orders, e);
     }
-  }
-
-  private static Process launch(Class<?> main, Path arguments) throws IOException {
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    return new ProcessBuilder(
-            java,
-            "-Xmx192m",
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-Dfile.encoding=UTF-8",
-            "@" + arguments,
-            main.getName())
-        .start();
-  }
-
-  private static String quoted(String path) {
-    return '"' + path.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
   }
 
   private void awaitJoined(Orders orders) {

@@ -10,14 +10,12 @@ import java.util.stream.Collectors;
 /** One Kafka node, both controller and broker, as a child process. Not thread-safe. */
 final class LocalKafkaNode {
 
-  /** Settings for little memory and a quick start. */
+  /** Settings for little memory. */
   private static final List<String> JVM =
       List.of(
           "-Xms128m",
           "-Xmx128m",
           "-Xss512k",
-          "-XX:+UseSerialGC",
-          "-XX:TieredStopAtLevel=1",
           "-XX:MaxDirectMemorySize=128m",
           "-XX:ReservedCodeCacheSize=64m",
           "-Djava.awt.headless=true",

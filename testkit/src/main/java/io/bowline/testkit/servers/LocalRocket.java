@@ -26,8 +26,6 @@ public final class LocalRocket implements BrokerServer {
           "-Xms384m",
           "-Xmx384m",
           "-Xss512k",
-          "-XX:+UseSerialGC",
-          "-XX:TieredStopAtLevel=1",
           "-XX:MaxDirectMemorySize=256m");
 
   private static final String NAMESRV =
@@ -149,7 +147,7 @@ public final class LocalRocket implements BrokerServer {
   /** The arguments of a JVM in this folder. */
   static List<String> options(ServerFolder folder) {
     List<String> options = new ArrayList<>(JVM);
-    options.add("-Duser.home=\"" + folder.path() + "\"");
+    options.add("-Duser.home=" + folder.path());
     return options;
   }
 

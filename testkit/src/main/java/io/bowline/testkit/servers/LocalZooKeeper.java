@@ -10,11 +10,7 @@ import java.util.List;
  */
 public final class LocalZooKeeper {
   private static final List<String> JVM =
-      List.of(
-          "-Xmx96m",
-          "-XX:+UseSerialGC",
-          "-XX:TieredStopAtLevel=1",
-          "-Dznode.container.checkIntervalMs=1000");
+      List.of("-Xmx96m", "-Dznode.container.checkIntervalMs=1000");
 
   private static final String MAIN = "org.apache.zookeeper.server.ZooKeeperServerMain";
 
@@ -52,7 +48,7 @@ public final class LocalZooKeeper {
           new LocalDatabase.Recipe(
               "ZooKeeper " + classpath.version("zookeeper"),
               "zookeeper://127.0.0.1:%d",
-              classpath.java(folder, JVM, List.of(MAIN, settings)),
+              classpath.java(folder, JVM, List.of(MAIN, settings)).get(),
               DatabaseQuestion.ZOOKEEPER);
       return new LocalDatabase(folder, port, recipe).started();
     } catch (RuntimeException e) {

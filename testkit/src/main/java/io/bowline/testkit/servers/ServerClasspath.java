@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * The jars of a server, which are never on the class path of the tests.
@@ -83,14 +84,11 @@ record ServerClasspath(String module, String jars) {
         .orElseThrow(() -> new IllegalStateException("No " + prefix + "*.jar is in " + jars));
   }
 
-  /** A command that runs a main class with these jars, by the same Java as this JVM. */
-  List<String> java(ServerFolder folder, List<String> options, List<String> mainAndArguments) {
-    String arguments = String.join("\n", options) + "\n-cp \"" + jars + "\"\n";
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    // A file, since a hundred jars make a command line that nobody can read.
-    command.add("@" + folder.write(module + ".args", arguments));
-    command.addAll(mainAndArguments);
-    return command;
+  /** Gives the command for each start of a main class with these jars. */
+  Supplier<List<String>> java(
+      ServerFolder folder, List<String> options, List<String> mainAndArguments) {
+    List<String> arguments = mainAndArguments.subList(1, mainAndArguments.size());
+    JavaCommand java = JavaCommand.of(jars, mainAndArguments.get(0), arguments).options(options);
+    return () -> java.words(folder.path().resolve(module + ".args"));
   }
 }

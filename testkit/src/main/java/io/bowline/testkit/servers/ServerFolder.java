@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -73,6 +74,12 @@ final class ServerFolder implements AutoCloseable {
 
   /** Prepares a process in this folder with exactly this environment. */
   ServerProcess process(String name, List<String> command, Map<String, String> environment) {
+    return process(name, () -> command, environment);
+  }
+
+  /** Prepares a process whose command can differ from start to start. */
+  ServerProcess process(
+      String name, Supplier<List<String>> command, Map<String, String> environment) {
     ServerProcess process = new ServerProcess(name, path, command, environment);
     processes.add(process);
     return process;

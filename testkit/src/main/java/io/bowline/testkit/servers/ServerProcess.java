@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * it: it reads from a pipe that only this JVM has open, and kills the child when the pipe ends.
  * Signals of the terminal reach neither.
  *
- * <p>Both run {@linkplain #inOwnSession in a session of their own}. Otherwise clients that retry can
- * slow the restart of their server from seconds to minutes.
+ * <p>Both run {@linkplain #inOwnSession in a session of their own}. Otherwise clients that retry
+ * can slow the restart of their server from seconds to minutes.
  *
  * <p>Commands that replace themselves by {@code exec} keep their pid and are covered; commands that
  * fork are not. Thread-safe.
@@ -60,7 +61,7 @@ final class ServerProcess implements AutoCloseable {
 
   private final String name;
   private final Path folder;
-  private final List<String> command;
+  private final Supplier<List<String>> command;
   private final Map<String, String> environment;
   private @Nullable Process guard;
   private @Nullable ProcessHandle server;
@@ -70,12 +71,14 @@ final class ServerProcess implements AutoCloseable {
    * Prepares a process; {@link #start} runs it.
    *
    * @param folder its working folder, with its output in {@code <name>.log}
+   * @param command asked for each start
    * @param environment the whole environment: nothing is inherited
    */
-  ServerProcess(String name, Path folder, List<String> command, Map<String, String> environment) {
+  ServerProcess(
+      String name, Path folder, Supplier<List<String>> command, Map<String, String> environment) {
     this.name = name;
     this.folder = folder;
-    this.command = List.copyOf(command);
+    this.command = command;
     this.environment = Map.copyOf(environment);
   }
 
@@ -98,9 +101,8 @@ final class ServerProcess implements AutoCloseable {
       throw new IllegalStateException(name + (closed ? " is closed" : " runs already"));
     }
     List<String> guarded = new ArrayList<>(List.of("/bin/sh", "-c", GUARD, name, log().toString()));
-    guarded.addAll(command);
-    ProcessBuilder builder =
-        new ProcessBuilder(inOwnSession(guarded)).directory(folder.toFile());
+    guarded.addAll(command.get());
+    ProcessBuilder builder = new ProcessBuilder(inOwnSession(guarded)).directory(folder.toFile());
     builder.environment().clear();
     builder.environment().putAll(environment);
     builder.redirectError(ProcessBuilder.Redirect.DISCARD);

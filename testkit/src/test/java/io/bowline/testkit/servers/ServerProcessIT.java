@@ -111,11 +111,9 @@ class ServerProcessIT {
     static Owner start() throws IOException {
       Process jvm =
           new ProcessBuilder(
-                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                  "-Dbowline.root=" + System.getProperty("bowline.root", "."),
-                  "-cp",
-                  System.getProperty("java.class.path"),
-                  KafkaOwner.class.getName())
+                  JavaCommand.of(KafkaOwner.class)
+                      .options(List.of("-Dbowline.root=" + System.getProperty("bowline.root", ".")))
+                      .words())
               .redirectError(ProcessBuilder.Redirect.INHERIT)
               .start();
       BufferedReader output = jvm.inputReader();

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.servers;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * The command for a JVM that a test starts: the same Java as this JVM, set up to start quickly.
+ *
+ * <p>If the system property {@code bowline.archives} names a folder, a program that is started
+ * often gets a class data sharing archive there, which shortens its later starts. An archive takes
+ * up to 200 MB. Delete the folder between builds.
+ *
+ * <p>Immutable. Ask for the {@linkplain #words() words} again for each start.
+ */
+public final class JavaCommand {
+  static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
+  private static final List<String> QUICK_START =
+      List.of(
+          "-XX:+UseSerialGC",
+          "-XX:TieredStopAtLevel=1",
+          "-XX:-UsePerfData"); // a killed JVM would leave its file behind
+
+  private final String classPath;
+  private final String main;
+  private final List<String> options;
+  private final List<String> arguments;
+
+  private JavaCommand(String classPath, String main, List<String> options, List<String> arguments) {
+    this.classPath = classPath;
+    this.main = main;
+    this.options = List.copyOf(options);
+    this.arguments = List.copyOf(arguments);
+  }
+
+  /** Runs this class with the class path of this JVM. */
+  public static JavaCommand of(Class<?> main, String... arguments) {
+    return of(System.getProperty("java.class.path"), main.getName(), List.of(arguments));
+  }
+
+  /** Runs the class with this name from another class path. */
+  public static JavaCommand of(String classPath, String main, List<String> arguments) {
+    return new JavaCommand(classPath, main, QUICK_START, arguments);
+  }
+
+  /** A copy with more options for the JVM, each without quotes. */
+  public JavaCommand options(List<String> more) {
+    List<String> all = new ArrayList<>(options);
+    all.addAll(more);
+    return new JavaCommand(classPath, main, all, arguments);
+  }
+
+  /**
+   * A copy with a heap such as {@code 192m}. If that is not enough, the JVM says so on standard
+   * error and ends.
+   */
+  public JavaCommand withinHeap(String size) {
+    return options(
+        List.of("-Xmx" + size, "-XX:+ExitOnOutOfMemoryError", "-XX:+DisplayVMOutputToStderr"));
+  }
+
+  /**
+   * The command for one start.
+   *
+   * @throws UncheckedIOException if the folder of the archives cannot be written
+   */
+  public List<String> words() {
+    return words(forJvm());
+  }
+
+  /**
+   * The command for one start, with options and class path written to this file: a hundred jars
+   * make a command line that nobody can read.
+   *
+   * @throws UncheckedIOException if the file or the folder of the archives cannot be written
+   */
+  public List<String> words(Path argumentFile) {
+    String lines = forJvm().stream().map(JavaCommand::quoted).collect(Collectors.joining("\n"));
+    try {
+      Files.writeString(argumentFile, lines);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot write the arguments of a JVM to " + argumentFile, e);
+    }
+    return words(List.of("@" + argumentFile));
+  }
+
+  private List<String> words(List<String> forJvm) {
+    List<String> words = new ArrayList<>(List.of(JAVA));
+    words.addAll(forJvm);
+    words.add(main);
+    words.addAll(arguments);
+    return words;
+  }
+
+  private List<String> forJvm() {
+    List<String> all = new ArrayList<>(options);
+    all.addAll(
+        Optional.ofNullable(System.getProperty("bowline.archives"))
+            .filter(folder -> !folder.isEmpty())
+            .map(folder -> ClassArchive.in(Path.of(folder), classPath, main).optionsForOneStart())
+            .orElse(List.of("-cp", classPath)));
+    return all;
+  }
+
+  private static String quoted(String word) {
+    return '"' + word.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+  }
+}
