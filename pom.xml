@@ -73,6 +73,8 @@
     <bowline.tests>src/test</bowline.tests>
     <!-- Test JVMs of a module at a time, each with servers of its own: most tests wait. -->
     <bowline.forks>2</bowline.forks>
+    <!-- RocketMQ's client writes a stack trace to the home folder for each failed attempt to send. -->
+    <rocketmq.log.level>off</rocketmq.log.level>
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
 
     <kafka.version>4.4.0</kafka.version>
@@ -349,6 +351,7 @@
             <systemPropertyVariables>
               <bowline.root>${maven.multiModuleProjectDirectory}</bowline.root>
               <bowline.archives>${bowline.archives}</bowline.archives>
+              <rocketmq.log.level>${rocketmq.log.level}</rocketmq.log.level>
               <bowline.long>${bowline.long}</bowline.long>
               <bowline.patience>${bowline.patience}</bowline.patience>
             </systemPropertyVariables>

@@ -26,7 +26,10 @@ public final class LocalRocket implements BrokerServer {
           "-Xms384m",
           "-Xmx384m",
           "-Xss512k",
-          "-XX:MaxDirectMemorySize=256m");
+          "-XX:MaxDirectMemorySize=256m",
+          // It makes a key for a test certificate at each start, also without TLS.
+          "-Dio.netty.handler.ssl.util.selfSignedKeyStrength=1024",
+          "-Dio.grpc.netty.shaded.io.netty.handler.ssl.util.selfSignedKeyStrength=1024");
 
   private static final String NAMESRV =
       """
@@ -148,6 +151,7 @@ public final class LocalRocket implements BrokerServer {
   static List<String> options(ServerFolder folder) {
     List<String> options = new ArrayList<>(JVM);
     options.add("-Duser.home=" + folder.path());
+    options.add("-Djava.io.tmpdir=" + folder.path()); // a killed broker leaves files there
     return options;
   }
 
