@@ -76,8 +76,8 @@ public final class JavaCommand {
   }
 
   /**
-   * The command for one start, with options and class path written to this file: a hundred jars
-   * make a command line that nobody can read.
+   * The command for one start, with options and class path written to this file to keep the command
+   * line short.
    *
    * @throws UncheckedIOException if the file or the folder of the archives cannot be written
    */
