@@ -136,7 +136,7 @@ final class OutboxRows {
     return leases.stream().sorted(Comparator.comparing(LaneLease::lane)).toList();
   }
 
-  /** The first rows of each of these lanes, ordered by id within a lane. */
+  /** The first rows of each of these lanes, ordered by id. */
   private List<Found> found(List<LaneLease> leases, int most) throws SQLException {
     int lanes = IdList.padded(leases);
     List<Found> all = new ArrayList<>();
@@ -154,6 +154,7 @@ final class OutboxRows {
         }
       }
     }
+    all.sort(Comparator.comparingLong(Found::id)); // a union need not keep the order of its parts
     return all;
   }
 

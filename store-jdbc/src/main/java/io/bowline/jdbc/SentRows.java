@@ -22,7 +22,8 @@ final class SentRows {
       "insert into bowline_outbox_sent (outbox, lane, line_key, key_number, topic, key_name,"
           + " message_id, message, appended_at, sent_at) select outbox,"
           + " case when lane < 0 then -1 - lane else lane end, line_key, abs(key_number), topic,"
-          + " key_name, message_id, message, appended_at, %s from bowline_outbox where id in (%s)";
+          + " key_name, message_id, message, appended_at, %s from bowline_outbox where id in (%s)"
+          + " order by id";
   static final String OF_KEY =
       "select id, key_number, message_id from bowline_outbox_sent where outbox = ?"
           + " and line_key = ? and lane in (?, ?) and key_number between ? and ?"
@@ -60,10 +61,13 @@ final class SentRows {
     List<Row> in(boolean sent) throws SQLException;
   }
 
-  /** Copies rows of the outbox. The same transaction deletes the originals. */
+  /**
+   * Copies rows of the outbox so that the new ids follow the order of the old ones: messages are
+   * resent in that order. The same transaction deletes the originals.
+   */
   void file(List<Long> ids) throws SQLException {
     String now = transaction.dialect().millis();
-    for (List<Long> some : IdList.parts(ids)) {
+    for (List<Long> some : IdList.parts(ids.stream().sorted().toList())) {
       String copy = FILE.formatted(now, IdList.marks(some));
       try (PreparedStatement insert = transaction.prepare(copy)) {
         IdList.set(insert, 0, some);

@@ -2,7 +2,9 @@
 package io.bowline.jdbc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Comparator.reverseOrder;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -140,12 +143,30 @@ abstract class SentMessages {
     send(outbox);
     List<String> backwards = new ArrayList<>(ids);
     Collections.reverse(backwards);
-    assertEquals(ids, outbox.sent().resend(backwards).resent());
-    assertEquals(ids, ids(waiting()));
+    assertIterableEquals(ids, outbox.sent().resend(backwards).resent());
+    assertIterableEquals(ids, ids(waiting()));
     send(outbox);
     Resent<KeyNumbers> all = outbox.sent().resend(topic, numbers(1, 3L * ids.size()));
-    assertEquals(ids, all.resent());
+    assertIterableEquals(ids, all.resent());
     assertEquals(List.of(numbers(ids.size() + 1, 3L * ids.size())), all.missing());
+  }
+
+  @Test
+  void theOrderOfSendingDependsNeitherOnTheTableNorOnTheOrderOfConfirmations() throws Exception {
+    List<String> ids = IntStream.range(0, 1_500).mapToObj(i -> "m" + i).toList();
+    List<Message> many = ids.stream().map(id -> message("k", id)).toList();
+    outbox.inTransaction(c -> outbox.append(c, many));
+    // PostgreSQL stores an updated row anew: these now lie behind later ones.
+    String update =
+        "update bowline_outbox set appended_at = 1 where outbox = ? and key_number < 700";
+    new Transactions(database).run("Moving rows", t -> t.update(update, name));
+    for (LaneLease lease : leases()) {
+      List<OutboxRow> rows = outbox.read(lease, 10_000, Long.MAX_VALUE);
+      List<Long> newestFirst = rows.stream().map(OutboxRow::id).sorted(reverseOrder()).toList();
+      assertTrue(outbox.finish(lease, newestFirst));
+    }
+    assertIterableEquals(ids, outbox.sent().resend(ids).resent());
+    assertIterableEquals(ids, ids(waiting()));
   }
 
   @Test
