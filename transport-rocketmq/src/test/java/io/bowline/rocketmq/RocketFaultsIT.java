@@ -276,11 +276,13 @@ final class RocketFaultsIT {
   @Test
   void tooManyRequestsAreNotStoredAndReportedAsBlocked() throws Exception {
     Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
-    try (Operator operator = new Operator(server.address())) {
+    try (Transport patient = open(LONG);
+        Operator operator = new Operator(server.address())) {
+      patient.send(message("before")).join();
       operator.set("asyncSendEnable", "false"); // its one thread waits for the disk, each time
       operator.set("waitTimeMillsInSendQueue", "0"); // what waits for that thread is turned away
       for (int i = 0; i < MANY; i++) {
-        sends.put("m" + i, transport.send(message("m" + i)));
+        sends.put("m" + i, patient.send(message("m" + i)));
       }
       CompletableFuture.allOf(sends.values().toArray(CompletableFuture<?>[]::new))
           .exceptionally(refused -> null)
