@@ -170,8 +170,8 @@ public abstract class DedupeStoreConformance {
   @Test
   final void severalAreExtendedAtOnceAndNoOthers() {
     DedupeStore store = open(SHORT);
-    Claim other = claim(store, "a");
     List<Claim> claims = List.of(claim(store, "b"), claim(store, "c"));
+    Claim other = claim(store, "a"); // last, so that the first leases of the others end before it
     open(LONG).extend(claims);
     assertNotEquals(other.token(), awaited(open(LONG), "a").token());
     assertBusy(store, "b");
