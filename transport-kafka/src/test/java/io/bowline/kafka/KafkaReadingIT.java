@@ -150,7 +150,6 @@ final class KafkaReadingIT {
         byte[] text = ("early" + i).getBytes(UTF_8);
         PlainKafka.write(plain, new ProducerRecord<>(topic, i % 3, null, text));
       }
-      plain.flush();
       PlainKafka.await(() -> done.size() == 31);
     } finally {
       assertEquals(31, consumer.close(Patience.limit()).settled());
@@ -279,7 +278,6 @@ final class KafkaReadingIT {
       plain.initTransactions();
       plain.beginTransaction();
       PlainKafka.write(plain, new ProducerRecord<>(topic, 0, null, "half".getBytes(UTF_8)));
-      plain.flush();
       store(0, "b", "c");
       String why = transport.admin().backlog(topic, group).heldBack();
       assertTrue(why.contains("lanes [0]") && why.contains("open transaction"), why);
@@ -294,7 +292,6 @@ final class KafkaReadingIT {
       plain.initTransactions();
       plain.beginTransaction();
       PlainKafka.write(plain, new ProducerRecord<>(topic, 0, null, "never".getBytes(UTF_8)));
-      plain.flush();
       plain.abortTransaction();
       plain.beginTransaction();
       PlainKafka.write(plain, new ProducerRecord<>(topic, 0, null, "once".getBytes(UTF_8)));

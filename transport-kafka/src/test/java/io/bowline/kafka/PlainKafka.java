@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -24,7 +25,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -147,12 +147,15 @@ final class PlainKafka implements PlainClient {
     return bytes == null ? "null" : HexFormat.of().formatHex(bytes);
   }
 
-  /** Hands a record to the client, which has it stored by its flush or close at the latest. */
+  /**
+   * Returns when the record is stored. With several batches in flight to a new partition, the
+   * client can lose the first one (KAFKA-15591).
+   */
   static void write(KafkaProducer<byte[], byte[]> producer, ProducerRecord<byte[], byte[]> record) {
-    var unused = producer.send(record);
+    get(producer.send(record));
   }
 
-  static <T> T get(KafkaFuture<T> future) {
+  static <T> T get(Future<T> future) {
     try {
       return future.get();
     } catch (ExecutionException | InterruptedException e) {
