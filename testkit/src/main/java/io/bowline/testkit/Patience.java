@@ -5,7 +5,6 @@ import io.bowline.Bowline;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.TransportConfig;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -17,7 +16,8 @@ import java.util.function.Supplier;
  */
 public final class Patience {
   private static final Duration USUAL = Duration.ofMinutes(2);
-  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final Duration SHORTEST_PAUSE = Duration.ofMillis(5);
+  private static final Duration LONGEST_PAUSE = Duration.ofMillis(100);
 
   private Patience() {}
 
@@ -49,7 +49,8 @@ public final class Patience {
   }
 
   /**
-   * Waits until the condition is true. It is checked every 5 ms, on this thread.
+   * Waits until the condition is true. It is checked on this thread, every 5 ms if that is quick,
+   * and with pauses of up to 100 ms if it takes time, as a request to a server does.
    *
    * @param what the condition in words, as in "Waited 120 s until …"
    * @throws AssertionError if it is not true within {@link #limit}
@@ -69,13 +70,28 @@ public final class Patience {
   }
 
   static void until(Duration limit, String what, BooleanSupplier holds, Supplier<?> found) {
-    long end = System.nanoTime() + limit.toNanos();
-    while (!holds.getAsBoolean()) {
-      if (System.nanoTime() - end > 0) {
-        throw new AssertionError(
-            "Waited " + limit.toSeconds() + " s until " + what + "; found " + found.get());
-      }
-      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
+    if (!holdsWithin(limit, holds)) {
+      throw new AssertionError(
+          "Waited " + limit.toSeconds() + " s until " + what + "; found " + found.get());
     }
+  }
+
+  /** Whether the condition became true within this time. */
+  static boolean holdsWithin(Duration limit, BooleanSupplier holds) {
+    long end = System.nanoTime() + limit.toNanos();
+    for (long begun = System.nanoTime(); !holds.getAsBoolean(); begun = System.nanoTime()) {
+      long now = System.nanoTime();
+      if (now - end > 0) {
+        return false;
+      }
+      LockSupport.parkNanos(pauseAfter(Duration.ofNanos(now - begun)).toNanos());
+    }
+    return true;
+  }
+
+  /** Ten times as long as the check, so that it leaves the processor to what the test waits for. */
+  static Duration pauseAfter(Duration check) {
+    long nanos = Math.max(SHORTEST_PAUSE.toNanos(), 10 * check.toNanos());
+    return Duration.ofNanos(Math.min(LONGEST_PAUSE.toNanos(), nanos));
   }
 }

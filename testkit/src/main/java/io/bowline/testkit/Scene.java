@@ -41,7 +41,7 @@ import org.opentest4j.AssertionFailedError;
 final class Scene implements AutoCloseable {
   private static final String RUN = UUID.randomUUID().toString().substring(0, 8);
   private static final AtomicInteger NAMES = new AtomicInteger();
-  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long SEND_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final int MAX_UNSETTLED = 500;
 
   private final BrokerFixture fixture;
@@ -131,7 +131,7 @@ final class Scene implements AutoCloseable {
       if (deadline - System.nanoTime() < 0) {
         throw new AssertionFailedError("No send was confirmed within " + patience(), failure);
       }
-      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
+      LockSupport.parkNanos(SEND_PAUSE_NANOS);
     }
   }
 
@@ -325,15 +325,15 @@ final class Scene implements AutoCloseable {
 
   /** Whether the condition became true within this time. */
   boolean holdsWithin(Duration time, BooleanSupplier holds) {
-    long deadline = System.nanoTime() + time.toNanos();
-    while (!holds.getAsBoolean()) {
-      members.forEach(Member::check);
-      if (deadline - System.nanoTime() < 0) {
-        return false;
-      }
-      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
-    }
-    return true;
+    return Patience.holdsWithin(
+        time,
+        () -> {
+          boolean held = holds.getAsBoolean();
+          if (!held) {
+            members.forEach(Member::check);
+          }
+          return held;
+        });
   }
 
   /** The broker for faults; skips the test if it does not support them. */

@@ -32,6 +32,13 @@ final class PatienceTest {
   }
 
   @Test
+  void aSlowCheckIsRepeatedLessOften() {
+    assertEquals(Duration.ofMillis(5), Patience.pauseAfter(Duration.ZERO));
+    assertEquals(Duration.ofMillis(30), Patience.pauseAfter(Duration.ofMillis(3)));
+    assertEquals(Duration.ofMillis(100), Patience.pauseAfter(Duration.ofMinutes(1)));
+  }
+
+  @Test
   void theLimitIsMinutes() {
     assertTrue(Patience.limit().compareTo(Duration.ofMinutes(2)) >= 0, Patience.limit()::toString);
   }
