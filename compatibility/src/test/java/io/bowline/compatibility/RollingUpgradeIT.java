@@ -111,9 +111,9 @@ final class RollingUpgradeIT {
     Path folder = Files.createDirectories(Path.of("target", "upgrade"));
     List<String> arguments = List.of(broker.address(), server.address(), name);
     JavaCommand java =
-        JavaCommand.of(classPath, UpgradedService.class.getName(), arguments).withinHeap("256m");
+        JavaCommand.of(classPath, UpgradedService.class.getName(), arguments).maxHeap("256m");
     Process service =
-        new ProcessBuilder(java.words(folder.resolve(name + ".args")))
+        new ProcessBuilder(java.toList(folder.resolve(name + ".args")))
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve(name + ".log").toFile())
             .start();

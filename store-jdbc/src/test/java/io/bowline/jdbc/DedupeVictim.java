@@ -18,8 +18,8 @@ final class DedupeVictim {
   static Process start(String database, String id, Path book) throws IOException {
     return new ProcessBuilder(
             JavaCommand.of(DedupeVictim.class, database, id, book.toString())
-                .withinHeap("192m")
-                .words())
+                .maxHeap("192m")
+                .toList())
         .redirectErrorStream(true)
         .redirectOutput(book.resolveSibling("log").toFile())
         .start();

@@ -37,7 +37,7 @@ final class RelayProcess {
   static RelayProcess start(String heap, File log, String... arguments) {
     try {
       return new RelayProcess(
-          new ProcessBuilder(JavaCommand.of(RelayProcess.class, arguments).withinHeap(heap).words())
+          new ProcessBuilder(JavaCommand.of(RelayProcess.class, arguments).maxHeap(heap).toList())
               .redirectError(ProcessBuilder.Redirect.appendTo(log))
               .start(),
           log);

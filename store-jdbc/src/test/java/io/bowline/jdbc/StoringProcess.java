@@ -40,7 +40,7 @@ final class StoringProcess {
    */
   static StoringProcess start(File log, String limit, String... arguments) {
     List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", limit + "; exec \"$@\"", "sh"));
-    command.addAll(JavaCommand.of(StoringProcess.class, arguments).withinHeap("128m").words());
+    command.addAll(JavaCommand.of(StoringProcess.class, arguments).maxHeap("128m").toList());
     ProcessBuilder builder = new ProcessBuilder(command);
     try {
       return new StoringProcess(

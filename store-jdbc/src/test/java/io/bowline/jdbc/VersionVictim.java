@@ -32,7 +32,7 @@ final class VersionVictim {
       throws IOException {
     String[] arguments = {database, stage.topic, stage.table, Long.toString(seed)};
     return new ProcessBuilder(
-            JavaCommand.of(VersionVictim.class, arguments).withinHeap("192m").words())
+            JavaCommand.of(VersionVictim.class, arguments).maxHeap("192m").toList())
         .redirectErrorStream(true)
         .redirectOutput(log.toFile())
         .start();

@@ -40,7 +40,7 @@ final class LockProcess implements AutoCloseable {
   }
 
   static LockProcess start(String... orders) throws IOException {
-    List<String> command = JavaCommand.of(LockProcess.class, orders).withinHeap("128m").words();
+    List<String> command = JavaCommand.of(LockProcess.class, orders).maxHeap("128m").toList();
     return new LockProcess(
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start());
   }

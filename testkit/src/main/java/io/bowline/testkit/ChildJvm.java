@@ -63,7 +63,7 @@ final class ChildJvm {
     try {
       Path arguments = Files.createTempFile("bowline-member", ".args");
       JavaCommand java = JavaCommand.of(main).options(OPTIONS);
-      ChildJvm child = new ChildJvm(new ProcessBuilder(java.words(arguments)).start(), arguments);
+      ChildJvm child = new ChildJvm(new ProcessBuilder(java.toList(arguments)).start(), arguments);
       child.follow(child.process.getInputStream(), line -> child.heard(line, understood));
       child.follow(child.process.getErrorStream(), child::complained);
       // Stays open: when it closes, the child knows that this JVM has ended.

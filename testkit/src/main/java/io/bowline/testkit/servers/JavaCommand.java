@@ -11,13 +11,14 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The command for a JVM that a test starts: the same Java as this JVM, set up to start quickly.
+ * The command for a JVM that a test starts: the same Java as this JVM, set up to start quickly. It
+ * has no optimizing compiler, and does not verify byte code.
  *
  * <p>If the system property {@code bowline.archives} names a folder, a program that is started
  * often gets a class data sharing archive there, which shortens its later starts. An archive takes
  * up to 200 MB. Delete the folder between builds.
  *
- * <p>Immutable. Ask for the {@linkplain #words() words} again for each start.
+ * <p>Immutable. Call {@link #toList()} again for each start.
  */
 public final class JavaCommand {
   static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
@@ -26,6 +27,9 @@ public final class JavaCommand {
       List.of(
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",
+          "-XX:MetaspaceSize=256m", // no full collections while classes are loaded
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-BytecodeVerificationRemote",
           "-XX:-UsePerfData"); // a killed JVM would leave its file behind
 
   private final String classPath;
@@ -61,7 +65,7 @@ public final class JavaCommand {
    * A copy with a heap such as {@code 192m}. If that is not enough, the JVM says so on standard
    * error and ends.
    */
-  public JavaCommand withinHeap(String size) {
+  public JavaCommand maxHeap(String size) {
     return options(
         List.of("-Xmx" + size, "-XX:+ExitOnOutOfMemoryError", "-XX:+DisplayVMOutputToStderr"));
   }
@@ -71,8 +75,8 @@ public final class JavaCommand {
    *
    * @throws UncheckedIOException if the folder of the archives cannot be written
    */
-  public List<String> words() {
-    return words(forJvm());
+  public List<String> toList() {
+    return command(forJvm());
   }
 
   /**
@@ -81,17 +85,17 @@ public final class JavaCommand {
    *
    * @throws UncheckedIOException if the file or the folder of the archives cannot be written
    */
-  public List<String> words(Path argumentFile) {
+  public List<String> toList(Path argumentFile) {
     String lines = forJvm().stream().map(JavaCommand::quoted).collect(Collectors.joining("\n"));
     try {
       Files.writeString(argumentFile, lines);
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot write the arguments of a JVM to " + argumentFile, e);
     }
-    return words(List.of("@" + argumentFile));
+    return command(List.of("@" + argumentFile));
   }
 
-  private List<String> words(List<String> forJvm) {
+  private List<String> command(List<String> forJvm) {
     List<String> words = new ArrayList<>(List.of(JAVA));
     words.addAll(forJvm);
     words.add(main);

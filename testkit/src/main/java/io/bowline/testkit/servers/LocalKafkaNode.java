@@ -10,6 +10,8 @@ import java.util.stream.Collectors;
 /** One Kafka node, both controller and broker, as a child process. Not thread-safe. */
 final class LocalKafkaNode {
 
+  private static final String MAIN = "io.bowline.servers.kafka.SingleNode";
+
   /** Settings for little memory. */
   private static final List<String> JVM =
       List.of(
@@ -85,10 +87,11 @@ final class LocalKafkaNode {
             .collect(Collectors.joining(",")));
     settings.putAll(more);
     String file = folder.write("server.properties", SETTINGS + lines()).toString();
-    List<String> main = List.of("io.bowline.servers.kafka.SingleNode", file, plain(listeners));
+    List<String> arguments = List.of(file, plain(listeners));
     ServerClasspath classpath = ServerClasspath.of("kafka");
     process =
-        folder.process("kafka", classpath.java(folder, JVM, main), Map.of("LC_ALL", "C.UTF-8"));
+        folder.process(
+            "kafka", classpath.java(folder, JVM, MAIN, arguments), Map.of("LC_ALL", "C.UTF-8"));
   }
 
   private static String joined(List<Listener> listeners, boolean advertised) {

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalRocket implements BrokerServer {
 
+  private static final String MAIN = "io.bowline.servers.rocketmq.AllInOne";
+
   /** Settings for little memory and a quick start. */
   private static final List<String> JVM =
       List.of(
@@ -139,12 +141,13 @@ public final class LocalRocket implements BrokerServer {
     if (setup.hasController()) {
       options.add("--add-opens=java.base/java.lang=ALL-UNNAMED"); // its log speaks of it at length
     }
-    List<String> main = new ArrayList<>();
-    main.add("io.bowline.servers.rocketmq.AllInOne");
-    main.addAll(List.of("namesrv.conf", "broker.conf", "rmq-proxy.json"));
-    main.add("127.0.0.1:" + ports.broker());
-    main.addAll(setup.arguments());
-    server = folder.process("rocketmq", classpath.java(folder, options, main), environment(folder));
+    List<String> arguments =
+        new ArrayList<>(List.of("namesrv.conf", "broker.conf", "rmq-proxy.json"));
+    arguments.add("127.0.0.1:" + ports.broker());
+    arguments.addAll(setup.arguments());
+    server =
+        folder.process(
+            "rocketmq", classpath.java(folder, options, MAIN, arguments), environment(folder));
   }
 
   /** The arguments of a JVM in this folder. */

@@ -13,17 +13,20 @@ import java.util.function.Function;
  */
 public final class LocalRocketReplica implements AutoCloseable {
 
+  private static final String MAIN = "org.apache.rocketmq.broker.BrokerStartup";
+
   private final ServerFolder folder;
   private final ServerProcess server;
 
   private LocalRocketReplica(ServerFolder folder, String config) {
     this.folder = folder;
     folder.write("broker.conf", config);
-    List<String> main = List.of("org.apache.rocketmq.broker.BrokerStartup", "-c", "broker.conf");
+    List<String> arguments = List.of("-c", "broker.conf");
     server =
         folder.process(
             "rocketmq-replica",
-            ServerClasspath.of("rocketmq").java(folder, LocalRocket.options(folder), main),
+            ServerClasspath.of("rocketmq")
+                .java(folder, LocalRocket.options(folder), MAIN, arguments),
             LocalRocket.environment(folder));
   }
 

@@ -48,7 +48,7 @@ public final class LocalZooKeeper {
           new LocalDatabase.Recipe(
               "ZooKeeper " + classpath.version("zookeeper"),
               "zookeeper://127.0.0.1:%d",
-              classpath.java(folder, JVM, List.of(MAIN, settings)).get(),
+              classpath.java(folder, JVM, MAIN, List.of(settings)).get(),
               DatabaseQuestion.ZOOKEEPER);
       return new LocalDatabase(folder, port, recipe).started();
     } catch (RuntimeException e) {

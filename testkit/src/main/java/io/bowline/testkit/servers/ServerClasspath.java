@@ -86,9 +86,8 @@ record ServerClasspath(String module, String jars) {
 
   /** Gives the command for each start of a main class with these jars. */
   Supplier<List<String>> java(
-      ServerFolder folder, List<String> options, List<String> mainAndArguments) {
-    List<String> arguments = mainAndArguments.subList(1, mainAndArguments.size());
-    JavaCommand java = JavaCommand.of(jars, mainAndArguments.get(0), arguments).options(options);
-    return () -> java.words(folder.path().resolve(module + ".args"));
+      ServerFolder folder, List<String> options, String main, List<String> arguments) {
+    JavaCommand java = JavaCommand.of(jars, main, arguments).options(options);
+    return () -> java.toList(folder.path().resolve(module + ".args"));
   }
 }

@@ -113,7 +113,7 @@ class ServerProcessIT {
           new ProcessBuilder(
                   JavaCommand.of(KafkaOwner.class)
                       .options(List.of("-Dbowline.root=" + System.getProperty("bowline.root", ".")))
-                      .words())
+                      .toList())
               .redirectError(ProcessBuilder.Redirect.INHERIT)
               .start();
       BufferedReader output = jvm.inputReader();
