@@ -59,7 +59,7 @@
     <!-- Ends a test method that hangs; each wait in it ends long before. -->
     <bowline.hang>10 m</bowline.hang>
     <!-- Most test JVMs end before the optimizing compiler has paid for itself. -->
-    <bowline.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</bowline.jvm>
+    <bowline.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</bowline.jvm>
     <!-- The same for unit tests; in the long tier their property tests are worth compiling. -->
     <bowline.unit-jvm>${bowline.jvm}</bowline.unit-jvm>
     <!-- The folder of class archives for JVMs that tests start; they pay only in the long tier. -->
@@ -71,8 +71,8 @@
     <bowline.developer>The Bowline developers</bowline.developer>
     <!-- Where a module's tests are: those of some are run by its module "checks". -->
     <bowline.tests>src/test</bowline.tests>
-    <!-- Test JVMs of a module at a time, each with servers of its own: most tests wait. -->
-    <bowline.forks>2</bowline.forks>
+    <!-- JVMs for a module's integration tests. Each starts servers of its own, so more pay only where tests wait long. -->
+    <bowline.forks>1</bowline.forks>
     <!-- RocketMQ's client writes a stack trace to the home folder for each failed attempt to send. -->
     <rocketmq.log.level>off</rocketmq.log.level>
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
@@ -326,7 +326,6 @@
           <configuration>
             <trimStackTrace>false</trimStackTrace>
             <argLine>${bowline.unit-jvm}</argLine>
-            <forkCount>${bowline.forks}</forkCount>
             <systemPropertyVariables>
               <bowline.root>${maven.multiModuleProjectDirectory}</bowline.root>
               <bowline.long>${bowline.long}</bowline.long>

@@ -13,6 +13,10 @@
   <name>Bowline stores by JDBC</name>
   <description>What Bowline keeps in PostgreSQL, MariaDB, MySQL or H2</description>
 
+  <properties>
+    <bowline.forks>2</bowline.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.bowline</groupId>

@@ -13,6 +13,10 @@
   <name>Bowline transport for Kafka</name>
   <description>kafka:// addresses, on kafka-clients</description>
 
+  <properties>
+    <bowline.forks>2</bowline.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.bowline</groupId>

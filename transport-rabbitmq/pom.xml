@@ -14,8 +14,7 @@
   <description>rabbitmq:// addresses, on amqp-client</description>
 
   <properties>
-    <!-- Its tests hardly compute: they wait for heartbeats, and for new queues to be on disk. -->
-    <bowline.forks>3</bowline.forks>
+    <bowline.forks>2</bowline.forks>
   </properties>
 
   <dependencies>

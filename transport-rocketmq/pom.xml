@@ -13,6 +13,10 @@
   <name>Bowline transport for RocketMQ</name>
   <description>rocketmq:// addresses, on rocketmq-client-java</description>
 
+  <properties>
+    <bowline.forks>2</bowline.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.bowline</groupId>

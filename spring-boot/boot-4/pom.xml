@@ -17,6 +17,7 @@
     <bowline.tests>../src/test</bowline.tests>
     <!-- The starter looks at the same files. -->
     <spotless.check.skip>true</spotless.check.skip>
+    <bowline.errorprone>-XepDisableAllChecks</bowline.errorprone>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Set for another version of Boot 4, with those that it brings: the long tier does. -->

@@ -16,6 +16,7 @@
 
   <properties>
     <bowline.tests>../src/test</bowline.tests>
+    <bowline.forks>2</bowline.forks>
     <!-- The transport looks at the same files. -->
     <spotless.check.skip>true</spotless.check.skip>
     <maven.install.skip>true</maven.install.skip>

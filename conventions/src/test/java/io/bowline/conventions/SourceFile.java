@@ -15,9 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A text file of the repository; a Java file is parsed when a rule first asks for its tree. */
 final class SourceFile {
-  private static final ParserConfiguration JAVA_17 =
-      new ParserConfiguration().setLanguageLevel(LanguageLevel.JAVA_17);
-
   private final String path;
   private final String text;
   private @Nullable CompilationUnit tree;
@@ -68,7 +65,9 @@ final class SourceFile {
   /** The syntax tree; an IllegalArgumentException if this is not Java 17. */
   CompilationUnit tree() {
     if (tree == null) {
-      ParseResult<CompilationUnit> result = new JavaParser(JAVA_17).parse(text);
+      ParserConfiguration java17 =
+          new ParserConfiguration().setLanguageLevel(LanguageLevel.JAVA_17);
+      ParseResult<CompilationUnit> result = new JavaParser(java17).parse(text);
       tree =
           result
               .getResult()
