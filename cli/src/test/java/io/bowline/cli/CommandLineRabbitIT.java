@@ -14,8 +14,10 @@ import io.bowline.transport.TransportException;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class CommandLineRabbitIT {
   private final String address = Servers.rabbitmq().address();
   private final String topic = "beans-" + UUID.randomUUID();

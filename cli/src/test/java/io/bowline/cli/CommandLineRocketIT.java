@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.cli.Shell.Result;
 import io.bowline.testkit.servers.Servers;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class CommandLineRocketIT {
   private final String address = Servers.rocketmq().address();
   private final String topic = "beans-" + UUID.randomUUID();

@@ -34,6 +34,7 @@ final class WrongBrokerIT {
   }
 
   @Test
+  @Tag("long")
   void aRabbitMqIsRecognised() {
     recognised(Servers.rabbitmq(), "rabbitmq", "kafka", "rocketmq");
   }

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -31,6 +32,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
  * Two instances of a service under load, which are killed and stopped in turns, and whose database
  * is killed too: each trade that was committed is deducted once, also if all are sent again.
  */
+@Tag("long")
 final class SpringProcessesIT {
   private static final int ROUNDS = Boolean.getBoolean("bowline.long") ? 10 : 1;
   private static final int SOME = 50;
@@ -76,7 +78,7 @@ final class SpringProcessesIT {
             .options(List.of("-Dorg.springframework.boot.logging.LoggingSystem=none"));
     try {
       Process process =
-          new ProcessBuilder(java.words())
+          new ProcessBuilder(java.toList())
               .redirectErrorStream(true)
               .redirectOutput(log.toFile())
               .start();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  */
 final class VersionRulePropertiesTest {
   private static final long SEED = Long.getLong("bowline.seed", System.nanoTime());
-  private static final int STREAMS = Boolean.getBoolean("bowline.long") ? 20_000 : 1_000;
+  private static final int STREAMS = Boolean.getBoolean("bowline.long") ? 20_000 : 200;
   private static final int LENGTH = 30;
   private static final long WAITS = 100;
 

@@ -11,6 +11,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 
@@ -18,6 +19,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
  * The kit of gaps is itself right: red on each broken transport. That it is green on what is
  * healthy, {@code InMemoryGapTest} shows.
  */
+@Tag("long")
 final class BrokenGapsTest {
   private static RedBehaviours red;
 

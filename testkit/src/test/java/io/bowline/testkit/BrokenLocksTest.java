@@ -4,6 +4,7 @@ package io.bowline.testkit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.TestFactory;
  * The kit of locks goes red on each that is broken; that it is green on what is healthy, {@code
  * InMemoryKeyLockTest} shows.
  */
+@Tag("long")
 final class BrokenLocksTest {
   private static BrokenOnes all;
 

@@ -88,6 +88,7 @@ final class KafkaClusterIT {
   }
 
   @Test
+  @Tag("long")
   void aTopicCreatedWhileABrokerIsDownHasThreeReplicas() {
     cluster.kill(3);
     PlainKafka.await(() -> PlainKafka.get(kafka.admin.describeCluster().nodes()).size() == 2);
