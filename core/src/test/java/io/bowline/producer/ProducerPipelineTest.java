@@ -104,6 +104,31 @@ class ProducerPipelineTest {
     sends.forEach(send -> assertNotNull(send.join()));
   }
 
+  /** The client's thread waits for the lane only briefly; its report must count all the same. */
+  @Test
+  void aFailureThatIsReportedDuringASlowHandOverStopsItsKey() throws InterruptedException {
+    var unused = send("2");
+    unused = send("3");
+    unused = send("4");
+    List<Sent> tries = List.of(next("2"), next("3"), next("4"));
+    CompletableFuture<Void> reported = new CompletableFuture<>();
+    broker.sending(
+        sent -> {
+          if (sent.text().equals("3")) {
+            reported.join();
+          }
+          return sent.answer();
+        });
+    tries.forEach(sent -> sent.fail(Verdict.UNKNOWN));
+    Sent second = next("2");
+    Sent third = next("3");
+    second.fail(Verdict.NOT_STORED);
+    third.confirm();
+    reported.complete(null);
+    next("2").confirm();
+    next("4").confirm();
+  }
+
   @Test
   void whereATransportKeepsNoOrderOneGoesAtATime() throws InterruptedException {
     ScriptedTransport careless = new ScriptedTransport().topic("orders", 1);

@@ -30,6 +30,11 @@ final class KafkaLane {
   static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final VarHandle TAIL = tailHandle();
+  private static final String PRODUCER_FAILED =
+      "its producer failed before it was handed over. Retry.";
+  private static final String EARLIER_FAILED =
+      "it waited for an earlier message of its lane, which failed, and was not handed over."
+          + " Retry after that one.";
 
   /** Whether messages may follow each other without waiting for answers. */
   private enum Gate {
@@ -39,6 +44,11 @@ final class KafkaLane {
      * One message is sent alone, or those that waited for it are being handed over: others wait.
      */
     PROVING,
+    /**
+     * Those that waited are being failed. A new message fails at once, because its sender may not
+     * know yet that an earlier one has failed.
+     */
+    FAILING,
     OPEN,
     /** The producer is closed. */
     GONE
@@ -103,6 +113,7 @@ final class KafkaLane {
   }
 
   private boolean mayPass(ProducerRecord<byte[], byte[]> message, KafkaSend send, boolean idle) {
+    Gate seen;
     synchronized (this) {
       if (gate == Gate.SHUT || (gate == Gate.OPEN && idle)) {
         gate = Gate.PROVING;
@@ -111,17 +122,18 @@ final class KafkaLane {
         waiting.add(new Waiting(message, send));
         return false;
       }
-      if (gate != Gate.GONE) {
-        return true;
-      }
+      seen = gate;
     }
-    send.fail(Verdict.NOT_STORED, "its producer failed before it was handed over. Retry.");
+    if (seen != Gate.GONE && seen != Gate.FAILING) {
+      return true;
+    }
+    send.fail(Verdict.NOT_STORED, seen == Gate.GONE ? PRODUCER_FAILED : EARLIER_FAILED);
     return false;
   }
 
   /** Whether messages were handed over after this one. */
   boolean isFollowed(KafkaSend send) {
-    if (send.next == null) {
+    if (send == tail) {
       return false;
     }
     synchronized (this) {
@@ -151,21 +163,11 @@ final class KafkaLane {
     if (stored) {
       // On another thread: this one is the client's, which frees the room that a send waits for.
       instance.later(this::handOverWaiting);
+    } else if (send.holdsBackTheNext()) {
+      failWaiting();
     } else {
-      if (send.holdsBackTheNext()) {
-        failWaiting();
-      }
-      if (!shutIfNothingWaits()) {
-        instance.later(this::nextAlone);
-      }
+      instance.later(this::nextAlone);
     }
-  }
-
-  private synchronized boolean shutIfNothingWaits() {
-    if (waiting.isEmpty() && gate == Gate.PROVING) {
-      gate = Gate.SHUT;
-    }
-    return waiting.isEmpty();
   }
 
   private void nextAlone() {
@@ -173,7 +175,7 @@ final class KafkaLane {
     synchronized (this) {
       next = gate == Gate.PROVING ? waiting.poll() : null;
       if (next == null) {
-        gate = gate == Gate.PROVING ? Gate.SHUT : gate;
+        move(Gate.PROVING, Gate.SHUT);
         return;
       }
       alone = next.send;
@@ -187,7 +189,6 @@ final class KafkaLane {
       next.send.handOver(next.message);
       if (next.send.holdsBackTheNext()) {
         failWaiting();
-        nextAlone();
         return;
       }
       next = nextWaiting();
@@ -196,24 +197,30 @@ final class KafkaLane {
 
   private synchronized @Nullable Waiting nextWaiting() {
     Waiting next = waiting.poll();
-    if (next == null && gate == Gate.PROVING) {
-      gate = Gate.OPEN;
+    if (next == null) {
+      move(Gate.PROVING, Gate.OPEN);
     }
     return next;
   }
 
-  /** Messages that arrive meanwhile wait until all of these have been reported. */
+  /** Fails all that wait. After the last report, the next message is sent alone. */
   private void failWaiting() {
     Deque<Waiting> dropped;
     synchronized (this) {
       dropped = waiting;
       waiting = new ArrayDeque<>();
+      move(Gate.PROVING, Gate.FAILING);
     }
-    for (Waiting each : dropped) {
-      each.send.fail(
-          Verdict.NOT_STORED,
-          "it waited for an earlier message of its lane, which failed, and was not handed over."
-              + " Retry after that one.");
+    try {
+      dropped.forEach(each -> each.send.fail(Verdict.NOT_STORED, EARLIER_FAILED));
+    } finally {
+      move(Gate.FAILING, Gate.SHUT);
+    }
+  }
+
+  private synchronized void move(Gate from, Gate to) {
+    if (gate == from) {
+      gate = to;
     }
   }
 
@@ -241,6 +248,18 @@ final class KafkaLane {
       } finally {
         sweeping.set(false);
       }
+    }
+  }
+
+  /** Whether all sends have ended; false also while another thread removes or ends some. */
+  boolean isEmpty() {
+    if (!sweeping.compareAndSet(false, true)) {
+      return false;
+    }
+    try {
+      return oldest() == null;
+    } finally {
+      sweeping.set(false);
     }
   }
 

@@ -117,10 +117,17 @@ final class KafkaSend implements Callback {
 
   private void failed(Moment moment, Throwable seen, boolean thrown) {
     TransportException failure = KafkaVerdicts.exception(moment, tried(), seen);
+    lane.instance().report(() -> failed(moment, seen, thrown, failure));
+  }
+
+  private void failed(Moment moment, Throwable seen, boolean thrown, TransportException failure) {
+    SendCallback to = end(failure);
     boolean unsure = failure.verdict() == Verdict.UNKNOWN;
     // A client that throws for an unknown reason, instead of reporting a result, is broken.
     boolean broke = thrown && unsure && !(seen instanceof InterruptException);
-    boolean ends = broke || KafkaVerdicts.endsProducer(seen);
+    // Its deadline came first, and later messages were taken while the client still had this one.
+    boolean late = to instanceof End && failure.verdict() != Verdict.REFUSED;
+    boolean ends = broke || late || KafkaVerdicts.endsProducer(seen);
     ProducerInstance instance = lane.instance();
     boolean last = ends && instance.retire(seen);
     if (ends && moment != Moment.HANDING_OVER) {
@@ -131,7 +138,7 @@ final class KafkaSend implements Callback {
     } else if (seen instanceof TimeoutException && moment == Moment.HANDING_OVER) {
       instance.unreachable(lane.topic());
     }
-    boolean overtaken = fail(failure) && moment != Moment.HANDING_OVER;
+    boolean overtaken = tell(to, failure) && moment != Moment.HANDING_OVER;
     if (overtaken && !ends && instance.retire(seen)) {
       // The client continues with later messages, which must not be stored before this one.
       instance.stop();
@@ -145,18 +152,29 @@ final class KafkaSend implements Callback {
   /** Ends it, unless it has ended. */
   void fail(Verdict verdict, String why) {
     if (!isDone()) {
-      fail(new TransportException(verdict, tried() + " failed: " + why));
+      TransportException failure = new TransportException(verdict, tried() + " failed: " + why);
+      lane.instance().report(() -> fail(failure));
     }
   }
 
-  /** Whether it will be retried while later messages of its lane are in flight. */
-  private boolean fail(TransportException failure) {
-    boolean refused = failure.verdict() == Verdict.REFUSED;
-    end(refused ? End.OVER : End.FAILED).failed(failure);
+  private void fail(TransportException failure) {
+    SendCallback to = end(failure);
+    if (!(to instanceof End)) {
+      tell(to, failure);
+    }
+  }
+
+  /** Returns whether it will be retried while later messages of its lane are in flight. */
+  private boolean tell(SendCallback to, TransportException failure) {
+    to.failed(failure);
     // After the callback: from then on, later messages of the key are not handed over.
-    boolean overtaken = !refused && lane.isFollowed(this);
+    boolean overtaken = failure.verdict() != Verdict.REFUSED && lane.isFollowed(this);
     lane.settled(this, false);
     return overtaken;
+  }
+
+  private SendCallback end(TransportException failure) {
+    return end(failure.verdict() == Verdict.REFUSED ? End.OVER : End.FAILED);
   }
 
   /** Ends it, unless it has ended; returns what receives the result. */

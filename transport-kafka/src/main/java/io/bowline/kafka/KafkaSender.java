@@ -78,7 +78,8 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
     long every =
         Math.max(1, Math.min(MOST_LATE.toMillis(), config.confirmTimeout().toMillis() / 10));
     var unused =
-        clock.scheduleWithFixedDelay(this::checkDeadlines, every, every, TimeUnit.MILLISECONDS);
+        clock.scheduleWithFixedDelay(
+            () -> checkDeadlines(System.nanoTime()), every, every, TimeUnit.MILLISECONDS);
   }
 
   private static Thread thread(Runnable task) {
@@ -251,9 +252,8 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
   }
 
   /** Ends overdue sends, and queries the broker while answers are missing. */
-  private void checkDeadlines() {
+  void checkDeadlines(long now) {
     try {
-      long now = System.nanoTime();
       ProducerInstance current = instance;
       if (current == null) {
         return;

@@ -9,6 +9,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.Producer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,11 +27,15 @@ final class ProducerInstance {
   /** The most lanes of a topic; a higher number is assumed to be an error. */
   private static final int MOST_LANES = 1 << 17;
 
+  /** How often the closing checks whether other threads still report failures. */
+  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
   private final Producer<byte[], byte[]> producer;
   private final Listener listener;
   private final ClientMetrics metrics;
   private final Map<String, KafkaLane[]> lanes = new ConcurrentHashMap<>();
   private final ExecutorService later;
+  private final AtomicInteger reporting = new AtomicInteger();
   private volatile boolean troubled;
   private volatile boolean useful;
 
@@ -118,6 +126,16 @@ final class ProducerInstance {
     }
   }
 
+  /** Runs what ends a send and reports its failure; {@link #dispose} waits for it. */
+  void report(Runnable failure) {
+    reporting.incrementAndGet();
+    try {
+      failure.run();
+    } finally {
+      reporting.decrementAndGet();
+    }
+  }
+
   /** Whether the client may have sent something twice since then. */
   boolean mayHaveTriedAgainSince(long sentAt) {
     return metrics.mayHaveTriedAgainSince(sentAt);
@@ -169,16 +187,16 @@ final class ProducerInstance {
 
   /** Whether messages wait for the first one of their lane. */
   boolean holdsSomeBack() {
-    return lanes.values().stream().flatMap(Arrays::stream).anyMatch(KafkaLane::holdsSomeBack);
+    return lanes().anyMatch(KafkaLane::holdsSomeBack);
+  }
+
+  private Stream<KafkaLane> lanes() {
+    return lanes.values().stream().flatMap(Arrays::stream);
   }
 
   /** Accepts no more messages. Those that were not handed over fail as such. */
   void closeLanes() {
-    for (KafkaLane[] ofTopic : lanes.values()) {
-      for (KafkaLane lane : ofTopic) {
-        lane.close();
-      }
-    }
+    lanes().forEach(KafkaLane::close);
     later.shutdown();
   }
 
@@ -205,11 +223,19 @@ final class ProducerInstance {
     }
   }
 
-  /** Closes the client, and then ends sends without a result. */
+  /**
+   * Closes the client, ends sends without a result, and waits until all failures are reported, also
+   * those that other threads report. Must not be called from a callback.
+   */
   void dispose(Throwable why) {
     closeLanes();
     stop();
-    abandon("its Kafka producer broke (" + why + ")");
+    String broke = "its Kafka producer broke (" + why + ")";
+    abandon(broke);
+    while (!lanes().allMatch(KafkaLane::isEmpty) || reporting.get() > 0) {
+      LockSupport.parkNanos(CHECK_NANOS);
+      abandon(broke);
+    }
   }
 
   /** Ends all sends in flight. */

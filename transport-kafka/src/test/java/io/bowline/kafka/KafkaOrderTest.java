@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Verdict;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
@@ -87,24 +87,19 @@ final class KafkaOrderTest {
     await(() -> scene.producer().sent().equals("abc"));
   }
 
+  /** The sender of "d" does not know yet that "c" has failed. */
   @Test
-  void whatComesWhileWaitingSendsStartGoesAfterThem() {
-    CompletableFuture<Receipt> first = scene.send("a");
+  void whatComesWhileWaitingSendsFailFailsToo() {
+    var unused = scene.send("a");
     CompletableFuture<Receipt> second = scene.send("b");
     CompletableFuture<Receipt> third = scene.send("c");
-    List<String> handedOver = new CopyOnWriteArrayList<>();
-    var unused =
-        second.whenComplete(
-            (receipt, failure) -> {
-              var later = scene.send("d");
-              handedOver.add(scene.producer().sent());
-              assertFalse(third.isDone() || later.isDone());
-            });
+    List<CompletableFuture<Receipt>> meanwhile = new ArrayList<>();
+    unused = second.whenComplete((receipt, failure) -> meanwhile.add(scene.send("d")));
     scene.producer().errorNext(new NetworkException("cut"));
-    assertEquals(List.of("a"), handedOver);
-    assertTrue(first.isDone() && third.isDone());
-    await(() -> scene.producer().sent().equals("ad"));
-    assertTrue(scene.producer().completeNext());
+    assertEquals(Verdict.NOT_STORED, failure(third).verdict());
+    assertEquals(Verdict.NOT_STORED, failure(meanwhile.get(0)).verdict());
+    unused = scene.send("a");
+    assertEquals("aa", scene.producer().sent());
   }
 
   @Test
@@ -187,6 +182,59 @@ final class KafkaOrderTest {
     scene.producer().errorNext(new TimeoutException("Expiring 1 record(s)"));
     assertEquals(Verdict.UNKNOWN, failure(last).verdict());
     assertFalse(scene.producer().closed());
+  }
+
+  @Test
+  void aProducerThatGivesUpAMessageAfterItsDeadlineIsReplaced() {
+    scene.openLane();
+    var unused = scene.send("a");
+    unused = scene.send("b");
+    scene.passDeadlines();
+    ScriptedProducer late = scene.producer();
+    late.errorNext(new TimeoutException("Expiring 1 record(s)"));
+    assertTrue(late.closed(), "it would store b without a");
+  }
+
+  @Test
+  void aProducerIsReplacedThoughTheNextMessageAfterTheFailedOneHasEnded() {
+    scene.openLane();
+    ScriptedProducer first = scene.producer();
+    CompletableFuture<Receipt> given = scene.send("a");
+    first.answer = callback -> callback.onCompletion(null, new RecordTooLargeException("2 MB"));
+    assertEquals(Verdict.REFUSED, failure(scene.send("b")).verdict());
+    first.answer = null;
+    var unused = scene.send("c");
+    // The thread of the deadlines forgets ended sends at any time.
+    unused = given.whenComplete((r, failure) -> scene.sender.checkDeadlines(System.nanoTime()));
+    first.errorNext(new TimeoutException("Expiring 1 record(s)"));
+    assertTrue(first.closed(), "it would store c without a");
+  }
+
+  @Test
+  void noProducerIsOpenedWhileAFailureOfTheLastIsBeingReported() {
+    scene.openLane();
+    ScriptedProducer first = scene.producer();
+    CompletableFuture<Integer> openedMeanwhile =
+        scene
+            .send("a")
+            .handle(
+                (receipt, failure) -> {
+                  first.errorNext(new OutOfOrderSequenceException("5 after 3"));
+                  await(KafkaOrderTest::nothingIsDisposing);
+                  var unused = scene.send("b");
+                  return scene.opened.size();
+                });
+    scene.passDeadlines();
+    assertEquals(1, openedMeanwhile.join());
+    scene.sendUntilTaken("a").clear();
+    assertEquals(2, scene.opened.size());
+  }
+
+  /** Whether the threads that close producers have ended or wait. */
+  private static boolean nothingIsDisposing() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.getName().equals("bowline-kafka-dispose"))
+        .allMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING);
   }
 
   @Test

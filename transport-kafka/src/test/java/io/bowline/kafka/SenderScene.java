@@ -28,8 +28,10 @@ final class SenderScene implements BrokerEvents, AutoCloseable {
   final List<String> unreachable = new CopyOnWriteArrayList<>();
   final List<String> reported = new CopyOnWriteArrayList<>();
   final KafkaSender sender;
+  private final Duration confirmTimeout;
 
   SenderScene(Duration confirmTimeout, LoginWatch watch) {
+    this.confirmTimeout = confirmTimeout;
     TransportConfig config =
         TransportConfig.of(BrokerAddress.parse("kafka://localhost"))
             .confirmTimeout(confirmTimeout)
@@ -67,6 +69,11 @@ final class SenderScene implements BrokerEvents, AutoCloseable {
     CompletableFuture<Receipt> first = send("0");
     assertTrue(producer().completeNext());
     assertTrue(first.isDone());
+  }
+
+  /** Ends all sends as if their confirm timeout were over. */
+  void passDeadlines() {
+    sender.checkDeadlines(System.nanoTime() + confirmTimeout.toNanos());
   }
 
   static TransportException failure(CompletableFuture<Receipt> send) {

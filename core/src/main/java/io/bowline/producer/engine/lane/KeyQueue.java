@@ -9,17 +9,21 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The messages of one key that are in flight or waiting, and the numbers of the key. At most as
  * many are in flight as its order allows. Failed ones wait to be resent, and meanwhile nothing new
- * is sent. Guarded by the lock of its lane. There may be 100,000 of these, so it is small:
- * collections exist only while they are needed.
+ * is sent. Guarded by the lock of its lane, except {@link #failureReported}. There may be 100,000
+ * of these, so it is small: collections exist only while they are needed.
  */
 public final class KeyQueue {
   /** The most ranges of voided numbers that are kept; beyond that the oldest are dropped. */
   static final int MAX_VOIDED = 64;
+
+  private static final AtomicIntegerFieldUpdater<KeyQueue> UNHANDLED_FAILURES =
+      AtomicIntegerFieldUpdater.newUpdater(KeyQueue.class, "unhandledFailures");
 
   final String key;
 
@@ -40,7 +44,7 @@ public final class KeyQueue {
 
   private @Nullable Deque<Voided> voided;
   private int inFlight;
-  private int unhandledFailures;
+  private volatile int unhandledFailures;
   private long backOff;
   private boolean resendPlanned;
   private long last;
@@ -170,15 +174,15 @@ public final class KeyQueue {
 
   /**
    * Stops new sends after a failure was reported and until it is handled: the transport might write
-   * them to its next connection, ahead of the failed message.
+   * them to its next connection, ahead of the failed message. Needs no lock.
    */
   void failureReported() {
-    unhandledFailures++;
+    UNHANDLED_FAILURES.incrementAndGet(this);
   }
 
   /** The failure is handled. */
   void failureHandled() {
-    unhandledFailures--;
+    UNHANDLED_FAILURES.decrementAndGet(this);
   }
 
   /** Whether a reported failure is not handled yet. */

@@ -291,20 +291,18 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
 
   /**
    * Stops new sends of a pipelined key as soon as a failure is reported, on the reporting thread;
-   * whether it did.
+   * whether it did. Then waits briefly for a hand-over that has begun before the stop.
    */
   boolean failureReported(PendingSend send) {
     KeyQueue queue = send.queue;
-    if (queue == null || !queue.pipelined() || !lock.tryLockBriefly()) {
+    if (queue == null || !queue.pipelined()) {
       return false;
     }
-    try {
-      queue.failureReported();
-      note(queue);
-      return true;
-    } finally {
+    queue.failureReported();
+    if (lock.tryLockBriefly()) {
       leave();
     }
+    return true;
   }
 
   /** Ends the stop that {@link #failureReported} began. */
