@@ -65,9 +65,11 @@ final class SourceFile {
   /** The syntax tree; an IllegalArgumentException if this is not Java 17. */
   CompilationUnit tree() {
     if (tree == null) {
-      ParserConfiguration java17 =
-          new ParserConfiguration().setLanguageLevel(LanguageLevel.JAVA_17);
-      ParseResult<CompilationUnit> result = new JavaParser(java17).parse(text);
+      // The checks of a language level take a third of the time, and the compiler has made them.
+      // But only with a level does the parser know this keyword.
+      LanguageLevel level = text.contains("yield") ? LanguageLevel.JAVA_17 : LanguageLevel.RAW;
+      ParseResult<CompilationUnit> result =
+          new JavaParser(new ParserConfiguration().setLanguageLevel(level)).parse(text);
       tree =
           result
               .getResult()
