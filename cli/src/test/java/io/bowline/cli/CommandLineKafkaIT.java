@@ -16,6 +16,7 @@ import io.bowline.transport.TopicSpec;
 import java.util.UUID;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The very jar that is handed out, in a process of its own, on a Kafka of one broker. */
@@ -33,6 +34,7 @@ final class CommandLineKafkaIT {
   }
 
   @Test
+  @Tag("long")
   void oneBrokerFailsForItsReplicationFactor() {
     Result audit = Jar.run(patient("audit", address, topic, "--json"));
     assertEquals(Exit.FINDINGS, audit.status(), audit.err());
@@ -47,6 +49,7 @@ final class CommandLineKafkaIT {
   }
 
   @Test
+  @Tag("long")
   void aTopicIsPlannedMadeAndThere() {
     String[] ensure = {"ensure", address, topic + "-2", "--dead-letters", dead, "--dry-run"};
     Result plan = Jar.run(patient(ensure));
@@ -81,6 +84,7 @@ final class CommandLineKafkaIT {
   }
 
   @Test
+  @Tag("long")
   void deadLettersGoBack() {
     Result sent =
         Shell.run(patient("send", address, topic, "100", "--key", "user-7", "--id", "bad-1"));

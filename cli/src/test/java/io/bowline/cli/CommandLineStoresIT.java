@@ -15,8 +15,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class CommandLineStoresIT {
   private final String name = "cli-" + UUID.randomUUID();
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An address with the scheme of another broker than the one that runs there. */
+@Tag("long")
 final class WrongBrokerIT {
 
   /** The broker has a second to say what it is; a busy one may need several calls. */
@@ -34,7 +35,6 @@ final class WrongBrokerIT {
   }
 
   @Test
-  @Tag("long")
   void aRabbitMqIsRecognised() {
     recognised(Servers.rabbitmq(), "rabbitmq", "kafka", "rocketmq");
   }
@@ -45,7 +45,6 @@ final class WrongBrokerIT {
   }
 
   @Test
-  @Tag("long")
   void aRocketMqProxyIsRecognised() {
     recognised(Servers.rocketmq(), "rocketmq", "kafka", "rabbitmq");
   }

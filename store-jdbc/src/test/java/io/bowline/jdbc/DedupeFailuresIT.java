@@ -24,6 +24,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -174,6 +175,7 @@ final class DedupeFailuresIT {
 
   /** The hole of every dedupe store beside the effect. */
   @Test
+  @Tag("long")
   void aProcessKilledBetweenEffectAndDoneLetsItTakeEffectAgain(@TempDir Path folder)
       throws Exception {
     Path book = folder.resolve("effects");

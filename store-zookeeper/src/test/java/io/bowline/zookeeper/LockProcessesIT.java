@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.UUID;
 import org.apache.curator.framework.CuratorFramework;
 import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Locks of several processes, of which some stand still. */
+@Tag("long")
 final class LockProcessesIT {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
   private static final int TURNS = LONG ? 500 : 25;

@@ -42,6 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What becomes of sends when a real RocketMQ, or the way to it, breaks. */
+@Tag("long")
 final class RocketFaultsIT {
   private static final int MANY = Boolean.getBoolean("bowline.long") ? 20_000 : 1_000;
 
@@ -192,7 +193,6 @@ final class RocketFaultsIT {
   }
 
   @Test
-  @Tag("long")
   void killedUnderLoadItLosesNothingThatWasConfirmed() {
     Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
     for (int i = 0; i < MANY; i++) {
@@ -211,7 +211,6 @@ final class RocketFaultsIT {
   }
 
   @Test
-  @Tag("long")
   void pausedPastTheDeadlineASendIsUnknownAndWithinItIsConfirmed() {
     try (Transport patient = open(LONG)) {
       patient.send(message("before")).join();
@@ -226,7 +225,6 @@ final class RocketFaultsIT {
   }
 
   @Test
-  @Tag("long")
   void cutBetweenWriteAndAnswerItIsUnknownAtOnceAndStored() {
     try (Transport patient = open(LONG);
         Transport aside = aside()) {
@@ -247,7 +245,6 @@ final class RocketFaultsIT {
   }
 
   @Test
-  @Tag("long")
   void aHalfOpenConnectionIsNoticedAndReplaced() {
     way.freezePresent();
     Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();

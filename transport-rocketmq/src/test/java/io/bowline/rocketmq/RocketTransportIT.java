@@ -35,6 +35,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.rocketmq.common.TopicConfig;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the conformance kit cannot know of RocketMQ. */
@@ -166,6 +167,7 @@ final class RocketTransportIT {
   }
 
   @Test
+  @Tag("long")
   void afterAResetOfTheGroupItsMessagesAreHandledAgain() throws Exception {
     ensure(1);
     List.of("a", "b", "c").forEach(this::sendToLane0);
@@ -230,6 +232,7 @@ final class RocketTransportIT {
   }
 
   @Test
+  @Tag("long")
   void aHeldMessageDoesNotGoToAnotherMember() {
     ensure(1);
     sendToLane0("held");
@@ -259,6 +262,7 @@ final class RocketTransportIT {
   }
 
   @Test
+  @Tag("long")
   void whatWasHandedOutAgainIsNotSeenAgainByThisMember() {
     ensure(1);
     List.of("held", "a", "b").forEach(this::sendToLane0);
