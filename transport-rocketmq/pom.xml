@@ -174,4 +174,20 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>long</id>
+      <activation>
+        <property>
+          <name>bowline.long</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <!-- Beside another fault story, sends time out and are repeated: the story takes several times as long. -->
+        <bowline.forks>1</bowline.forks>
+      </properties>
+    </profile>
+  </profiles>
 </project>
