@@ -38,6 +38,10 @@ final class KafkaSend implements Callback {
     /** This message will be retried, and the lane's next one must not be stored before it. */
     FAILED;
 
+    static End after(TransportException failure) {
+      return failure.verdict() == Verdict.REFUSED ? OVER : FAILED;
+    }
+
     @Override
     public void confirmed(Receipt receipt) {}
 
@@ -90,7 +94,7 @@ final class KafkaSend implements Callback {
       // The callback receives everything that the future has.
       var unused = lane.instance().producer().send(record, this);
     } catch (RuntimeException e) {
-      failed(Moment.HANDING_OVER, e, true);
+      clientFailed(Moment.HANDING_OVER, e, true);
     } finally {
       handingOver = null;
     }
@@ -108,20 +112,21 @@ final class KafkaSend implements Callback {
     }
     Throwable seen = exception == null ? new IllegalStateException("no answer") : exception;
     if (Thread.currentThread() == handingOver) {
-      failed(Moment.HANDING_OVER, seen, false);
+      clientFailed(Moment.HANDING_OVER, seen, false);
     } else {
       boolean again = lane.instance().mayHaveTriedAgainSince(sentAt);
-      failed(again ? Moment.LATER_ANSWER : Moment.FIRST_ANSWER, seen, false);
+      clientFailed(again ? Moment.LATER_ANSWER : Moment.FIRST_ANSWER, seen, false);
     }
   }
 
-  private void failed(Moment moment, Throwable seen, boolean thrown) {
+  private void clientFailed(Moment moment, Throwable seen, boolean thrown) {
     TransportException failure = KafkaVerdicts.exception(moment, tried(), seen);
-    lane.instance().report(() -> failed(moment, seen, thrown, failure));
+    lane.instance().report(() -> reportClientFailure(moment, seen, thrown, failure));
   }
 
-  private void failed(Moment moment, Throwable seen, boolean thrown, TransportException failure) {
-    SendCallback to = end(failure);
+  private void reportClientFailure(
+      Moment moment, Throwable seen, boolean thrown, TransportException failure) {
+    SendCallback to = end(End.after(failure));
     boolean unsure = failure.verdict() == Verdict.UNKNOWN;
     // A client that throws for an unknown reason, instead of reporting a result, is broken.
     boolean broke = thrown && unsure && !(seen instanceof InterruptException);
@@ -153,12 +158,12 @@ final class KafkaSend implements Callback {
   void fail(Verdict verdict, String why) {
     if (!isDone()) {
       TransportException failure = new TransportException(verdict, tried() + " failed: " + why);
-      lane.instance().report(() -> fail(failure));
+      lane.instance().report(() -> reportUnlessEnded(failure));
     }
   }
 
-  private void fail(TransportException failure) {
-    SendCallback to = end(failure);
+  private void reportUnlessEnded(TransportException failure) {
+    SendCallback to = end(End.after(failure));
     if (!(to instanceof End)) {
       tell(to, failure);
     }
@@ -171,10 +176,6 @@ final class KafkaSend implements Callback {
     boolean overtaken = failure.verdict() != Verdict.REFUSED && lane.isFollowed(this);
     lane.settled(this, false);
     return overtaken;
-  }
-
-  private SendCallback end(TransportException failure) {
-    return end(failure.verdict() == Verdict.REFUSED ? End.OVER : End.FAILED);
   }
 
   /** Ends it, unless it has ended; returns what receives the result. */
