@@ -69,8 +69,16 @@ final class BeanServiceProcess {
     return process.pid();
   }
 
-  boolean alive() {
-    return process.isAlive();
+  /** Throws {@link IllegalStateException} if the service has ended. */
+  void requireAlive() {
+    if (!process.isAlive()) {
+      throw new IllegalStateException(
+          "bean service "
+              + pid()
+              + " ended unexpectedly with exit status "
+              + process.exitValue()
+              + ". If it reported an error, that is printed above.");
+    }
   }
 
   /**

@@ -43,7 +43,7 @@ final class BeanStory {
    *
    * @param startBroker starts a broker and returns its address; used if the arguments contain none
    * @return the exit status: 0 only if every order was committed and deducted once, in each user's
-   *     order
+   *     order; 1 if not; 2 if the example could not run to its end
    */
   static int play(String broker, Supplier<String> startBroker, String[] args) {
     try {
@@ -74,23 +74,28 @@ final class BeanStory {
       say("the trade service and the bean service each keep theirs in %s", database.name());
       TradeService trades =
           new TradeService(bowline, tradePool, new Orders(topic, options.orders()), ledger);
-      BeanServiceProcess beans = playWith(new Thread(trades, "trade-service"));
+      BeanServiceProcess beans = playWith(trades);
       beans.stop(PATIENCE_SECONDS);
     }
     return printResult(wrongBalances());
   }
 
   /** Runs the trades, and kills the bean service on the way; returns its replacement. */
-  private BeanServiceProcess playWith(Thread trade) throws InterruptedException {
+  private BeanServiceProcess playWith(TradeService trades) throws InterruptedException {
     BeanServiceProcess beans = startBeans("started");
+    Thread trade = new Thread(trades, "trade-service");
     trade.start();
-    watchUntil(() -> ledger.processed() >= options.orders() / 3, beans);
-    beans.kill();
-    say("bean service %d was killed without warning", beans.pid());
-    beans = startBeans("started in its place");
-    trade.join();
-    watchUntil(() -> ledger.account().lost() == 0, beans);
-    return beans;
+    try {
+      watchUntil(() -> ledger.processed() >= options.orders() / 3, beans);
+      beans.kill();
+      say("bean service %d was killed without warning", beans.pid());
+      beans = startBeans("started in its place");
+      watchUntil(() -> !trade.isAlive() && ledger.account().lost() == 0, beans);
+      return beans;
+    } finally {
+      trades.stop();
+      trade.join();
+    }
   }
 
   /** Reads the deductions from the tables, after the bean service has closed them. */
@@ -108,7 +113,11 @@ final class BeanStory {
     return beans;
   }
 
-  /** Waits for a condition while there is progress, and prints the progress. */
+  /**
+   * Waits for a condition while there is progress, and prints the progress.
+   *
+   * @throws IllegalStateException if the bean service ends; its waiting orders are not lost
+   */
   private void watchUntil(BooleanSupplier reached, BeanServiceProcess beans)
       throws InterruptedException {
     int processed = -1;
@@ -119,11 +128,9 @@ final class BeanStory {
         processed = now.processed();
         movedAt = System.nanoTime();
       }
-      boolean still = System.nanoTime() - movedAt > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-      if (still || !beans.alive()) {
-        say(
-            still ? "nothing moved for %d s" : "the bean service ended by itself",
-            PATIENCE_SECONDS);
+      beans.requireAlive();
+      if (System.nanoTime() - movedAt > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
+        say("nothing moved for %d s", PATIENCE_SECONDS);
         return;
       }
       if (tick % 10 == 0) {

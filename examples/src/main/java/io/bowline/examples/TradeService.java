@@ -35,6 +35,7 @@ final class TradeService implements Runnable {
   private final int orders;
   private final Ledger ledger;
   private final TradeTable trades;
+  private volatile boolean stopped;
 
   /**
    * Creates the service without starting it.
@@ -68,12 +69,17 @@ final class TradeService implements Runnable {
   public void run() {
     JdbcOutbox outbox = JdbcOutbox.in(database, topic).keySequences(SOURCE);
     try (OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer(SOURCE)).start()) {
-      for (int i = 0; i < orders; i++) {
+      for (int i = 0; i < orders && !stopped; i++) {
         trade(outbox, new Order(user(i % USERS), i / USERS + 1, BEANS));
       }
       awaitSent(outbox);
-      log.info("All orders are sent: {}", relay.health());
+      log.info("The trade service ends: {}", relay.health());
     }
+  }
+
+  /** Makes {@link #run} return after the current trade, without waiting for unsent orders. */
+  void stop() {
+    stopped = true;
   }
 
   private void trade(JdbcOutbox outbox, Order order) {
@@ -93,7 +99,7 @@ final class TradeService implements Runnable {
   /** Messages that are left are sent by the next relay of this outbox. */
   private void awaitSent(JdbcOutbox outbox) {
     long end = System.nanoTime() + PATIENCE_NANOS;
-    while (outbox.pending().rows() > 0 && System.nanoTime() - end < 0) {
+    while (!stopped && outbox.pending().rows() > 0 && System.nanoTime() - end < 0) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
