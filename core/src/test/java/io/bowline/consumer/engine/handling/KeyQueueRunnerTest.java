@@ -148,8 +148,10 @@ class KeyQueueRunnerTest {
   void aHungLineKeepsNoOtherBack() {
     HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 2, Thread::new);
     CountDownLatch never = new CountDownLatch(1);
+    CountDownLatch hanging = new CountDownLatch(1);
     Consumer<InFlightMessage> hangs =
         inFlight -> {
+          hanging.countDown();
           try {
             never.await();
           } catch (InterruptedException stop) {
@@ -161,6 +163,8 @@ class KeyQueueRunnerTest {
     IntStream.range(0, 50).forEach(i -> works.add(work("k" + i, finished::add)));
     worker(threads).add(works);
     Await.until("all others are finished", () -> finished.size() == 50);
+    // An earlier interrupt would reach the handler, after which the runner clears it.
+    Await.until("the first one hangs", () -> hanging.getCount() == 0);
     threads.stop();
     Await.until("the hung one was interrupted", () -> handled.size() == 1);
   }
