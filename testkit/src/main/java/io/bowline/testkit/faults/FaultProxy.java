@@ -151,7 +151,7 @@ public final class FaultProxy implements AutoCloseable {
    * @throws AssertionError if fewer bytes were sent in time; the connections are cut all the same
    */
   public void dropAnswersThenCut(long requestBytes, Duration within) {
-    long before = state.toServer();
+    long before = state.begunToServer();
     dropAnswers();
     try {
       awaitToServer(before + requestBytes, within);

@@ -75,8 +75,7 @@ final class ProxyLink {
       byte[] buffer = new byte[BUFFER];
       for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
         if (state.admits(this, direction)) {
-          out.write(buffer, 0, read);
-          state.forwarded(direction, read);
+          forward(out, buffer, read, direction);
         } else if (direction == Direction.TO_CLIENT) {
           state.dropped(read);
         }
@@ -93,6 +92,18 @@ final class ProxyLink {
       cut();
     } finally {
       pumpEnded();
+    }
+  }
+
+  private void forward(OutputStream out, byte[] buffer, int bytes, Direction direction)
+      throws IOException {
+    boolean written = false;
+    state.writeBegins(direction, bytes);
+    try {
+      out.write(buffer, 0, bytes);
+      written = true;
+    } finally {
+      state.writeEnded(direction, bytes, written);
     }
   }
 

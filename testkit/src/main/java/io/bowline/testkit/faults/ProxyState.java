@@ -18,6 +18,7 @@ final class ProxyState {
   private long latencyNanos;
   private long connections;
   private long toServer;
+  private long beingWrittenToServer;
   private long toClients;
   private long dropped;
   private String lastTrouble = "none";
@@ -91,12 +92,23 @@ final class ProxyState {
     change(() -> connections++);
   }
 
-  void forwarded(Direction direction, int bytes) {
+  void writeBegins(Direction direction, int bytes) {
     if (direction == Direction.TO_SERVER) {
-      change(() -> toServer += bytes);
-    } else {
-      change(() -> toClients += bytes);
+      change(() -> beingWrittenToServer += bytes);
     }
+  }
+
+  void writeEnded(Direction direction, int bytes, boolean written) {
+    int forwarded = written ? bytes : 0;
+    change(
+        () -> {
+          if (direction == Direction.TO_SERVER) {
+            beingWrittenToServer -= bytes;
+            toServer += forwarded;
+          } else {
+            toClients += forwarded;
+          }
+        });
   }
 
   void dropped(int bytes) {
@@ -113,6 +125,11 @@ final class ProxyState {
 
   long toServer() {
     return read(() -> toServer);
+  }
+
+  /** Includes writes that have not returned yet: the server may have answered them already. */
+  long begunToServer() {
+    return read(() -> toServer + beingWrittenToServer);
   }
 
   long toClients() {
