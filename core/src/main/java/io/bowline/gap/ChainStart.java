@@ -5,14 +5,14 @@ import io.bowline.message.LaneNumber;
 
 /**
  * Decides from which number on a chain is checked if its beginning is unknown. Only messages that
- * were sent after the confirms of two received messages can be missed: the broker stores them
- * behind those two, unless both received ones were copies stored after the confirm. Pure.
+ * were sent after the outcomes of two received messages can be missed: the broker stores them
+ * behind one of those two, unless it stored both late, after their outcomes. Pure.
  */
 final class ChainStart {
   private long first;
   private long second;
 
-  /** Whether it was sent after the confirms of two received messages. */
+  /** Whether it was sent after the outcomes of two received messages. */
   boolean isSure(LaneNumber number, boolean again) {
     return !again && second > 0 && number.promised() >= Math.max(first, second);
   }

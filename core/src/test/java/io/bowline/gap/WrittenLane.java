@@ -26,7 +26,7 @@ final class WrittenLane {
   private final List<Producer> every = new ArrayList<>();
   private final Random random;
 
-  /** How many late copies of its confirmed messages a producer leaves behind. */
+  /** How many copies of a producer's messages may be stored after their sends have ended. */
   private final int mostLateCopies;
 
   private long lastEpoch = 7;
@@ -229,7 +229,7 @@ final class WrittenLane {
   void lateCopy(Producer producer) {
     Sent sent = producer.all.get(random.nextInt(producer.all.size()));
     boolean retried = sent.maybeStored && random.nextInt(3) == 0;
-    if (retried && sent.confirmed) {
+    if (retried && (sent.confirmed || sent.givenUp)) {
       retried = producer.lateCopies++ < mostLateCopies;
     }
     if (retried && (sent.copies > 0 || !sent.completed)) {
