@@ -45,6 +45,7 @@ final class ArchitectureTest {
               List.of(
                   "io.bowline.message",
                   "io.bowline.audit",
+                  "io.bowline.gap",
                   "io.bowline.machine",
                   "io.bowline.telemetry",
                   MICROMETER)),

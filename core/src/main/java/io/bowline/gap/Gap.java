@@ -70,6 +70,22 @@ public record Gap(
     DISMISSED
   }
 
+  /** Why messages are missing. */
+  public enum Cause {
+    /** Not known: the numbers of a producer did not arrive. */
+    UNKNOWN,
+    /** The broker's retention deleted them before the group had processed them. */
+    RETENTION,
+    /** The broker's log was cut back, as by an unclean leader election or a restore. */
+    TRUNCATION,
+    /** Their topic or queue was deleted. */
+    DELETION,
+    /** The broker removed them because they were delivered too often. */
+    DELIVERY_LIMIT,
+    /** The broker keeps them in a place that the group does not read. */
+    STRANDED
+  }
+
   /** The topic. */
   public String topic() {
     return chain.topic;

@@ -24,4 +24,11 @@ public interface LaneListener {
    * Settling their deliveries returns false.
    */
   void lost(Set<Integer> lanes);
+
+  /**
+   * The broker removed messages that the group had not acknowledged. The consumer logs the loss and
+   * reports it like missing numbers. Call it while the lane is assigned if you can, and before any
+   * later message of the lane is returned. Does nothing by default.
+   */
+  default void missed(Loss loss) {}
 }

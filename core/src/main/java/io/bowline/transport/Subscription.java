@@ -71,6 +71,16 @@ public interface Subscription extends AutoCloseable {
     return false;
   }
 
+  /**
+   * Whether the broker removes messages that later ones of their key have replaced, as on a
+   * compacted topic of Kafka. Missing numbers are no loss then, and are not reported. It is asked
+   * after each {@link #poll} and must not wait. It is true before the first delivery that follows a
+   * removed message, and may change.
+   */
+  default boolean compacts() {
+    return false;
+  }
+
   /** The default {@link #lateness}: 5 s. */
   Duration USUAL_LATENESS = Duration.ofSeconds(5);
 
