@@ -4,25 +4,24 @@ package io.bowline.consumer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Seed;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Members that take turns in a lane, through leases that end, crashes and losses: what was lost is
  * reported, and nothing else. A negative number is one that was reported and not lost.
  */
+@ExtendWith(Seed.class)
 final class TurnsPropertiesTest {
   private static final int WORLDS = Boolean.getBoolean("bowline.long") ? 100_000 : 1_000;
   private static final int STEPS = 150;
 
   private static int play(boolean loses) {
-    long first = Long.getLong("bowline.seed", System.nanoTime());
-    LoggerFactory.getLogger("io.bowline.seed").info("-Dbowline.seed={} repeats this", first);
     int losses = 0;
-    for (int world = 0; world < WORLDS; world++) {
-      long seed = first + world;
+    for (long seed : Seed.series(WORLDS)) {
       TurnsWorld played = new TurnsWorld(new Random(seed), loses);
       played.play(STEPS);
       assertEquals(

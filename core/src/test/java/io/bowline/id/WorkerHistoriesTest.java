@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.bowline.Seed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,17 +18,18 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.LoggerFactory;
 
 /**
  * Processes that begin, crash, end, stand still and have their clocks set, on a store that fails
  * and loses answers: no id is drawn twice, as long as the store forgets nothing.
  */
+@ExtendWith(Seed.class)
 class WorkerHistoriesTest {
   private static final int HISTORIES = Boolean.getBoolean("bowline.long") ? 20_000 : 500;
   private static final Duration LENGTH = Duration.ofSeconds(30);
   private static final Duration COOL_DOWN = Duration.ofSeconds(5);
-  private static final long SEED = Long.getLong("bowline.seed", 4_711);
 
   private static final Logger LOG = (Logger) LoggerFactory.getLogger(LeasedWorker.class);
 
@@ -154,12 +156,12 @@ class WorkerHistoriesTest {
   @Test
   void noIdIsDrawnTwiceWhateverClocksAndProcessesDo() {
     long drawn = 0;
-    for (int i = 0; i < HISTORIES; i++) {
-      World world = new World(SEED + i);
+    for (long seed : Seed.series(HISTORIES)) {
+      World world = new World(seed);
       try {
         world.run();
       } catch (AssertionError twice) {
-        throw new AssertionError("with -Dbowline.seed=" + (SEED + i), twice);
+        throw new AssertionError("with -Dbowline.seed=" + seed, twice);
       }
       drawn += world.ids;
     }

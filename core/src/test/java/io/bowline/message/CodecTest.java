@@ -7,15 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.bowline.Seed;
 import io.bowline.message.Received.Origin;
 import java.nio.charset.CharacterCodingException;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The content types are golden: a change of them needs a page in docs/decisions. */
+@ExtendWith(Seed.class)
 class CodecTest {
 
   private static Received received(byte[] body) {
@@ -53,7 +56,7 @@ class CodecTest {
 
   @Test
   void anyTextComesBack() {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     Random random = new Random(seed);
     for (int i = 0; i < 10_000; i++) {
       String text =
@@ -69,7 +72,7 @@ class CodecTest {
 
   @Test
   void anyBodyIsReadInFullOrRefused() {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     Random random = new Random(seed);
     for (int i = 0; i < 50_000; i++) {
       byte[] body = new byte[random.nextInt(6)];

@@ -4,16 +4,19 @@ package io.bowline.message;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Seed;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Stamp.KeyNumber;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The texts are golden: a change of them needs a page in docs/decisions. */
+@ExtendWith(Seed.class)
 class StampCodecTest {
   private static final String ID = "018f2b7c-7d3e-7a10-8f00-2f6d1a9c4b11";
 
@@ -217,7 +220,7 @@ class StampCodecTest {
 
   @Test
   void noTextWhateverMakesReadingThrow() {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     Random random = new Random(seed);
     String alphabet = "1;iskevwflnuxopd=%0aF-+, \u0000é\uD800";
     for (int i = 0; i < 50_000; i++) {

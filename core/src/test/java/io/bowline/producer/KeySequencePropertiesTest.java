@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Seed;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.engine.PendingSend;
@@ -18,17 +19,19 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Random histories of a key whose numbers a store hands out to several producers: refused, unknown,
  * held back and crashed sends, numbers of others between, producers that forget the key. Who reads
  * one producer by the rules of docs/wire-format.md misses nothing, since nothing is lost.
  */
+@ExtendWith(Seed.class)
 class KeySequencePropertiesTest {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
   private static final int HISTORIES = LONG ? 200_000 : 2_000;
   private static final int STEPS = 40;
-  private static final long SEED = Long.getLong("bowline.seed", System.nanoTime());
+  private static final long SEED = Seed.value();
   private static final KeyOptions RULES = new KeyOptions(1, true);
 
   /** Reads the numbers of one producer, as a consumer does. */

@@ -12,7 +12,7 @@ import io.bowline.testkit.servers.Servers;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -103,8 +103,9 @@ final class JdbcIdsIT extends IdsAcrossProcesses {
     @Override
     public MessageIds open(String address, String name, Clock clock) {
       KeySequences keys = JdbcKeySequences.in(TestDatabases.pool(address, 2));
+      AtomicInteger calls = new AtomicInteger();
       return () -> {
-        String key = KEYS.get(ThreadLocalRandom.current().nextInt(KEYS.size()));
+        String key = KEYS.get(Math.floorMod(calls.getAndIncrement(), KEYS.size()));
         return key + keys.next(name, List.of(new SequenceKey("orders", key)), LONGEST);
       };
     }

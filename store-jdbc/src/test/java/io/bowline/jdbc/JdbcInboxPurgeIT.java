@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Handler;
+import io.bowline.testkit.Seed;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,14 +18,16 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Messages that are redelivered while an inbox is purged. */
 @ParameterizedClass(name = "{0}")
 @EnumSource
+@ExtendWith(Seed.class)
 final class JdbcInboxPurgeIT {
-  private static final long SEED = Long.getLong("bowline.seed", System.nanoTime());
+  private static final long SEED = Seed.value();
   private static final int OF_EACH_AGE = Boolean.getBoolean("bowline.long") ? 2_000 : 100;
   private static final int MEMBERS = 3;
   private static final long PURGE_INTERVAL_MILLIS = 50;

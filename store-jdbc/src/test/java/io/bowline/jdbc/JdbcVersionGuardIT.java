@@ -11,6 +11,7 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.Seed;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,14 +26,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A version guard in each database. */
 @ParameterizedClass(name = "{0}")
 @EnumSource
+@ExtendWith(Seed.class)
 final class JdbcVersionGuardIT {
-  private static final long SEED = Long.getLong("bowline.seed", System.nanoTime());
+  private static final long SEED = Seed.value();
 
   private final VersionStage stage;
   private final AtomicInteger calls = new AtomicInteger();

@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.Seed;
 import io.bowline.testkit.servers.BrokerServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Random;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -24,9 +26,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ParameterizedClass(name = "{0}")
 @MethodSource("io.bowline.jdbc.TestDatabases#toBreak")
+@ExtendWith(Seed.class)
 final class JdbcVersionGuardKillsIT {
   private static final int KILLS = Boolean.getBoolean("bowline.long") ? 50 : 3;
-  private static final long SEED = Long.getLong("bowline.seed", System.nanoTime());
+  private static final long SEED = Seed.value();
   private static final List<String> KEYS = List.of("a", "b", "c");
 
   private final BrokerServer server;

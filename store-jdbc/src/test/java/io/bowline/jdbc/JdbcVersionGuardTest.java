@@ -23,6 +23,7 @@ import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.Seed;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.memory.MemoryTransportProvider;
 import io.bowline.transport.BrokerAddress;
@@ -42,10 +43,12 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A version guard in H2, with and without a consumer. */
+@ExtendWith(Seed.class)
 final class JdbcVersionGuardTest {
-  private static final long SEED = Long.getLong("bowline.seed", System.nanoTime());
+  private static final long SEED = Seed.value();
   private static final int MESSAGES = 40;
 
   private final String broker = "versions-" + UUID.randomUUID();

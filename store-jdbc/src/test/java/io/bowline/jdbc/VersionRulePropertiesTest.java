@@ -6,18 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.VersionRule.Step;
 import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.testkit.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Streams of one key in which numbers are voided, lost, doubled and out of order, beside a model
  * that reads the true state: what was given up, and what took effect.
  */
+@ExtendWith(Seed.class)
 final class VersionRulePropertiesTest {
-  private static final long SEED = Long.getLong("bowline.seed", System.nanoTime());
+  private static final long SEED = Seed.value();
   private static final int STREAMS = Boolean.getBoolean("bowline.long") ? 20_000 : 200;
   private static final int LENGTH = 30;
   private static final long WAITS = 100;

@@ -12,7 +12,7 @@ import io.bowline.testkit.servers.Servers;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,8 +65,9 @@ final class RedisIdsIT extends IdsAcrossProcesses {
     @Override
     public MessageIds open(String address, String name, Clock clock) {
       KeySequences keys = RedisKeySequences.in(RedisAccess.connect(address));
+      AtomicInteger calls = new AtomicInteger();
       return () -> {
-        String key = KEYS.get(ThreadLocalRandom.current().nextInt(KEYS.size()));
+        String key = KEYS.get(Math.floorMod(calls.getAndIncrement(), KEYS.size()));
         return key + keys.next(name, List.of(new SequenceKey("orders", key)), LONGEST);
       };
     }

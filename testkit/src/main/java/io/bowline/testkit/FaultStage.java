@@ -9,13 +9,15 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * The base of kits with faults of broker and network, which are always ended, and a random seed.
  */
+@ExtendWith(Seed.class)
 abstract class FaultStage extends Conformance {
   private final List<Runnable> endings = new ArrayList<>();
-  private final long seed = Long.getLong("bowline.seed", System.nanoTime());
+  private final long seed = Seed.value();
 
   @AfterEach
   final void heal() {

@@ -17,6 +17,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * }
  * }</pre>
  */
+@ExtendWith(Seed.class)
 public abstract class IdsAcrossProcesses {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
   private static final int FAULTS = LONG ? 10 : 3;
@@ -38,7 +40,7 @@ public abstract class IdsAcrossProcesses {
   private static final long MOST_OF_ONE = 20_000;
   private static final long SOME = 100;
   private static final long[] SKEWS = {0, 1_700, -2_300, 9_000, -500};
-  private static final long SEED = Long.getLong("bowline.seed", System.nanoTime());
+  private static final long SEED = Seed.value();
 
   private final SplittableRandom random = new SplittableRandom(SEED);
   private final String name = "ids-" + UUID.randomUUID();

@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests for inboxes, which store the processed messages in the transaction of their effects. They
@@ -51,6 +52,7 @@ import org.junit.jupiter.api.Test;
  * }
  * }</pre>
  */
+@ExtendWith(Seed.class)
 public abstract class InboxConformance {
   private static final int THREADS = 8;
   private static final int MESSAGES = 40;
@@ -305,7 +307,7 @@ public abstract class InboxConformance {
 
   @Test
   final void copiesThatComeAtOnceAndFailAtRandomTakeEffectOnce() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     List<Received> copies = new ArrayList<>();
     for (int i = 0; i < MESSAGES * COPIES; i++) {
       copies.add(message("m" + i % MESSAGES));

@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests that each message takes effect exactly once although the consumer's process is killed at
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
  * }
  * }</pre>
  */
+@ExtendWith(Seed.class)
 public abstract class InboxKills {
   private static final int KILLS = Boolean.getBoolean("bowline.long") ? 50 : 5;
   private static final int OF_EACH_LIFE = 60;
@@ -39,7 +41,7 @@ public abstract class InboxKills {
    */
   private static final int AGAIN = 180;
 
-  private static final long SEED = Long.getLong("bowline.seed", System.nanoTime());
+  private static final long SEED = Seed.value();
 
   private final SplittableRandom random = new SplittableRandom(SEED);
   private final String topic = "topic-" + UUID.randomUUID();

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -17,6 +18,7 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests for implementations of {@link KeySequences}. Each test uses its own topics.
@@ -30,12 +32,14 @@ import org.junit.jupiter.api.Test;
  * }
  * }</pre>
  */
+@ExtendWith(Seed.class)
 public abstract class KeySequencesConformance {
   private static final int THREADS = 8;
   private static final int EACH = 50;
   private static final Duration LONGEST = Patience.limit();
   private static final String SOURCE = "trade-service";
 
+  private final Random random = new Random(Seed.value());
   private final String topic = "topic-" + UUID.randomUUID();
 
   /** For subclasses. */
@@ -168,7 +172,7 @@ public abstract class KeySequencesConformance {
               List<SequenceKey> mine = new ArrayList<>(keys);
               List<Long> ofTheFirst = new ArrayList<>();
               for (int i = 0; i < EACH; i++) {
-                Collections.shuffle(mine);
+                Collections.shuffle(mine, random);
                 ofTheFirst.add(draw(store, mine).get(mine.indexOf(keys.get(0))));
               }
               return ofTheFirst;

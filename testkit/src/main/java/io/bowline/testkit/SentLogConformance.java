@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -23,6 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests for implementations of {@link SentLog}. Each test uses its own topics.
@@ -36,10 +38,12 @@ import org.junit.jupiter.api.Test;
  * }
  * }</pre>
  */
+@ExtendWith(Seed.class)
 public abstract class SentLogConformance {
   private static final int THREADS = 8;
   private static final int EACH = 20;
 
+  private final Random random = new Random(Seed.value());
   private final Instant start = Instant.now().truncatedTo(ChronoUnit.MILLIS).minusSeconds(3_600);
   private final String topic = "topic-" + UUID.randomUUID();
   private final SentChain chain = chain(topic, 0, "shop", 1);
@@ -211,7 +215,7 @@ public abstract class SentLogConformance {
             IntStream.range(0, 5).mapToObj(lane -> chain(topic, lane, "shop", 1)).toList());
     for (int i = 1; i <= EACH; i++) {
       int number = i * THREADS + thread;
-      Collections.shuffle(lanes);
+      Collections.shuffle(lanes, random);
       log.add(lanes.stream().map(lane -> mark(lane, number, number)).toList());
     }
     return true;

@@ -10,6 +10,7 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.Seed;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Connected;
@@ -34,16 +35,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Bowline's producer and the Kafka sender with their real threads, on clients that fail at random.
  * The seed repeats keys and failures, but not the scheduling of the threads.
  */
+@ExtendWith(Seed.class)
 final class KafkaOrderPropertiesTest {
   private static final int MESSAGES = Boolean.getBoolean("bowline.long") ? 100_000 : 10_000;
   private static final int KEYS = 5;
 
-  private final long seed = Long.getLong("bowline.seed", System.nanoTime());
+  private final long seed = Seed.value();
   private final AtomicInteger producers = new AtomicInteger();
   private final Map<String, Set<Integer>> firstStored = new TreeMap<>();
 

@@ -5,13 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.testkit.Seed;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(Seed.class)
 final class OpenOffsetsTest {
   private final OpenOffsets open = new OpenOffsets();
 
@@ -42,10 +44,8 @@ final class OpenOffsetsTest {
   /** Against a sorted map; logs with and without holes, and offsets that come late. */
   @Test
   void itIsAMapInTheOrderOfOffsets() {
-    long seed = Long.getLong("bowline.seed", System.nanoTime());
-    LoggerFactory.getLogger("io.bowline.seed").info("-Dbowline.seed={} repeats this", seed);
-    for (int world = 0; world < 300; world++) {
-      play(new Random(seed + world), "seed " + seed + " world " + world);
+    for (long seed : Seed.series(300)) {
+      play(new Random(seed), "-Dbowline.seed=" + seed);
     }
   }
 

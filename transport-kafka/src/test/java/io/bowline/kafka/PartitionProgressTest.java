@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.testkit.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,8 +13,9 @@ import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(Seed.class)
 final class PartitionProgressTest {
   private final PartitionProgress progress = new PartitionProgress(1);
 
@@ -100,8 +102,7 @@ final class PartitionProgressTest {
 
   @Test
   void nothingUnprocessedIsEverBelowACommit() {
-    long seed = Long.getLong("bowline.seed", System.nanoTime());
-    LoggerFactory.getLogger("io.bowline.seed").info("-Dbowline.seed={} repeats this", seed);
+    long seed = Seed.value();
     Random random = new Random(seed);
     for (int run = 0; run < 300; run++) {
       new World(random, "seed " + seed + " run " + run).play();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.testkit.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +13,9 @@ import java.util.NavigableSet;
 import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(Seed.class)
 final class DeliveryTagsTest {
   private final DeliveryTags tags = new DeliveryTags();
   private final List<String> acks = new ArrayList<>();
@@ -61,7 +64,7 @@ final class DeliveryTagsTest {
 
   @Test
   void whateverIsAcceptedIsAcknowledgedAndNothingElse() throws IOException {
-    long seed = new Random().nextLong();
+    long seed = Seed.value();
     Random random = new Random(seed);
     Broker broker = new Broker();
     TreeSet<Long> held = new TreeSet<>();

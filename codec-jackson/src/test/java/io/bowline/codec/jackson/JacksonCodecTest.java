@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.bowline.codec.jackson.Order.Line;
 import io.bowline.message.Message;
 import io.bowline.message.Undecodable;
+import io.bowline.testkit.Seed;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.core.type.TypeReference;
@@ -25,6 +27,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.PropertyNamingStrategies;
 
 /** The JSON is golden: bodies outlive versions. */
+@ExtendWith(Seed.class)
 class JacksonCodecTest {
   private static final String GOLDEN =
       "{\"user\":\"user-ü\",\"count\":7,\"price\":12.50,\"state\":\"PAID\","
@@ -47,7 +50,7 @@ class JacksonCodecTest {
 
   @Test
   void anyValueComesBack() {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     Random random = new Random(seed);
     for (int i = 0; i < 2_000; i++) {
       Order order = order(random);

@@ -13,8 +13,10 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.bowline.codec.jackson.Order.Line;
 import io.bowline.message.Codec;
 import io.bowline.message.Undecodable;
+import io.bowline.testkit.Seed;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.core.StreamReadFeature;
@@ -22,6 +24,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** What an error says, and what it must not. */
+@ExtendWith(Seed.class)
 class JacksonErrorsTest {
   private static final String PLACE =
       "Message orders/3/17 of orders lane 3 position 17 cannot be decoded: ";
@@ -75,7 +78,7 @@ class JacksonErrorsTest {
   /** A golden body with bytes changed, cut and doubled at random, in every place. */
   @Test
   void noErrorShowsAPartOfTheBody() {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     Random random = new Random(seed);
     JsonMapper talkative =
         JsonMapper.builder().enable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION).build();

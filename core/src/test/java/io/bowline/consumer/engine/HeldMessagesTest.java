@@ -5,13 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Seed;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(Seed.class)
 class HeldMessagesTest {
   private static final long PLENTY = 1L << 40;
 
@@ -84,7 +87,7 @@ class HeldMessagesTest {
 
   @Test
   void theAccountsNeverDrift() {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     Random random = new Random(seed);
     HeldMessages held = new HeldMessages(50, 1_000);
     List<InFlightMessage> open = new ArrayList<>();

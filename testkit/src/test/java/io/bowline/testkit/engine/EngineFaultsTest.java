@@ -15,6 +15,7 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.Seed;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -29,8 +30,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Producers and consumers over a broker that fails in every way it knows. */
+@ExtendWith(Seed.class)
 class EngineFaultsTest {
   private static final int KEYS = 11;
   private static int brokers;
@@ -95,7 +98,7 @@ class EngineFaultsTest {
 
   @Test
   void nothingConfirmedIsLostNothingRejectedAppearsAndKeysStayInOrder() {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     Random random = new Random(seed);
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     try (ReliableProducer producer = producer();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.bowline.testkit.Seed;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,6 +16,7 @@ import java.util.function.LongFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
@@ -23,6 +25,7 @@ import org.slf4j.LoggerFactory;
  * A hundred worlds from fixed seeds; with {@code -Dbowline.long=true} 2,000 from new seeds. {@code
  * -Dbowline.seed=… -Dbowline.seeds=1} replays one and logs all its events.
  */
+@ExtendWith(Seed.class)
 final class SimulationTest {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
 
@@ -48,10 +51,9 @@ final class SimulationTest {
 
   @Test
   void noSeedBreaksAPromise() {
-    long first = Long.getLong("bowline.seed", LONG ? System.nanoTime() : 1);
     int seeds = Integer.getInteger("bowline.seeds", LONG ? 2_000 : 100);
     Map<String, Integer> counts = new TreeMap<>();
-    for (long seed = first; seed < first + seeds; seed++) {
+    for (long seed : Seed.series(seeds)) {
       SimulationResult result = Simulation.of(seed).run();
       if (seeds == 1) {
         logger("io.bowline.seed").info("The story:\n{}", String.join("\n", result.events()));
@@ -60,7 +62,7 @@ final class SimulationTest {
       result.counts().forEach((what, count) -> counts.merge(what, count, Integer::sum));
     }
     LoggerFactory.getLogger("io.bowline.seed")
-        .info("-Dbowline.seed={} -Dbowline.seeds={} repeats this: {}", first, seeds, counts);
+        .info("-Dbowline.seed={} -Dbowline.seeds={} repeats this: {}", Seed.value(), seeds, counts);
     if (seeds >= 100) {
       counts.forEach((what, count) -> assertTrue(count > 0, () -> "Never seen: " + what));
     }

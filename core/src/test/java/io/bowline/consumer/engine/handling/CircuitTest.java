@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Seed;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.consumer.engine.failure.FailureClasses;
@@ -16,8 +17,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A circuit breaker's states, at a given time. */
+@ExtendWith(Seed.class)
 class CircuitTest {
   private static final long SECOND = 1_000_000_000;
   private static final Duration FIRST = Duration.ofSeconds(1);
@@ -106,7 +109,7 @@ class CircuitTest {
 
   @Test
   void waitsAreShortenedByChanceByAFifthAtMost() {
-    long seed = new Random().nextLong();
+    long seed = Seed.value();
     Circuit random =
         new Circuit(
             CircuitBreaker.after(1).backoff(FIRST, LONGEST),

@@ -4,11 +4,14 @@ package io.bowline.consumer.engine.handling;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
+@ExtendWith(Seed.class)
 class TokenBucketTest {
   private static final long SECOND = 1_000_000_000;
 
@@ -63,7 +66,7 @@ class TokenBucketTest {
 
   @Test
   void inNoSpanAreThereMoreThanItsShareAndOneBurst() {
-    long seed = new Random().nextLong();
+    long seed = Seed.value();
     Random random = new Random(seed);
     for (int round = 0; round < 100; round++) {
       double rate = Math.pow(10, random.nextDouble(-1, 4));
