@@ -44,6 +44,13 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <!-- The version that RocketMQ brings itself. -->
+      <groupId>org.javassist</groupId>
+      <artifactId>javassist</artifactId>
+      <version>3.20.0-GA</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>

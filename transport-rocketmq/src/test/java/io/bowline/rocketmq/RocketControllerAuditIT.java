@@ -10,6 +10,7 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.ListeningSockets;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketReplica;
 import io.bowline.testkit.servers.LocalRocketSetup;
@@ -92,6 +93,7 @@ final class RocketControllerAuditIT {
     try (LocalRocketReplica replica = LocalRocketReplica.of(server)) {
       TopicAudit whole = RocketReplicaAuditIT.auditOnce(bowline, TOPIC, Status.PASS);
       assertEquals(Durability.REPLICATED_SYNC, whole.durability());
+      ListeningSockets.assertLoopbackOnly(server);
       replica.kill();
       RocketReplicaAuditIT.auditOnce(bowline, TOPIC, Status.FAIL);
     }

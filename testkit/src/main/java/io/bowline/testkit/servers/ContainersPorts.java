@@ -45,7 +45,7 @@ final class ContainersPorts {
     return fresh;
   }
 
-  private static PortBinding binding(String host, Entry<Integer, Integer> insideByOutside) {
+  static PortBinding binding(String host, Entry<Integer, Integer> insideByOutside) {
     int outside = insideByOutside.getKey();
     Binding where =
         isLoopback(host) ? Binding.bindIpAndPort("127.0.0.1", outside) : Binding.bindPort(outside);

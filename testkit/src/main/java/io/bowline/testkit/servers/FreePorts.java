@@ -3,6 +3,7 @@ package io.bowline.testkit.servers;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -57,9 +58,8 @@ public final class FreePorts {
     return lower == upper || locked(upper);
   }
 
-  /** Binds to every address, since some servers listen on all of them. */
   private static boolean bindable(int port) {
-    try (ServerSocket socket = new ServerSocket(port)) {
+    try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       return socket.isBound();
     } catch (IOException inUse) {
       return false;

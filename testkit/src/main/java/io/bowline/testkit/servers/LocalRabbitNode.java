@@ -22,6 +22,8 @@ final class LocalRabbitNode {
 
   private static final String CONTROL = "/usr/lib/rabbitmq/bin/rabbitmqctl";
 
+  private static final String LOOPBACK = "-kernel inet_dist_use_interface {127,0,0,1}";
+
   /**
    * Limits the log of quorum queues, which is also kept in memory. With the default limit the node
    * would exceed its memory and raise its alarm, which blocks publishers.
@@ -194,11 +196,12 @@ final class LocalRabbitNode {
     all.put("RABBITMQ_DIST_PORT", "" + distributionPort);
     all.put("ERL_EPMD_PORT", "" + self.epmdPort);
     all.put("ERL_EPMD_ADDRESS", "127.0.0.1");
+    // While it runs, rabbitmqctl is an Erlang node with a port of its own.
+    all.put("RABBITMQ_CTL_ERL_ARGS", LOOPBACK);
     // Idle schedulers sleep at once: spinning takes processor time from the tests.
     all.put(
         "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS",
-        "-kernel inet_dist_use_interface {127,0,0,1} +S 2:2 +A 16"
-            + " +sbwt none +sbwtdcpu none +sbwtdio none");
+        LOOPBACK + " +S 2:2 +A 16 +sbwt none +sbwtdcpu none +sbwtdio none");
     return all;
   }
 

@@ -13,7 +13,7 @@ import java.util.function.Function;
  */
 public final class LocalRocketReplica implements AutoCloseable {
 
-  private static final String MAIN = "org.apache.rocketmq.broker.BrokerStartup";
+  private static final String MAIN = "io.bowline.servers.rocketmq.BrokerOnly";
 
   private final ServerFolder folder;
   private final ServerProcess server;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
@@ -9,6 +10,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ContainersTest {
@@ -30,6 +33,15 @@ class ContainersTest {
     int port = FreePorts.take(1).get(0);
 
     assertFalse(answersInTime(URI.create("tcp://127.0.0.1:" + port)));
+  }
+
+  @Test
+  void anEngineOnThisMachinePublishesPortsOnLoopbackOnly() {
+    for (String host : List.of("localhost", "127.0.0.1")) {
+      assertEquals(
+          "127.0.0.1",
+          ContainersPorts.binding(host, Map.entry(20_000, 5672)).getBinding().getHostIp());
+    }
   }
 
   private static boolean answersInTime(URI engine) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.HashSet;
 import java.util.List;
@@ -18,7 +19,7 @@ class FreePortsTest {
   void portsAreFreeAndInRange() throws IOException {
     for (int port : FreePorts.take(5)) {
       assertTrue(port >= FreePorts.FIRST && port < FreePorts.LAST, () -> "port " + port);
-      try (ServerSocket socket = new ServerSocket(port)) {
+      try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         assertEquals(port, socket.getLocalPort());
       }
     }

@@ -41,6 +41,7 @@ public final class AllInOne {
    */
   public static void main(String[] args) {
     try {
+      Loopback.enforce();
       NamesrvStartup.main0(new String[] {"-c", args[0]});
       NamesrvStartup.controllerManagerMain(); // starts one only if the file asks for it
       RPCHook credentials =

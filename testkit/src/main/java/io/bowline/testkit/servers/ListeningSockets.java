@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.servers;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Checks that local servers cannot be reached from other machines. Reads the listening TCP sockets
+ * from Linux's {@code /proc}, and opens no connection.
+ */
+public final class ListeningSockets {
+  private static final Path TABLES = Path.of("/proc/self/net");
+  private static final String LISTENING = "0A";
+  private static final Pattern PORT = Pattern.compile(":(\\d+)(?:[/?#,]|$)");
+
+  private ListeningSockets() {}
+
+  /**
+   * Fails the test if this server, or any other process that this JVM started, listens on an
+   * address that is not a loopback address. Skips the test if the server is not a child process, or
+   * the system is not Linux.
+   */
+  public static void assertLoopbackOnly(BrokerServer server) {
+    assumeTrue(server.origin().startsWith("local process"), server.origin());
+    assertLoopbackOnly(server.address(), ProcessHandle.current().descendants());
+  }
+
+  /** Checks these processes, and the port in this address, which must be listening. */
+  static void assertLoopbackOnly(String address, Stream<ProcessHandle> processes) {
+    assumeTrue(Files.isDirectory(TABLES), "only Linux has " + TABLES);
+    Matcher found = PORT.matcher(address);
+    assertTrue(found.find(), "The server's address has no port");
+    int port = Integer.parseInt(found.group(1));
+    Set<String> open = new HashSet<>();
+    processes.forEach(process -> open.addAll(openFiles(process)));
+    // By the port too: root in a container may not see the files of a server's own user.
+    List<InetSocketAddress> listening =
+        all().stream()
+            .filter(each -> open.contains(each.file()) || each.address().getPort() == port)
+            .map(Listening::address)
+            .toList();
+    assertTrue(
+        listening.stream().anyMatch(each -> each.getPort() == port),
+        "Nothing listens on the server's port " + port);
+    assertEquals(
+        List.of(),
+        listening.stream().filter(each -> !each.getAddress().isLoopbackAddress()).toList(),
+        "Reachable from other machines, among " + listening);
+  }
+
+  /**
+   * A listening socket.
+   *
+   * @param file its name among the open files of a process
+   */
+  record Listening(InetSocketAddress address, String file) {}
+
+  private static List<Listening> all() {
+    List<Listening> all = new ArrayList<>();
+    for (Path table : List.of(TABLES.resolve("tcp"), TABLES.resolve("tcp6"))) {
+      try {
+        all.addAll(Files.exists(table) ? in(Files.readAllLines(table)) : List.of());
+      } catch (IOException e) {
+        throw new UncheckedIOException("Cannot read " + table, e);
+      }
+    }
+    return all;
+  }
+
+  /** The listening sockets in the lines of a table; proc_net(5) describes the columns. */
+  static List<Listening> in(List<String> table) {
+    return table.stream()
+        .map(line -> line.strip().split("\\s+", -1))
+        .filter(columns -> columns[3].equals(LISTENING))
+        .map(columns -> new Listening(address(columns[1]), "socket:[" + columns[9] + "]"))
+        .toList();
+  }
+
+  /** Reads {@code 0100007F:1F90}: words of 32 bits in the processor's byte order, and the port. */
+  private static InetSocketAddress address(String text) {
+    int colon = text.indexOf(':');
+    ByteBuffer bytes = ByteBuffer.wrap(new byte[colon / 2]).order(ByteOrder.nativeOrder());
+    for (int word = 0; word < colon; word += 8) {
+      bytes.putInt(Integer.parseUnsignedInt(text.substring(word, word + 8), 16));
+    }
+    try {
+      return new InetSocketAddress(
+          InetAddress.getByAddress(bytes.array()), Integer.parseInt(text.substring(colon + 1), 16));
+    } catch (UnknownHostException e) {
+      throw new IllegalStateException("Not the address of a socket: " + text, e);
+    }
+  }
+
+  /** Empty if the process has ended, or its files are hidden from this user. */
+  private static List<String> openFiles(ProcessHandle process) {
+    try (Stream<Path> files = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
+      return files.flatMap(ListeningSockets::target).toList();
+    } catch (IOException | UncheckedIOException endedOrHidden) {
+      return List.of();
+    }
+  }
+
+  private static Stream<String> target(Path link) {
+    try {
+      return Stream.of(Files.readSymbolicLink(link).toString());
+    } catch (IOException closedMeanwhile) {
+      return Stream.empty();
+    }
+  }
+}

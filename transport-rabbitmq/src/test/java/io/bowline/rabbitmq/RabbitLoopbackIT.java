@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq;
+
+import io.bowline.testkit.servers.ListeningSockets;
+import io.bowline.testkit.servers.Servers;
+import org.junit.jupiter.api.Test;
+
+final class RabbitLoopbackIT {
+
+  @Test
+  void theLocalRabbitListensOnLoopbackOnly() {
+    ListeningSockets.assertLoopbackOnly(Servers.rabbitmq());
+  }
+}
