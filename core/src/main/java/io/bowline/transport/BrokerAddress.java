@@ -24,7 +24,13 @@ import org.jspecify.annotations.Nullable;
 public final class BrokerAddress {
   /** A name or an address, IPv6 in brackets, and perhaps a port. */
   private static final Pattern HOST =
-      Pattern.compile("(?:\\[[^\\]]+\\]|[^:\\[\\]]+)(?::([0-9]{1,5}))?");
+      Pattern.compile("(?:\\[[^\\]]+\\]|[^:\\[\\]&;=%]+)(?::([0-9]{1,5}))?");
+
+  // Errors show scheme, hosts, path and the names of settings. So an address is refused if a typing
+  // error has moved a login or a setting into one of them.
+  private static final Pattern SCHEME = Pattern.compile("[\\w+.-]+");
+  private static final Pattern SETTING_IN_PATH = Pattern.compile("[&;][\\w.-]+=");
+  private static final Pattern VALUE_IN_NAME = Pattern.compile("[:=]");
 
   private static final String ENCODE =
       "one of / ? # @ : % , in user or password is not percent-encoded";
@@ -57,7 +63,7 @@ public final class BrokerAddress {
       throw malformed("it is " + (text == null ? "null" : "empty") + ", is its setting missing?");
     }
     int schemeEnd = text.indexOf("://");
-    if (schemeEnd < 1) {
+    if (schemeEnd < 1 || !SCHEME.matcher(text.substring(0, schemeEnd)).matches()) {
       throw malformed("it has no scheme");
     }
     String scheme = text.substring(0, schemeEnd).toLowerCase(Locale.ROOT);
@@ -70,6 +76,9 @@ public final class BrokerAddress {
     String path = slash < 0 ? "" : place.substring(slash + 1);
     if (path.indexOf('@') >= 0) {
       throw malformed(ENCODE);
+    }
+    if (SETTING_IN_PATH.matcher(path).find()) {
+      throw malformed("the first setting does not follow a ?");
     }
     int at = authority.lastIndexOf('@');
     List<String> hosts = hosts(authority.substring(at + 1));
@@ -108,7 +117,11 @@ public final class BrokerAddress {
       if (before(pair, equals).indexOf('@') >= 0) {
         throw malformed(ENCODE);
       }
-      found.put(plain(before(pair, equals)), equals < 0 ? "" : plain(pair.substring(equals + 1)));
+      String name = plain(before(pair, equals));
+      if (VALUE_IN_NAME.matcher(name).find()) {
+        throw malformed("a setting is not written as name=value");
+      }
+      found.put(name, equals < 0 ? "" : plain(pair.substring(equals + 1)));
     }
     return Collections.unmodifiableMap(found);
   }
@@ -146,7 +159,9 @@ public final class BrokerAddress {
   /** The address for people: scheme, user, hosts and path, without password and query. */
   @Override
   public String toString() {
-    String who = user == null ? "" : user + (password == null ? "@" : ":***@");
+    String login = user == null ? "" : user + (password == null ? "" : ":");
+    // Also the colon between user and password may have been percent-encoded.
+    String who = user == null ? "" : login.replaceFirst("(?s):.*", ":***") + "@";
     String path = rest.path.isEmpty() ? "" : "/" + rest.path;
     return scheme + "://" + who + String.join(",", hosts) + path;
   }

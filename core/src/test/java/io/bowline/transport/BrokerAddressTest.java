@@ -80,6 +80,7 @@ class BrokerAddressTest {
   void printingShowsNeitherPasswordNorQuery() {
     String text = BrokerAddress.parse("rabbitmq://me:s3cret@h:1/v?p=s3cret").toString();
     assertEquals("rabbitmq://me:***@h:1/v", text);
+    assertEquals("kafka://me:***@h", BrokerAddress.parse("kafka://me%3As3cret@h").toString());
   }
 
   @Test
@@ -128,6 +129,14 @@ class BrokerAddressTest {
         "rabbitmq://me:s3cret@",
         "rabbitmq://me:s3cret@h:s3cret",
         "kafka://h?secret=%s3cret",
+        "me:s3cret@kafka://h",
+        "h?ssl.key.store.password=s3cret&management=http://h",
+        "kafka://me%3As3cret%40h",
+        "kafka://h&ssl.key.password=s3cret",
+        "kafka://h;ssl.key.password=s3cret",
+        "rabbitmq://h/v&ssl.key.store.password=s3cret",
+        "kafka://h?ssl.key.password:s3cret",
+        "kafka://h?ssl.key.password%3Ds3cret",
       })
   void noErrorShowsAnyPartOfAPassword(String text) {
     Throwable refused =

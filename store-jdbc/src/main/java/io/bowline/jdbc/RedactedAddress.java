@@ -17,8 +17,14 @@ final class RedactedAddress {
     }
   }
 
-  /** Removes user, password and settings from a JDBC URL. */
+  /**
+   * Removes user, password and settings from a JDBC URL. MySQL also takes them before each host,
+   * and in parentheses: {@code (host=h,password=p)}.
+   */
   static String bare(String url) {
-    return url.replaceFirst("[?;&].*", "").replaceFirst("//[^/]*@", "//");
+    return url.replaceFirst("(?s)[?;&][\\w.-]+=.*", "")
+        .replaceFirst("(?s)//.*@", "//")
+        .replaceFirst("(?is)[(,]\\s*(?:user|password\\d?)\\s*=.*\\)", "…)")
+        .replaceFirst("(?s)[?;&].*", "");
   }
 }

@@ -22,6 +22,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,6 +52,14 @@ public final class RedisAccess implements AutoCloseable {
 
   /** The shortest time between replacing two connections: 1 s. */
   private static final long LEFT_APART = TimeUnit.SECONDS.toNanos(1);
+
+  /** A name, or an IPv6 address. */
+  private static final Pattern HOST =
+      Pattern.compile(
+          "[^:@&;=]+|\\[?[\\p{XDigit}.]*:[\\p{XDigit}.]*:[\\p{XDigit}:.]*(?:%[\\w.-]+)?]?");
+
+  /** A login with a character that ends the host, so that its beginning would be taken for one. */
+  private static final Pattern CUT_LOGIN = Pattern.compile("://[^/?#@]+[/?#][^=@]*@");
 
   private final Door door;
 
@@ -107,14 +117,29 @@ public final class RedisAccess implements AutoCloseable {
   }
 
   private static RedisURI uri(String address) {
+    RedisURI uri;
     try {
-      return RedisURI.create(address);
-    } catch (IllegalArgumentException notOne) {
-      // The address and the cause are left out, since they may contain a password.
-      throw new IllegalArgumentException(
-          "The address of Redis cannot be read: it should be like redis://host:6379 or"
-              + " rediss://user:password@host:6379/0");
+      uri = RedisURI.create(address);
+    } catch (IllegalArgumentException | IllegalStateException notOne) {
+      throw malformed();
     }
+    // Lettuce takes for the host what it cannot parse, and names the host in errors and logs.
+    boolean hostsAreValid =
+        Stream.concat(Stream.of(uri), uri.getSentinels().stream())
+            .map(RedisURI::getHost)
+            .allMatch(host -> host == null || HOST.matcher(host).matches());
+    if (!hostsAreValid || CUT_LOGIN.matcher(address).find()) {
+      throw malformed();
+    }
+    return uri;
+  }
+
+  /** The address and the cause are left out, since they may contain a password. */
+  private static IllegalArgumentException malformed() {
+    return new IllegalArgumentException(
+        "The address of Redis cannot be read: it should be like redis://host:6379 or"
+            + " rediss://user:password@host:6379/0, with / ? # @ % in the password"
+            + " percent-encoded");
   }
 
   /**
