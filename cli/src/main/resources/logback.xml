@@ -5,6 +5,7 @@
   <appender name="ERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
+      <charset>UTF-8</charset>
       <pattern>%d{HH:mm:ss} %-5level %logger{20} - %msg%n${bowline.trace:-%nopex}</pattern>
     </encoder>
   </appender>

@@ -100,7 +100,7 @@ final class Access {
 
   private String full() {
     String plain = address;
-    return Password.of(passwordFile, terminal.environment().get(PASSWORD))
+    return Password.of(passwordFile, PASSWORD, terminal)
         .filter(password -> plain.contains("://"))
         .map(password -> password.in(plain, false))
         .orElse(plain);
@@ -119,6 +119,7 @@ final class Access {
       }
       inFile.stringPropertyNames().forEach(name -> all.put(name, inFile.getProperty(name)));
     }
+    all.forEach(terminal.secrets()::addSetting);
     all.putAll(properties);
     return all;
   }

@@ -14,6 +14,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
 final class Failures implements IExecutionExceptionHandler, IParameterExceptionHandler {
   @Override
   public int handleParseException(ParameterException wrong, String[] args) {
+    if (wrong.getCause() != null) {
+      trace(wrong);
+    }
     CommandLine command = wrong.getCommandLine();
     PrintWriter err = command.getErr();
     print(command, String.valueOf(wrong.getMessage()).replaceFirst("^Error: ", ""));
@@ -29,10 +32,14 @@ final class Failures implements IExecutionExceptionHandler, IParameterExceptionH
     if (failure instanceof ParameterException wrong) {
       return handleParseException(wrong, new String[0]);
     }
-    // Not before the arguments were read: they say how much is logged.
-    LoggerFactory.getLogger(Failures.class).info("Details", failure);
+    trace(failure);
     print(command, failure.getMessage() == null ? failure.toString() : failure.getMessage());
     return Exit.of(failure);
+  }
+
+  /** Printed with {@code --verbose}. */
+  private static void trace(Exception failure) {
+    LoggerFactory.getLogger(Failures.class).info("Details", failure);
   }
 
   private static void print(CommandLine command, String message) {

@@ -149,7 +149,7 @@ final class LetterReplayCommand implements Callable<Integer> {
         "comesAgain",
         report.comesAgain(),
         "trouble",
-        report.trouble(),
+        output.failure(report.trouble()),
         "letters",
         report.entries().stream()
             .map(

@@ -48,9 +48,9 @@ final class LetterShowCommand implements Callable<Integer> {
     }
     MessageView view = new MessageView(found.letters().get(0), bytes);
     if (output.isJson()) {
-      output.document(view.json());
+      output.message(view, true);
     } else {
-      output.print(view.page());
+      output.verbatim(view.page());
     }
     return Exit.FINE;
   }

@@ -2,6 +2,7 @@
 package io.bowline.cli;
 
 import java.time.Duration;
+import java.util.List;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -34,11 +35,14 @@ public final class Main implements Runnable {
 
   /** Runs the command, and ends this process with its exit status. */
   public static void main(String[] args) {
-    System.exit(run(Terminal.system(), args));
+    Terminal terminal = Terminal.system();
+    Logs.redirect(terminal);
+    System.exit(run(terminal, args));
   }
 
   /** Runs the command, and returns its exit status. */
   static int run(Terminal terminal, String... args) {
+    terminal.secrets().addArguments(List.of(args));
     int status = commandLine(terminal).execute(args);
     terminal.out().flush();
     terminal.err().flush();
@@ -64,8 +68,22 @@ public final class Main implements Runnable {
         .registerConverter(Duration.class, Spans::parse)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(100)
-        .setParameterExceptionHandler(failures)
+        .setExecutionStrategy(
+            parsed -> {
+              addArgumentFiles(all, terminal);
+              return new CommandLine.RunLast().execute(parsed);
+            })
+        .setParameterExceptionHandler(
+            (wrong, args) -> {
+              addArgumentFiles(all, terminal);
+              return failures.handleParseException(wrong, args);
+            })
         .setExecutionExceptionHandler(failures);
+  }
+
+  /** The parser replaces an argument {@code @file} by the words in that file. */
+  private static void addArgumentFiles(CommandLine parser, Terminal terminal) {
+    terminal.secrets().addArguments(parser.getParseResult().expandedArgs());
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.bowline.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -34,12 +35,10 @@ final class Output {
     this.terminal = terminal;
   }
 
-  /** Called before anything is logged, since arguments are parsed first. */
   @Option(names = "--verbose", description = "Also prints log lines and stack traces.")
   void verbose(boolean wanted) {
     if (wanted) {
-      System.setProperty("bowline.log", "INFO");
-      System.setProperty("bowline.trace", "%ex");
+      Logs.verbose();
     }
   }
 
@@ -62,15 +61,38 @@ final class Output {
 
   /** Prints the only result. */
   void document(Map<String, ?> fields) {
-    print(written(fields, true));
+    verbatim(written(withoutSecrets(fields), true));
   }
 
   /** Prints one of several results. */
   void line(Map<String, ?> fields) {
-    print(written(fields, false));
+    verbatim(written(withoutSecrets(fields), false));
   }
 
-  private static String written(Map<String, ?> fields, boolean pretty) {
+  /** Prints a message as it is, whatever it contains: as the only result, or as one of several. */
+  void message(MessageView message, boolean only) {
+    verbatim(written(message.json(), only));
+  }
+
+  /** Before it is written as JSON, which would escape parts of a secret. */
+  private @Nullable Object withoutSecrets(@Nullable Object value) {
+    if (value instanceof Map<?, ?> fields) {
+      Map<Object, @Nullable Object> shown = new LinkedHashMap<>();
+      fields.forEach((name, field) -> shown.put(name, withoutSecrets(field)));
+      return shown;
+    }
+    if (value instanceof Collection<?> values) {
+      return values.stream().map(this::withoutSecrets).toList();
+    }
+    return value instanceof String text ? terminal.secrets().hiddenInAddresses(text) : value;
+  }
+
+  /** The text of a failure, for a field of a result. */
+  @Nullable String failure(@Nullable String text) {
+    return text == null ? null : terminal.secrets().hiddenIn(text);
+  }
+
+  private static String written(@Nullable Object fields, boolean pretty) {
     try {
       return pretty
           ? JSON.writerWithDefaultPrettyPrinter().writeValueAsString(fields)
@@ -80,7 +102,13 @@ final class Output {
     }
   }
 
+  /** Prints a result as text. */
   void print(String text) {
+    verbatim(terminal.secrets().hiddenInAddresses(text));
+  }
+
+  /** Prints the text of a message as it is, whatever it contains. */
+  void verbatim(String text) {
     terminal.out().println(text);
     terminal.out().flush();
   }

@@ -32,6 +32,16 @@ record Password(String text, boolean demanded) {
         .map(text -> new Password(text, false));
   }
 
+  /** The same for a command, whose terminal then hides it. */
+  static Optional<Password> of(@Nullable Path file, String variable, Terminal terminal) {
+    if (file != null && !Files.exists(file)) {
+      terminal.secrets().add(file.toString()); // it may be the password itself
+    }
+    Optional<Password> password = of(file, terminal.environment().get(variable));
+    password.ifPresent(found -> terminal.secrets().add(found.text));
+    return password;
+  }
+
   private static String inFile(Path file) {
     try {
       String text = Files.readString(file).replaceFirst("\\R\\z", "");

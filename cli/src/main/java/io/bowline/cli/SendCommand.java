@@ -163,7 +163,7 @@ final class SendCommand implements Callable<Integer> {
               "attempts",
               failure.attempts(),
               "reason",
-              failure.getMessage()));
+              output.failure(failure.getMessage())));
     } else {
       output.print(
           output.coloured(Output.Colour.RED, failure.outcome().name())

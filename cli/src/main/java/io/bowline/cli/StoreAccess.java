@@ -88,7 +88,7 @@ final class StoreAccess {
   }
 
   private Optional<Password> password() {
-    return checked(() -> Password.of(passwordFile, terminal.environment().get(PASSWORD)));
+    return checked(() -> Password.of(passwordFile, PASSWORD, terminal));
   }
 
   private <T> T checked(Supplier<T> work) {

@@ -126,9 +126,9 @@ final class TailCommand implements Callable<Integer> {
   private void show(Received message) {
     MessageView view = new MessageView(message, bytes);
     if (output.isJson()) {
-      output.line(view.json());
+      output.message(view, false);
     } else {
-      output.print(full ? view.page() + "\n" : view.line());
+      output.verbatim(full ? view.page() + "\n" : view.line());
     }
   }
 

@@ -15,20 +15,36 @@ import picocli.CommandLine.Help.Ansi;
  * The input and output of a command.
  *
  * @param out standard output, for results
- * @param err standard error, for errors and remarks
+ * @param err standard error, for errors and remarks; it hides the secrets
  * @param in standard input
  * @param live whether it is a terminal, so that colours and redrawing are possible
  * @param environment the environment variables
+ * @param secrets what must not be printed
  */
 record Terminal(
     PrintWriter out,
     PrintWriter err,
     InputStream in,
     boolean live,
-    Map<String, String> environment) {
+    Map<String, String> environment,
+    Secrets secrets) {
+
+  /** A terminal that knows the secrets of the environment, and hides all that it learns. */
+  static Terminal of(
+      PrintWriter out,
+      PrintWriter err,
+      InputStream in,
+      boolean live,
+      Map<String, String> environment) {
+    Secrets secrets = new Secrets();
+    secrets.add(environment.getOrDefault(Access.PASSWORD, ""));
+    secrets.add(environment.getOrDefault(StoreAccess.PASSWORD, ""));
+    PrintWriter hiding = new PrintWriter(new Diagnostics(err, secrets), true, UTF_8);
+    return new Terminal(out, hiding, in, live, environment, secrets);
+  }
 
   static Terminal system() {
-    return new Terminal(
+    return of(
         writer(FileDescriptor.out),
         writer(FileDescriptor.err),
         System.in,

@@ -3,6 +3,7 @@ package io.bowline.cli;
 
 import io.bowline.cli.Shell.Result;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.JavaCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,6 +23,15 @@ final class Jar {
     words.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dfile.encoding=UTF-8"));
     words.addAll(List.of("-jar", jar.toString()));
     words.addAll(List.of(args));
+    return run(words);
+  }
+
+  /** The same from the class path, for tests that run before the jar is built. */
+  static Result runClasses(String... args) {
+    return run(JavaCommand.of(Main.class, args).toList());
+  }
+
+  private static Result run(List<String> words) {
     try {
       Path out = Files.createTempFile("bowline-cli", ".out");
       Path err = Files.createTempFile("bowline-cli", ".err");
@@ -32,7 +42,7 @@ final class Jar {
         Files.delete(err);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("Cannot run " + jar, e);
+      throw new UncheckedIOException("Cannot run " + words, e);
     }
   }
 
