@@ -128,6 +128,24 @@ abstract class Dialect {
     return false;
   }
 
+  /** Whether a failed statement has aborted the open transaction, so that it cannot commit. */
+  boolean isAborted(Connection connection) throws SQLException {
+    return false;
+  }
+
+  /**
+   * Marks the current transaction, and begins one if necessary. The mark disappears when the
+   * transaction ends, and may disappear with a savepoint that was set before it.
+   *
+   * @param name an SQL identifier for the mark
+   */
+  abstract TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException;
+
+  /** Whether a batch may continue after a failure, and report only that first one. */
+  boolean hidesFailuresInBatch() {
+    return false;
+  }
+
   /**
    * Whether a statement commits the transaction implicitly, as {@code create table} does on many
    * databases.
@@ -177,6 +195,20 @@ abstract class Dialect {
       try (ResultSet row = statement.executeQuery(question)) {
         return row.next() && row.getBoolean(1);
       }
+    }
+  }
+
+  /** The answer to a question of one value, as text; empty for SQL's null. */
+  static Optional<String> text(Connection connection, String question) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery(question)) {
+      return Optional.ofNullable(row.next() ? row.getString(1) : null);
+    }
+  }
+
+  static void execute(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
     }
   }
 

@@ -9,29 +9,53 @@ import java.sql.CallableStatement;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Wrapper;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection that a handler gets. Its owner commits or rolls back, so the handler cannot, and
- * statements that commit implicitly are refused. It also records a failure that ended the
- * transaction on the server, even if the handler ignores it: MariaDB, for example, rolls back the
- * whole transaction that loses a deadlock, and later changes of the handler would be committed
- * without the earlier ones.
+ * The connection that user code gets in a transaction of Bowline. It reports to a {@link
+ * TransactionCheck} what may end the transaction, also if the code ignores the failure. A handler
+ * cannot commit or roll back, and its statements that commit implicitly are refused.
  */
 final class GuardedConnection {
+  private static final List<Class<?>> OBSERVED =
+      List.of(
+          CallableStatement.class,
+          PreparedStatement.class,
+          Statement.class,
+          ResultSet.class,
+          DatabaseMetaData.class);
+
   private final Connection connection;
   private final Dialect dialect;
+  private final TransactionCheck check;
+  private final boolean ofHandler;
   private final Connection guarded;
   private volatile boolean over;
-  private volatile @Nullable SQLException doomed;
   private volatile @Nullable SQLException last;
 
-  GuardedConnection(Connection connection, Dialect dialect) {
+  private GuardedConnection(
+      Connection connection, Dialect dialect, TransactionCheck check, boolean ofHandler) {
     this.connection = connection;
     this.dialect = dialect;
-    this.guarded = proxy(Connection.class, connection);
+    this.check = check;
+    this.ofHandler = ofHandler;
+    this.guarded = proxy(Connection.class, connection, "");
+  }
+
+  /** For a handler, at READ COMMITTED. */
+  static GuardedConnection ofHandler(
+      Connection connection, Dialect dialect, TransactionCheck check) {
+    return new GuardedConnection(connection, dialect, check, true);
+  }
+
+  /** For work whose transaction is its caller's own: nothing is refused. */
+  static Connection observed(Connection connection, Dialect dialect, TransactionCheck check) {
+    return new GuardedConnection(connection, dialect, check, false).guarded;
   }
 
   /** For the handler. */
@@ -44,27 +68,27 @@ final class GuardedConnection {
     over = true;
   }
 
-  /** The failure that ended the transaction on the server; null if none did. */
-  @Nullable SQLException doomed() {
-    return doomed;
-  }
-
   /** Whether the connection threw this exception last; otherwise it comes from elsewhere. */
   boolean threw(SQLException failure) {
     return failure == last;
   }
 
-  private <T> T proxy(Class<T> type, Object target) {
+  private <T> T proxy(Class<T> type, Object target, String prepared) {
     ClassLoader loader = GuardedConnection.class.getClassLoader();
-    return type.cast(Proxy.newProxyInstance(loader, new Class<?>[] {type}, new Guard(target)));
+    Guard guard = new Guard(target, prepared);
+    return type.cast(Proxy.newProxyInstance(loader, new Class<?>[] {type}, guard));
   }
 
-  /** Intercepts the calls of a handler on a connection, or on an object obtained from it. */
+  /** Intercepts the calls on a connection, or on an object obtained from it. */
   private final class Guard implements InvocationHandler {
     private final Object target;
 
-    Guard(Object target) {
+    /** The first word of the statement, if the target is a prepared one; otherwise empty. */
+    private final String prepared;
+
+    Guard(Object target, String prepared) {
       this.target = target;
+      this.prepared = prepared;
     }
 
     @Override
@@ -74,15 +98,28 @@ final class GuardedConnection {
       return switch (method.getName()) {
         case "equals" -> proxy == first;
         case "hashCode" -> System.identityHashCode(proxy);
-        case "toString" -> target.getClass().getSimpleName() + " lent to a handler";
+        case "toString" ->
+            ofHandler
+                ? target.getClass().getSimpleName() + " lent to a handler"
+                : target.toString();
         case "getConnection" -> guarded;
-        case "getTransactionIsolation" -> Connection.TRANSACTION_READ_COMMITTED;
+        case "getTransactionIsolation" ->
+            ofHandler ? (Object) Connection.TRANSACTION_READ_COMMITTED : called(method, args);
         case "unwrap" ->
             first instanceof Class<?> type && type.isInstance(proxy)
                 ? proxy
-                : passed(method, args, first);
+                : unwrapped(method, args);
         default -> passed(method, args, first);
       };
+    }
+
+    private @Nullable Object unwrapped(Method method, @Nullable Object @Nullable [] args)
+        throws Throwable {
+      if (over) {
+        return afterwards(method);
+      }
+      check.unobserved();
+      return called(method, args);
     }
 
     private @Nullable Object passed(
@@ -91,14 +128,29 @@ final class GuardedConnection {
       if (over) {
         return afterwards(method);
       }
-      if (target == connection) {
+      String name = method.getName();
+      if (target == connection && ofHandler) {
         refuse(method, first);
-        if (method.getName().equals("setTransactionIsolation")) {
+        if (name.equals("setTransactionIsolation")) {
           return null; // set already; a pool would keep the change
         }
       }
-      refuseText(method, first);
-      return lent(called(method, args));
+      boolean executes = name.startsWith("execute") || name.equals("addBatch");
+      String sql =
+          first instanceof String text && (executes || name.startsWith("prepare")) ? text : null;
+      String word = sql == null ? prepared : SqlText.firstWord(sql);
+      if (sql != null && SqlText.endsTransaction(dialect, sql)) {
+        ending(word, "The statement '" + sql.strip().split("\\s", 2)[0] + " …'");
+      } else if (name.equals("commit") || (name.equals("rollback") && first == null)) {
+        ending(name, name + "()");
+      }
+      String action = executes && !name.endsWith("Batch") ? word : name;
+      before(action, word);
+      Object result = called(method, args);
+      if (action.equals("rollback")) {
+        check.rolledBackToSavepoint();
+      }
+      return lent(result, sql == null || executes ? "" : word);
     }
 
     private @Nullable Object called(Method method, @Nullable Object @Nullable [] args)
@@ -108,19 +160,38 @@ final class GuardedConnection {
       } catch (InvocationTargetException failure) {
         Throwable thrown = failure.getCause() == null ? failure : failure.getCause();
         if (thrown instanceof SQLException sql) {
-          note(sql);
+          last = sql;
+          check.failed(sql);
         }
         throw thrown;
       }
     }
   }
 
-  private void note(SQLException failure) {
-    last = failure;
-    SqlFailure kind = SqlFailure.of(dialect, failure);
-    if (kind == SqlFailure.LOST || kind == SqlFailure.BROKEN) {
-      doomed = failure;
+  /**
+   * @param action the name of a method, or the first word of the statement that it executes
+   * @param word the first word of the statement that the call is about; empty if there is none
+   */
+  private void before(String action, String word) throws SQLException {
+    switch (action) {
+      case "setSavepoint", "savepoint" -> check.beforeSavepoint();
+      case "executeBatch", "executeLargeBatch" -> check.beforeBatch();
+      default -> {}
     }
+    if (word.equals("call")) {
+      check.beforeProcedure();
+    }
+  }
+
+  /** The user code is about to end the transaction. */
+  private void ending(String how, String what) throws SQLException {
+    if (ofHandler) {
+      throw notTheHandlers(what);
+    }
+    if (!how.equals("rollback")) {
+      check.verify();
+    }
+    check.restart();
   }
 
   /** After the handler has returned, closing does nothing, and all other calls fail. */
@@ -152,15 +223,6 @@ final class GuardedConnection {
     }
   }
 
-  private void refuseText(Method method, @Nullable Object first) {
-    String name = method.getName();
-    if (first instanceof String sql
-        && (name.startsWith("execute") || name.startsWith("prepare") || name.equals("addBatch"))
-        && SqlText.endsTransaction(dialect, sql)) {
-      throw notTheHandlers("The statement '" + sql.strip().split("\\s", 2)[0] + " …'");
-    }
-  }
-
   private static IllegalStateException notTheHandlers(String what) {
     return new IllegalStateException(
         what
@@ -169,16 +231,14 @@ final class GuardedConnection {
             + " back if it throws. For work outside this transaction use another connection");
   }
 
-  private @Nullable Object lent(@Nullable Object result) {
-    if (result instanceof CallableStatement) {
-      return proxy(CallableStatement.class, result);
+  private @Nullable Object lent(@Nullable Object result, String prepared) {
+    if (result instanceof Wrapper) {
+      for (Class<?> type : OBSERVED) {
+        if (type.isInstance(result)) {
+          return proxy(type, result, prepared);
+        }
+      }
     }
-    if (result instanceof PreparedStatement) {
-      return proxy(PreparedStatement.class, result);
-    }
-    if (result instanceof Statement) {
-      return proxy(Statement.class, result);
-    }
-    return result instanceof DatabaseMetaData ? proxy(DatabaseMetaData.class, result) : result;
+    return result;
   }
 }

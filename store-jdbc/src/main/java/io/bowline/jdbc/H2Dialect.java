@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** H2. */
@@ -20,6 +21,13 @@ final class H2Dialect extends Dialect {
           + " cast(? as bigint), "
           + NOW
           + ")";
+
+  private static final String TRANSACTION_ID = "select transaction_id()";
+
+  /** Changes nothing that outlives the session, needs no right and does not commit. */
+  private static final String CHANGE =
+      "create local temporary table if not exists bowline_mark (n integer) transactional;"
+          + " insert into bowline_mark values (1); delete from bowline_mark";
 
   private static final String LOCK_TIMEOUT = "HYT00";
 
@@ -74,6 +82,16 @@ final class H2Dialect extends Dialect {
   @Override
   boolean isInTransaction(Connection connection) throws SQLException {
     return ask(connection, HOLDS);
+  }
+
+  /** H2 ignores the release of a savepoint. A transaction has an id from its first change on. */
+  @Override
+  TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
+    if (text(connection, TRANSACTION_ID).isEmpty()) {
+      execute(connection, CHANGE);
+    }
+    Optional<String> id = text(connection, TRANSACTION_ID);
+    return () -> id.equals(text(connection, TRANSACTION_ID));
   }
 
   @Override

@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.jdbc.JdbcSchema.Table;
+import io.bowline.jdbc.TransactionCheck.Evidence;
 import io.bowline.message.Received;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -9,6 +10,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** The rows of one group's inbox in table {@code bowline_inbox}, one for each processed message. */
@@ -53,12 +55,12 @@ final class InboxRows implements InboxRun.Claim {
     return IntStream.range(0, keys.size()).filter(at -> fresh[at]).mapToObj(messages::get).toList();
   }
 
-  /** Asks only databases that would commit after a failed statement. */
   @Override
-  public boolean isHeld(Transaction transaction, List<Received> messages) throws SQLException {
-    if (transaction.dialect().failureEndsTransaction()) {
-      return true;
-    }
+  public Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
+    return Optional.of(() -> isHeld(transaction, messages));
+  }
+
+  private boolean isHeld(Transaction transaction, List<Received> messages) throws SQLException {
     try (PreparedStatement select = transaction.prepare(ONE)) {
       select.setBytes(1, key(messages.get(0)));
       try (ResultSet row = select.executeQuery()) {

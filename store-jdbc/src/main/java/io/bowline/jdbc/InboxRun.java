@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.jdbc.InboxVerdict.Stage;
+import io.bowline.jdbc.TransactionCheck.Evidence;
 import io.bowline.jdbc.Transactions.Kind;
 import io.bowline.message.Received;
 import java.sql.Connection;
@@ -10,6 +11,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,13 +40,13 @@ final class InboxRun {
     List<Received> take(Transaction transaction, List<Received> messages) throws SQLException;
 
     /**
-     * Whether the record still exists after the handler returned, so that the database has not
-     * rolled back the transaction.
+     * Finds the record of these messages again, which shows that the transaction was not rolled
+     * back. It is asked only in doubt. Empty if there is no record: the transaction is then marked.
      *
      * @param messages what {@link #take} returned: at least one
      */
-    default boolean isHeld(Transaction transaction, List<Received> messages) throws SQLException {
-      return true;
+    default Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
+      return Optional.empty();
     }
   }
 
@@ -164,7 +166,7 @@ final class InboxRun {
     } catch (SQLException | RuntimeException failure) {
       return failed(Stage.BEFORE, failure, kind);
     }
-    Failure failure = fresh.isEmpty() ? null : handled(connection, kind, fresh, task.work);
+    Failure failure = fresh.isEmpty() ? null : handled(connection, kind, fresh, task);
     if (failure != null) {
       return failure;
     }
@@ -204,15 +206,10 @@ final class InboxRun {
     public void in(Connection connection) throws Exception {
       stage = Stage.BEFORE;
       Kind kind = known.kind(connection);
-      Transaction transaction = new Transaction(connection, kind.dialect());
-      fresh = task.claim.take(transaction, task.messages);
+      fresh = task.claim.take(new Transaction(connection, kind.dialect()), task.messages);
       if (!fresh.isEmpty()) {
         stage = Stage.HANDLER;
-        failure = handled(connection, kind, fresh, task.work);
-        if (failure == null && !task.claim.isHeld(transaction, fresh)) {
-          String what = "the database rolled back the transaction, but the handler continued";
-          failure = new Failure(stage, SqlFailure.LOST, new SQLException(what), kind);
-        }
+        failure = handled(connection, kind, fresh, task);
       }
       if (failure != null) {
         raise(failure.thrown);
@@ -237,32 +234,44 @@ final class InboxRun {
   }
 
   private @Nullable Failure handled(
-      Connection connection, Kind kind, List<Received> fresh, Work work) {
-    GuardedConnection lent = new GuardedConnection(connection, kind.dialect());
-    Throwable thrown = null;
+      Connection connection, Kind kind, List<Received> fresh, Task task) {
+    Dialect dialect = kind.dialect();
+    Optional<Evidence> row = task.claim.evidence(new Transaction(connection, dialect), fresh);
+    TransactionCheck check =
+        row.map(evidence -> TransactionCheck.byRow(connection, dialect, evidence))
+            .orElseGet(() -> TransactionCheck.byMark(connection, dialect, "bowline_inbox"));
+    GuardedConnection lent = GuardedConnection.ofHandler(connection, dialect, check);
     try {
-      work.in(fresh, lent.guarded());
-    } catch (Throwable any) { // nothing may be committed, whatever it is
-      thrown = any;
+      if (manager != null) {
+        check.unobserved();
+      }
+      task.work.in(fresh, lent.guarded());
+    } catch (Throwable thrown) { // nothing may be committed, whatever it is
+      return threw(lent, check, thrown, kind);
     } finally {
       lent.end();
     }
-    return ended(lent, thrown, kind);
+    try {
+      check.verify();
+      return null;
+    } catch (TransactionCheck.Ended ended) {
+      // Without a row it may have ended by a commit, which a repetition would not notice.
+      SqlFailure said = row.isPresent() ? SqlFailure.LOST : SqlFailure.OTHER;
+      return new Failure(Stage.HANDLER, said, ended, kind);
+    } catch (SQLException | RuntimeException failure) {
+      return failed(Stage.HANDLER, failure, kind);
+    }
   }
 
   /**
-   * The failure of a handler, if any. An exception of another database says nothing about this
-   * transaction. With a manager it is unknown which database threw it, so it is attributed to this
-   * one.
+   * The failure of a handler. An exception of another database says nothing about this transaction.
+   * With a manager it is unknown which database threw it, so it is attributed to this one.
    */
-  private @Nullable Failure ended(GuardedConnection lent, @Nullable Throwable thrown, Kind kind) {
-    SQLException doomed = lent.doomed();
-    if (doomed != null) {
-      SqlFailure said = SqlFailure.of(kind.dialect(), doomed);
-      return new Failure(Stage.HANDLER, said, thrown == null ? doomed : thrown, kind);
-    }
-    if (thrown == null) {
-      return null;
+  private Failure threw(
+      GuardedConnection lent, TransactionCheck check, Throwable thrown, Kind kind) {
+    SQLException fatal = check.fatal();
+    if (fatal != null) {
+      return new Failure(Stage.HANDLER, SqlFailure.of(kind.dialect(), fatal), thrown, kind);
     }
     boolean ours = manager != null || SqlFailure.in(thrown).filter(lent::threw).isPresent();
     return ours

@@ -12,9 +12,10 @@ import java.util.Set;
 /** MariaDB and MySQL. Their drivers report most failures by codes, under one general state. */
 final class MysqlDialect extends Dialect {
   private static final int DUPLICATE_ENTRY = 1062;
+  private static final int NO_SUCH_SAVEPOINT = 1305;
 
-  /** Record changed since it was read, lock wait timeout, deadlock. */
-  private static final Set<Integer> LOST = Set.of(1020, 1205, 1213);
+  /** Record changed since it was read, lock wait timeout, too many locks, deadlock. */
+  private static final Set<Integer> LOST = Set.of(1020, 1205, 1206, 1213);
 
   /** Server shutdown, connection killed. */
   private static final Set<Integer> BROKEN = Set.of(1053, 1927);
@@ -91,6 +92,28 @@ final class MysqlDialect extends Dialect {
   @Override
   Optional<String> readCommittedNext() {
     return Optional.of("set transaction isolation level read committed");
+  }
+
+  /** By SQL, since MySQL's driver may not send the release of a savepoint. */
+  @Override
+  TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
+    execute(connection, "savepoint " + name);
+    return () -> {
+      try {
+        execute(connection, "release savepoint " + name);
+        return true;
+      } catch (SQLException failure) {
+        if (failure.getErrorCode() == NO_SUCH_SAVEPOINT) {
+          return false;
+        }
+        throw failure;
+      }
+    };
+  }
+
+  @Override
+  boolean hidesFailuresInBatch() {
+    return true;
   }
 
   @Override

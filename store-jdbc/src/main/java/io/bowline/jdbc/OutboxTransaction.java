@@ -7,10 +7,16 @@ import java.sql.SQLTransactionRollbackException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 
 /** Transactions that change business data and append messages about it. */
 final class OutboxTransaction {
+  private static final String MARK = "bowline_outbox";
+
+  /** How many calls of this thread enclose the current one; they may share its transaction. */
+  private static final ThreadLocal<Integer> DEPTH = ThreadLocal.withInitial(() -> 0);
+
   private OutboxTransaction() {}
 
   /**
@@ -35,13 +41,18 @@ final class OutboxTransaction {
   static <T> T run(DataSource database, OutboxWork<T> work) throws Exception {
     for (int attempt = 1; ; attempt++) {
       BorrowedConnection borrowed = lent(database.getConnection());
+      Connection connection = borrowed.connection();
+      TransactionCheck check = TransactionCheck.byMark(connection, borrowed.dialect(), MARK);
       try {
-        T result = work.in(borrowed.connection());
-        borrowed.connection().commit();
+        T result = work.in(GuardedConnection.observed(connection, borrowed.dialect(), check));
+        check.verify();
+        connection.commit();
         return result;
       } catch (Throwable failure) {
-        Transactions.rollBack(borrowed.connection(), failure);
-        boolean lost = SqlFailure.in(failure).filter(borrowed.dialect()::lost).isPresent();
+        Transactions.rollBack(connection, failure);
+        Optional<SQLException> cause =
+            Optional.ofNullable(check.fatal()).or(() -> SqlFailure.in(failure));
+        boolean lost = cause.filter(borrowed.dialect()::lost).isPresent();
         if (!lost || attempt == Transactions.ATTEMPTS) {
           throw failure;
         }
@@ -56,8 +67,24 @@ final class OutboxTransaction {
     List<T> result = new ArrayList<>(1);
     manager.run(
         Duration.ofSeconds(Transactions.NETWORK_SECONDS),
-        connection -> result.add(work.in(connection)));
+        connection -> result.add(checked(connection, work)));
     return result.get(0);
+  }
+
+  /** The work can reach the connection through the manager, so nothing is observed. */
+  private static <T> T checked(Connection connection, OutboxWork<T> work) throws Exception {
+    Dialect dialect = Dialects.of(connection.getMetaData());
+    int depth = DEPTH.get();
+    TransactionCheck check = TransactionCheck.byMark(connection, dialect, MARK + "_" + depth);
+    check.unobserved();
+    DEPTH.set(depth + 1);
+    try {
+      T result = work.in(connection);
+      check.verify();
+      return result;
+    } finally {
+      DEPTH.set(depth);
+    }
   }
 
   /** Uses the isolation level of the data source, since the work is the caller's. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -8,6 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** PostgreSQL. */
 final class PostgresqlDialect extends Dialect {
@@ -35,11 +37,26 @@ final class PostgresqlDialect extends Dialect {
   /** Duplicate key in the catalog, duplicate table or index, duplicate type. */
   private static final Set<String> NAME_TAKEN = Set.of("23505", "42P07", "42710");
 
+  /** The start of the transaction identifies it within its session, in any time zone. */
+  private static final String BEGUN = "select extract(epoch from transaction_timestamp())";
+
+  /** The driver's record of the state that the server sends after each statement. */
+  private static final @Nullable Method TRANSACTION_STATE = transactionState();
+
+  private static final String ABORTED = "25P02";
   private static final String READ_ONLY_TRANSACTION = "25006";
   private static final String IO_ERROR = "58030";
 
   /** The class of insufficient resources: disk full, out of memory, too many connections. */
   private static final String RESOURCES = "53";
+
+  private static @Nullable Method transactionState() {
+    try {
+      return Class.forName("org.postgresql.core.BaseConnection").getMethod("getTransactionState");
+    } catch (ReflectiveOperationException otherDriver) {
+      return null;
+    }
+  }
 
   @Override
   String name() {
@@ -122,7 +139,7 @@ final class PostgresqlDialect extends Dialect {
     try {
       return ask(connection, HOLDS);
     } catch (SQLException failure) {
-      if ("25P02".equals(failure.getSQLState())) {
+      if (ABORTED.equals(failure.getSQLState())) {
         return true; // one of its statements failed before
       }
       throw failure;
@@ -142,6 +159,43 @@ final class PostgresqlDialect extends Dialect {
   @Override
   boolean failureEndsTransaction() {
     return true;
+  }
+
+  /** Asks the driver, and the server only if the driver cannot be reached. */
+  @Override
+  boolean isAborted(Connection connection) throws SQLException {
+    Optional<String> state = stateInDriver(connection);
+    if (state.isPresent()) {
+      return state.get().equals("FAILED");
+    }
+    try {
+      execute(connection, "select 1");
+      return false;
+    } catch (SQLException failure) {
+      if (ABORTED.equals(failure.getSQLState())) {
+        return true;
+      }
+      throw failure;
+    }
+  }
+
+  private static Optional<String> stateInDriver(Connection connection) {
+    if (TRANSACTION_STATE == null) {
+      return Optional.empty();
+    }
+    try {
+      Object driver = connection.unwrap(TRANSACTION_STATE.getDeclaringClass());
+      return Optional.of(TRANSACTION_STATE.invoke(driver).toString());
+    } catch (SQLException | ReflectiveOperationException | RuntimeException hidden) {
+      return Optional.empty();
+    }
+  }
+
+  /** Not a savepoint: each would use up a transaction id. */
+  @Override
+  TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
+    Optional<String> begun = text(connection, BEGUN);
+    return () -> begun.equals(text(connection, BEGUN));
   }
 
   @Override

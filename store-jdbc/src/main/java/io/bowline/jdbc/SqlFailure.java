@@ -5,6 +5,8 @@ import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTransientConnectionException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** What a database failure means for its transaction. Pure. */
@@ -20,6 +22,9 @@ enum SqlFailure {
 
   /** The longest chain of causes that is followed, since it may be circular. */
   private static final int DEEPEST = 16;
+
+  /** The most chained failures that are read, for the same reason. */
+  private static final int LONGEST_CHAIN = 100_000;
 
   /** Classifies a failure of a database. */
   static SqlFailure of(Dialect dialect, SQLException failure) {
@@ -37,6 +42,17 @@ enum SqlFailure {
         || failure instanceof SQLRecoverableException
         || failure instanceof SQLTransientConnectionException
         || failure instanceof SQLNonTransientConnectionException;
+  }
+
+  /** A failure and those that are chained to it: a batch may have one for each statement. */
+  static List<SQLException> chain(SQLException failure) {
+    List<SQLException> chain = new ArrayList<>();
+    for (SQLException next = failure;
+        next != null && chain.size() < LONGEST_CHAIN;
+        next = next.getNextException()) {
+      chain.add(next);
+    }
+    return chain;
   }
 
   /** The SQLException that this is, or that caused it. */

@@ -33,6 +33,11 @@ final class SqlText {
     };
   }
 
+  /** The first word of a statement, in lower case; empty if it has none. */
+  static String firstWord(String sql) {
+    return word(firstWords(sql), 0);
+  }
+
   private static String word(List<String> words, int at) {
     return at < words.size() ? words.get(at) : "";
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.jdbc.TransactionCheck.Evidence;
 import io.bowline.jdbc.VersionRows.KeyOfSource;
 import io.bowline.jdbc.VersionRows.Row;
 import io.bowline.jdbc.VersionRule.Step;
@@ -36,6 +37,15 @@ final class VersionClaim implements InboxRun.Claim {
   public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
     verdict = decided(transaction);
     return verdict == Verdict.APPLY || verdict == Verdict.APPLY_PAST_HOLE ? messages : List.of();
+  }
+
+  @Override
+  public Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
+    return Optional.of(
+        () ->
+            rows.lock(transaction, row)
+                .filter(known -> known.state().last() == number.sequence())
+                .isPresent());
   }
 
   private Verdict decided(Transaction transaction) throws SQLException {
