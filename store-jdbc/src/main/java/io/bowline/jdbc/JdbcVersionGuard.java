@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Applies the effects of a key's messages in the order of their numbers, each once: the handler
  * works in the transaction that increments the number of the key in the table {@code
- * bowline_version}. There is one row for each key, however many messages it has.
+ * bowline_version}. The same transaction records the id of the message there.
  *
  * <pre>{@code
  * JdbcVersionGuard guard = JdbcVersionGuard.in(dataSource, "bean-service").open();
@@ -32,12 +32,13 @@ import org.slf4j.LoggerFactory;
  *     guard.handler((message, connection) -> beans.deduct(connection, message.text())));
  * }</pre>
  *
- * <p>The next number is processed. A lower or equal one was processed before, and is acknowledged
- * without a call of the handler; one that was skipped is {@link Unprocessable}, since later ones
- * have been processed without it. A higher one is {@link OutOfTurn}: it is kept, and others of its
- * key are tried. If the missing number does not arrive in time, the higher one fails with {@link
- * VersionMissing}, or is processed if that is configured. While the database is down, full or
- * read-only, the message is {@link Postponed}. Failed transactions are repeated as by {@link
+ * <p>The next number is processed. A message that was processed before is acknowledged without a
+ * call of the handler. Any other message with a lower or equal number is {@link Unprocessable}
+ * until it is {@linkplain #admit admitted}: its number was skipped, or was assigned twice, as after
+ * a restore of the sender's database. A higher number is {@link OutOfTurn}: it is kept, and others
+ * of its key are tried. If the missing number does not arrive in time, the higher one fails with
+ * {@link VersionMissing}, or is processed if that is configured. While the database is down, full
+ * or read-only, the message is {@link Postponed}. Failed transactions are repeated as by {@link
  * JdbcInbox}.
  *
  * <p>Numbers count within one producer instance, unless {@link
@@ -52,9 +53,13 @@ public final class JdbcVersionGuard {
   private final boolean passesUnnumbered;
   private final VersionRule rule;
   private final VersionRows rows;
+  private final VersionProofs proofs;
+  private final VersionPurge purge;
   private final Transactions transactions;
   private final InboxRun run;
   private final LongAdder duplicates = new LongAdder();
+  private final LongAdder assumedDuplicates = new LongAdder();
+  private final LongAdder refused = new LongAdder();
   private final LongAdder pastHoles = new LongAdder();
   private final OncePerMinute warnings = new OncePerMinute();
 
@@ -64,6 +69,8 @@ public final class JdbcVersionGuard {
     this.rule = settings.rule();
     this.rows = new VersionRows(group, settings.timeout);
     this.transactions = new Transactions(settings.database, VersionRows.TABLE);
+    this.proofs = new VersionProofs(group, settings.remembers);
+    this.purge = new VersionPurge(transactions, proofs, group);
     this.run = new InboxRun(transactions, MEMORY, settings.timeout, null);
   }
 
@@ -93,9 +100,10 @@ public final class JdbcVersionGuard {
     }
     KeyOfSource of =
         new KeyOfSource(message.topic(), stamp.get().source(), stamp.get().epoch(), key.get());
-    VersionClaim claim = new VersionClaim(rows, rule, of, number.get());
+    VersionClaim claim = new VersionClaim(rows, proofs, rule, of, stamp.get());
     run.run(List.of(message), claim, (fresh, connection) -> work.handle(message, connection));
-    ended(claim);
+    purge.ifDue();
+    ended(claim, RowKey.shown(message.id()));
   }
 
   /**
@@ -125,7 +133,7 @@ public final class JdbcVersionGuard {
   }
 
   /** The result that was committed for the message. */
-  private void ended(VersionClaim claim) {
+  private void ended(VersionClaim claim, String id) {
     switch (claim.verdict()) {
       case APPLY -> {}
       case APPLY_PAST_HOLE -> {
@@ -139,9 +147,17 @@ public final class JdbcVersionGuard {
               claim.state().last());
         }
       }
-      case DONE -> duplicates.increment();
-      case LATE -> throw new Unprocessable(late(claim));
-      case BACK -> throw new Unprocessable(back(claim));
+      case APPLY_ADMITTED ->
+          log.info(
+              "Group {}: message {}, {}, was admitted and is processed out of order",
+              group,
+              id,
+              claim.described());
+      case DUPLICATE -> duplicates.increment();
+      case ASSUMED_DUPLICATE -> assumed(claim, id);
+      case USED -> throw refusal(claim, id, used(claim));
+      case LATE -> throw refusal(claim, id, late(claim));
+      case BACK -> throw refusal(claim, id, back(claim));
       case WAIT -> throw new OutOfTurn("Too early: " + waits(claim));
       case MISSING ->
           throw new VersionMissing(
@@ -150,6 +166,43 @@ public final class JdbcVersionGuard {
                   + ". If the missing message is lost or dead-lettered, replay it, or skip it by"
                   + " skip(…) of the version guard; then replay this one");
     }
+  }
+
+  private void assumed(VersionClaim claim, String id) {
+    duplicates.increment();
+    assumedDuplicates.increment();
+    if (warnings.allows("assumed")) {
+      log.warn(
+          "Group {}: message {}, {}, is acknowledged as a duplicate by its number alone, since an"
+              + " earlier version of Bowline processed that number and kept no id. If the numbers"
+              + " of the sender went back, it may be a new message: check its effect. Logged at"
+              + " most once a minute",
+          group,
+          id,
+          claim.described());
+    }
+  }
+
+  private Unprocessable refusal(VersionClaim claim, String id, String why) {
+    refused.increment();
+    String reason =
+        why
+            + ". If its effect is missing, call admit(\""
+            + id
+            + "\") of the version guard and replay it: it is then processed once, out of order";
+    if (warnings.allows(claim.verdict().name())) {
+      log.warn(
+          "Group {}: message {} is refused: {}. Logged at most once a minute", group, id, reason);
+    }
+    return new Unprocessable(reason);
+  }
+
+  private String used(VersionClaim claim) {
+    return ("%s is used, and the key is at number %d, but this message is not recorded as"
+            + " processed: either the number was assigned twice, as after a restore of the"
+            + " sender's database, or this is a duplicate of a message that was processed more"
+            + " than %s ago (remembers)")
+        .formatted(claim.described(), claim.state().last(), proofs.remembers());
   }
 
   private static String waits(VersionClaim claim) {
@@ -172,6 +225,36 @@ public final class JdbcVersionGuard {
   /** How many duplicates this object has received. */
   public long duplicates() {
     return duplicates.sum();
+  }
+
+  /**
+   * How many of the {@link #duplicates} were recognised by their number alone, since it was
+   * processed by an earlier version of Bowline, which kept no ids.
+   */
+  public long assumedDuplicates() {
+    return assumedDuplicates.sum();
+  }
+
+  /** How often this object refused a message because its number was used or skipped. */
+  public long refused() {
+    return refused.sum();
+  }
+
+  /**
+   * Allows a message that was refused because its number was used or skipped to be processed once,
+   * out of order, when it arrives again: call this, then replay its dead letter. It holds for all
+   * members of the group. Check first that the effect is missing: a duplicate that is older than
+   * {@link JdbcVersionGuardBuilder#remembers} is refused in the same way.
+   *
+   * @return false, and nothing is changed, if the group has not refused such a message within
+   *     {@code remembers}; after a replay it is refused anew, and can be admitted
+   * @throws JdbcStoreException if the database fails
+   */
+  public boolean admit(String messageId) {
+    Objects.requireNonNull(messageId);
+    return transactions.run(
+        "Admitting message " + messageId + " in group " + group,
+        transaction -> proofs.admit(transaction, messageId));
   }
 
   /** How often this object processed a message although earlier numbers were missing. */
@@ -199,7 +282,7 @@ public final class JdbcVersionGuard {
 
   /**
    * Skips missing numbers of a key: the next one after them is expected. A message with a skipped
-   * number is never processed, even if it arrives.
+   * number is not processed if it arrives, unless it is {@linkplain #admit admitted}.
    *
    * @param upTo the last number to skip: {@code key.lowest() - 1} lets the lowest waiting one
    *     continue
@@ -220,7 +303,7 @@ public final class JdbcVersionGuard {
             return false;
           }
           NumberRanges skipped = before.without().with(before.last() + 1, upTo);
-          rows.save(transaction, row, before.at(upTo, before.epoch(), skipped, known.now()));
+          rows.save(transaction, row, known, before.at(upTo, before.epoch(), skipped, known.now()));
           return true;
         });
   }

@@ -14,12 +14,16 @@ public final class JdbcVersionGuardBuilder {
   /** The default {@link #timeout}: 30 s. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The longest wait: 10 years. Longer ones count as 10 years. */
+  /** The default {@link #remembers}: 15 days, as for an inbox. */
+  public static final Duration DEFAULT_REMEMBERS = JdbcInboxBuilder.DEFAULT_REMEMBERS;
+
+  /** The longest configurable time: 10 years. Longer ones count as 10 years. */
   private static final Duration LONGEST = Duration.ofDays(3_650);
 
   final DataSource database;
   final String group;
   Duration timeout = DEFAULT_TIMEOUT;
+  Duration remembers = DEFAULT_REMEMBERS;
   boolean passesUnnumbered;
   private Duration waits = DEFAULT_WAITS;
   private Epochs epochs = Epochs.APART;
@@ -49,8 +53,7 @@ public final class JdbcVersionGuardBuilder {
   /**
    * Use this if all messages of each source are sent by an outbox with key sequences. As {@link
    * #throughEpochs}; in addition, a relay that takes over may send messages again that the previous
-   * one sent, under the same numbers, and they count as duplicates. A producer of the same source
-   * that counts in memory is <em>not</em> recognised.
+   * one sent, under the same ids and numbers, and they count as duplicates.
    */
   public JdbcVersionGuardBuilder throughOutbox() {
     this.epochs = Epochs.AGAIN;
@@ -84,8 +87,25 @@ public final class JdbcVersionGuardBuilder {
   }
 
   /**
+   * How long the ids of processed messages are kept, by the database's clock: 15 days by default. A
+   * duplicate that arrives later cannot be distinguished from a new message under a used number,
+   * and is {@code Unprocessable}; it is not processed again. Use the same time in all members.
+   *
+   * @throws IllegalArgumentException unless it is at least 1 ms
+   */
+  public JdbcVersionGuardBuilder remembers(Duration least) {
+    if (least.compareTo(Duration.ofMillis(1)) < 0) {
+      throw new IllegalArgumentException(
+          "remembers of a version guard is at least 1 ms, but it was " + least);
+    }
+    this.remembers = least.compareTo(LONGEST) < 0 ? least : LONGEST;
+    return this;
+  }
+
+  /**
    * Skips numbers that did not arrive in time, and processes the later ones: for effects that allow
-   * that. A skipped message is never processed, even if it arrives.
+   * that. A skipped message is not processed if it arrives, unless it is {@linkplain
+   * JdbcVersionGuard#admit admitted}.
    */
   public JdbcVersionGuardBuilder acceptHoles() {
     this.acceptsHoles = true;

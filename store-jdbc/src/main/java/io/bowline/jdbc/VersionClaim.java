@@ -7,6 +7,7 @@ import io.bowline.jdbc.VersionRows.Row;
 import io.bowline.jdbc.VersionRule.Step;
 import io.bowline.jdbc.VersionRule.Verdict;
 import io.bowline.message.Received;
+import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import java.sql.SQLException;
 import java.util.List;
@@ -15,7 +16,9 @@ import java.util.Optional;
 /** One message and whether it is its turn, as decided by the last transaction. For one thread. */
 final class VersionClaim implements InboxRun.Claim {
   private final VersionRows rows;
+  private final VersionProofs proofs;
   private final VersionRule rule;
+  private final Stamp stamp;
   private final KeyOfSource key;
   private final byte[] row;
   private final KeyNumber number;
@@ -23,42 +26,73 @@ final class VersionClaim implements InboxRun.Claim {
   private VersionState state = VersionState.NEW;
 
   /**
-   * @param number the number in the stamp of the message
+   * @param stamp that of the message's first sender, with a number of the key
    */
-  VersionClaim(VersionRows rows, VersionRule rule, KeyOfSource key, KeyNumber number) {
+  VersionClaim(
+      VersionRows rows, VersionProofs proofs, VersionRule rule, KeyOfSource key, Stamp stamp) {
     this.rows = rows;
+    this.proofs = proofs;
     this.rule = rule;
+    this.stamp = stamp;
     this.key = key;
     this.row = rule.row(key, rows.group());
-    this.number = number;
+    this.number = stamp.keyNumber().orElseThrow();
   }
 
   @Override
   public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
-    verdict = decided(transaction);
-    return verdict == Verdict.APPLY || verdict == Verdict.APPLY_PAST_HOLE ? messages : List.of();
+    verdict = decided(transaction, messages.get(0));
+    if (verdict.applies() && !proofs.applies(transaction, messages.get(0))) {
+      verdict = Verdict.DUPLICATE; // it was applied under another number
+    }
+    return verdict.applies() ? messages : List.of();
   }
 
   @Override
   public Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
     return Optional.of(
-        () ->
-            rows.lock(transaction, row)
-                .filter(known -> known.state().last() == number.sequence())
-                .isPresent());
+        () -> proofs.state(transaction, messages.get(0)) == VersionProofs.State.APPLIED);
   }
 
-  private Verdict decided(Transaction transaction) throws SQLException {
-    if (rows.raise(transaction, row, number.sequence(), key.epoch())) {
-      return Verdict.APPLY;
-    }
+  private Verdict decided(Transaction transaction, Received message) throws SQLException {
     Row known = locked(transaction);
-    Step step = rule.of(known.state(), number, key.epoch(), known.now());
     state = known.state();
-    if (!step.next().equals(known.state())) {
-      rows.save(transaction, row, step.next());
+    Step step = rule.of(state, number, key.epoch(), known.now());
+    if (number.sequence() <= state.last()) {
+      return behind(transaction, message, known, step.verdict());
+    }
+    if (!step.next().equals(state)) {
+      rows.save(transaction, row, known, step.next());
     }
     return step.verdict();
+  }
+
+  /**
+   * Decides about a message whose number the key has passed.
+   *
+   * @param refusal why it is refused, unless more is known than its number
+   */
+  private Verdict behind(Transaction transaction, Received message, Row known, Verdict refusal)
+      throws SQLException {
+    VersionProofs.State proof = proofs.state(transaction, message);
+    if (proof == VersionProofs.State.APPLIED) {
+      return Verdict.DUPLICATE;
+    }
+    if (proof == VersionProofs.State.ADMITTED) {
+      return Verdict.APPLY_ADMITTED;
+    }
+    if (proof == VersionProofs.State.UNKNOWN
+        && refusal == Verdict.USED
+        && rows.unproven(transaction, row, known)
+            .mayInclude(
+                message.id(),
+                stamp,
+                number.sequence(),
+                rule.resends() ? proofs.remembers().toMillis() : 0)) {
+      return Verdict.ASSUMED_DUPLICATE;
+    }
+    proofs.refuses(transaction, message);
+    return refusal;
   }
 
   private Row locked(Transaction transaction) throws SQLException {
@@ -79,7 +113,7 @@ final class VersionClaim implements InboxRun.Claim {
     return verdict;
   }
 
-  /** The state before this message; null if the message was simply the next one. */
+  /** The state before this message. */
   VersionState state() {
     return state;
   }

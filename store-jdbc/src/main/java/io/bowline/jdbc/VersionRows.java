@@ -12,7 +12,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/** The rows of one group's version guard in table {@code bowline_version}, one for each key. */
+/**
+ * The keys of one group's version guard in table {@code bowline_version}. Each has a row with its
+ * {@link VersionState}, whose lock guards a second row with its {@link UnprovenNumbers}.
+ */
 final class VersionRows {
   static final String NAME = "bowline_version";
   static final Table TABLE =
@@ -22,24 +25,33 @@ final class VersionRows {
               + " skipped, waits_first, waits_last, waits_since, touched_at");
 
   private static final String READ =
-      "epoch, last_number, skipped, waits_first, waits_last, waits_since";
+      "epoch, last_number, skipped, waits_first, waits_last, waits_since, touched_at";
   private static final String SAVE =
       "update "
           + NAME
           + " set epoch = ?, last_number = ?, skipped = ?, waits_first = ?, waits_last = ?,"
           + " waits_since = ?, touched_at = %s where version_key = ?";
+  private static final String UNPROVEN =
+      "select last_number, skipped, epoch, waits_first from " + NAME + " where version_key = ?";
+  private static final String FOLLOW =
+      "update "
+          + NAME
+          + " set last_number = ?, touched_at = %s where version_key = ? and last_number = ?";
   private static final String WAITING =
       "select version_key, topic, source, key_name, last_number, waits_first, waits_last,"
           + " waits_since from "
           + NAME
           + " where group_key = ? and waits_since > 0 order by waits_since";
 
+  /** The second row of a key has no names, so that a query for a key by name finds one row. */
+  private static final KeyOfSource UNNAMED = new KeyOfSource("", "", 0, "");
+
   private final String group;
   private final byte[] groupKey;
   private final String idleMillis;
 
-  /** A row, and the database's time when it was read. */
-  record Row(VersionState state, long now) {}
+  /** A row, and the database's times when it was last changed and when it was read. */
+  record Row(VersionState state, long touchedAt, long now) {}
 
   /**
    * @param timeout how long a transaction may be idle, where the database can limit that
@@ -52,35 +64,6 @@ final class VersionRows {
 
   String group() {
     return group;
-  }
-
-  /**
-   * Increments the number of a key if this message is the next one and none waits: almost every
-   * message needs only this statement.
-   *
-   * @return whether it did
-   */
-  boolean raise(Transaction transaction, byte[] key, long number, long epoch) throws SQLException {
-    Dialect dialect = transaction.dialect();
-    String raise =
-        "update "
-            + NAME
-            + " set last_number = ?, epoch = case when epoch < ? then ? else epoch end,"
-            + " touched_at = "
-            + dialect.millis()
-            + " where version_key = ? and last_number = ? and waits_last = 0"
-            + idleLimit(dialect);
-    try (PreparedStatement update = transaction.prepare(raise)) {
-      update.setLong(1, number);
-      update.setLong(2, epoch);
-      update.setLong(3, epoch);
-      update.setBytes(4, key);
-      update.setLong(5, number - 1);
-      if (dialect.idleLimit().isPresent()) {
-        update.setString(6, idleMillis);
-      }
-      return update.executeUpdate() > 0;
-    }
   }
 
   private static String idleLimit(Dialect dialect) {
@@ -106,7 +89,9 @@ final class VersionRows {
         read.setString(2, idleMillis);
       }
       try (ResultSet row = read.executeQuery()) {
-        return row.next() ? Optional.of(new Row(state(row), row.getLong(7))) : Optional.empty();
+        return row.next()
+            ? Optional.of(new Row(state(row), row.getLong(7), row.getLong(8)))
+            : Optional.empty();
       }
     }
   }
@@ -123,31 +108,95 @@ final class VersionRows {
 
   /** Inserts the row of a new key; an existing one is not changed. */
   void begin(Transaction transaction, byte[] key, KeyOfSource of) throws SQLException {
+    insert(transaction, key, of, new VersionState(of.epoch(), 0, NumberRanges.NONE, 0, 0, 0));
+  }
+
+  /** Inserts a row in which no number is waited for; false if it exists. */
+  private boolean insert(Transaction transaction, byte[] key, KeyOfSource of, VersionState state)
+      throws SQLException {
     Dialect dialect = transaction.dialect();
     String insert =
-        "insert into %s (%s) values (?, ?, ?, ?, ?, ?, ?, 0, '', 0, 0, 0, %s)"
+        "insert into %s (%s) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, %s)"
             .formatted(NAME, TABLE.columns(), dialect.millis());
-    try (PreparedStatement begin = transaction.prepare(dialect.unlessThere(insert))) {
-      begin.setBytes(1, key);
-      begin.setBytes(2, groupKey);
-      begin.setString(3, RowKey.shown(of.topic()));
-      begin.setString(4, RowKey.shown(group));
-      begin.setString(5, RowKey.shown(of.source()));
-      begin.setLong(6, of.epoch());
-      begin.setString(7, RowKey.shown(of.key()));
-      begin.executeUpdate();
+    try (PreparedStatement row = transaction.prepare(dialect.unlessThere(insert))) {
+      row.setBytes(1, key);
+      row.setBytes(2, groupKey);
+      row.setString(3, RowKey.shown(of.topic()));
+      row.setString(4, RowKey.shown(group));
+      row.setString(5, RowKey.shown(of.source()));
+      row.setLong(6, state.epoch());
+      row.setString(7, RowKey.shown(of.key()));
+      row.setLong(8, state.last());
+      row.setString(9, state.without().text());
+      row.setLong(10, state.waitsFirst());
+      return row.executeUpdate() > 0;
     } catch (SQLException failure) {
-      if (!dialect.isDuplicate(failure)) {
-        throw failure;
+      if (dialect.isDuplicate(failure)) {
+        return false;
       }
+      throw failure;
     }
   }
 
   /** The key whose numbers a row counts, for people. */
   record KeyOfSource(String topic, String source, long epoch, String key) {}
 
-  /** Updates the state of a key. */
-  void save(Transaction transaction, byte[] key, VersionState state) throws SQLException {
+  /**
+   * Updates the state of a key.
+   *
+   * @param known its locked row
+   */
+  void save(Transaction transaction, byte[] key, Row known, VersionState next) throws SQLException {
+    write(transaction, key, next);
+    byte[] second = second(key);
+    String follow = FOLLOW.formatted(transaction.dialect().millis());
+    if (transaction.update(follow, next.last(), second, known.state().last()) == 0) {
+      UnprovenNumbers unproven = unproven(transaction, key, known).following(next.last());
+      VersionState columns =
+          new VersionState(
+              unproven.epoch(),
+              unproven.followed(),
+              unproven.numbers(),
+              unproven.appliedBy(),
+              0,
+              0);
+      if (!insert(transaction, second, UNNAMED, columns)) {
+        write(transaction, second, columns);
+      }
+    }
+  }
+
+  /**
+   * The numbers of a key that were applied without a proof.
+   *
+   * @param known its locked row
+   */
+  UnprovenNumbers unproven(Transaction transaction, byte[] key, Row known) throws SQLException {
+    if (known.state().last() == 0) {
+      return UnprovenNumbers.NONE;
+    }
+    try (PreparedStatement select = transaction.prepare(UNPROVEN)) {
+      select.setBytes(1, second(key));
+      try (ResultSet row = select.executeQuery()) {
+        UnprovenNumbers stored =
+            row.next()
+                ? new UnprovenNumbers(
+                    row.getLong(1),
+                    NumberRanges.read(row.getString(2)),
+                    row.getLong(3),
+                    row.getLong(4))
+                : UnprovenNumbers.NONE;
+        return stored.upTo(known.state(), known.touchedAt());
+      }
+    }
+  }
+
+  private static byte[] second(byte[] key) {
+    return RowKey.of("unproven", HexFormat.of().formatHex(key));
+  }
+
+  private static void write(Transaction transaction, byte[] key, VersionState state)
+      throws SQLException {
     String save = SAVE.formatted(transaction.dialect().millis());
     try (PreparedStatement update = transaction.prepare(save)) {
       update.setLong(1, state.epoch());

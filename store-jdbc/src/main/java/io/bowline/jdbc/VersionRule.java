@@ -30,8 +30,14 @@ record VersionRule(Epochs epochs, boolean beginsAnywhere, long waitsMillis, bool
     APPLY,
     /** Process it, although earlier numbers are missing: they were given up. */
     APPLY_PAST_HOLE,
-    /** It was processed before. */
-    DONE,
+    /** Process it out of order: it was refused, and an operator has admitted it. */
+    APPLY_ADMITTED,
+    /** This message was processed before. */
+    DUPLICATE,
+    /** Its number was processed by a version that kept no proof, and it may be that message. */
+    ASSUMED_DUPLICATE,
+    /** A message with its number was processed, which does not show that it was this one. */
+    USED,
     /** It was skipped, and later ones were processed. */
     LATE,
     /** A later producer uses numbers that an earlier one has used. */
@@ -39,7 +45,12 @@ record VersionRule(Epochs epochs, boolean beginsAnywhere, long waitsMillis, bool
     /** An earlier number is missing. */
     WAIT,
     /** An earlier number is missing, and did not arrive in time. */
-    MISSING
+    MISSING;
+
+    /** Whether the handler is called. */
+    boolean applies() {
+      return this == APPLY || this == APPLY_PAST_HOLE || this == APPLY_ADMITTED;
+    }
   }
 
   /**
@@ -50,7 +61,7 @@ record VersionRule(Epochs epochs, boolean beginsAnywhere, long waitsMillis, bool
   record Step(Verdict verdict, VersionState next) {}
 
   /**
-   * Decides.
+   * Decides by the number alone; {@link VersionClaim} adds what is known of the message.
    *
    * @param number that of the stamp
    * @param epoch that of the stamp
@@ -85,13 +96,18 @@ record VersionRule(Epochs epochs, boolean beginsAnywhere, long waitsMillis, bool
     if (state.without().has(sequence)) {
       return Verdict.LATE;
     }
-    return epochs == Epochs.ON && epoch > state.epoch() ? Verdict.BACK : Verdict.DONE;
+    return epochs == Epochs.ON && epoch > state.epoch() ? Verdict.BACK : Verdict.USED;
   }
 
   /** Whether no earlier number has to be waited for, although the state does not contain it. */
   private boolean begins(VersionState state, KeyNumber number) {
     return (number.first() && epochs == Epochs.APART)
         || (beginsAnywhere && state.last() == 0 && state.waitsLast() == 0);
+  }
+
+  /** Whether a later producer may send messages of an earlier one again. */
+  boolean resends() {
+    return epochs == Epochs.AGAIN;
   }
 
   /** Identifies a sequence: one key of one source. */

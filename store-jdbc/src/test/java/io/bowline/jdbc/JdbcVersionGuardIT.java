@@ -9,13 +9,16 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Received;
+import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.message.StampCodec;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.Seed;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
@@ -230,8 +233,10 @@ final class JdbcVersionGuardIT {
     KeyNumber first = new KeyNumber(1, 0, true);
     Handler handler =
         JdbcVersionGuard.in(stage.database, "relayed").throughOutbox().open().handler(this::apply);
-    handler.handle(stage.message("a", 5, first));
-    handler.handle(stage.message("a", 6, first));
+    Received sent = stage.message("a", 5, first);
+    handler.handle(sent);
+    String again = StampCodec.write(new Stamp(sent.id(), "trade", 6, first));
+    handler.handle(stage.received("a", Map.of(StampCodec.HEADER, again), 1));
     handler.handle(stage.message("a", 6, new KeyNumber(2, 0, true)));
     assertEquals("1 2 ", stage.reported("a"));
   }

@@ -16,6 +16,7 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
 import io.bowline.producer.ReliableProducer;
@@ -41,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
+import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -161,7 +163,7 @@ final class JdbcVersionGuardTest {
   void aReplayGoesByTheNumberOfItsFirstSender() throws Exception {
     Handler handler = guard().open().handler(stage::apply);
     String of = VersionStage.stamp("a", 1, new KeyNumber(2, 0, false));
-    String own = VersionStage.stamp("a", 9, new KeyNumber(1, 0, true));
+    String own = StampCodec.write(new Stamp("a2e1", "replay", 9, new KeyNumber(1, 0, true)));
     Map<String, String> headers =
         Map.of(
             StampCodec.HEADER, own,
@@ -214,12 +216,31 @@ final class JdbcVersionGuardTest {
     assertInstanceOf(IllegalStateException.class, error.getCause());
   }
 
+  /** An account that was set up for a released version has no right to delete. */
+  @Test
+  void aPurgeThatFailsStopsNoMessage() throws Exception {
+    guard().open().handler(stage::apply).handle(stage.message("a", 1));
+    stage.sql("update bowline_version set waits_since = -1 where waits_since < 0");
+    stage.sql("create user service password ''");
+    stage.sql("grant select, insert, update on bowline_version, " + stage.table + " to service");
+    JdbcDataSource account = new JdbcDataSource();
+    account.setURL(stage.database.unwrap(JdbcDataSource.class).getURL().replaceAll(";.*", ""));
+    account.setUser("service");
+    JdbcVersionGuard.in(account, "billing")
+        .open()
+        .handler(stage::apply)
+        .handle(stage.message("a", 2));
+    assertEquals("1 2 ", stage.reported("a"));
+    assertEquals("1", stage.text("select count(*) from bowline_version where waits_since = -1"));
+  }
+
   @Test
   void whatIsNoSettingIsRefused() {
     assertThrows(IllegalArgumentException.class, () -> JdbcVersionGuard.in(stage.database, " "));
     JdbcVersionGuardBuilder builder = guard();
     assertThrows(IllegalArgumentException.class, () -> builder.waits(Duration.ofMillis(-1)));
     assertThrows(IllegalArgumentException.class, () -> builder.timeout(Duration.ZERO));
+    assertThrows(IllegalArgumentException.class, () -> builder.remembers(Duration.ZERO));
     assertThrows(IllegalArgumentException.class, () -> builder.timeout(Duration.ofDays(2)));
     assertThrows(IllegalArgumentException.class, () -> builder.open().waiting(0));
     WaitingKey unknown = new WaitingKey("00", "t", "s", "k", 0, 2, 2, Instant.EPOCH);

@@ -78,7 +78,7 @@ final class VersionRulePropertiesTest {
           }
           took(number.sequence(), step);
         }
-        case DONE -> assertTrue(applied.contains(number.sequence()), this::reported);
+        case USED -> assertTrue(applied.contains(number.sequence()), this::reported);
         case LATE -> {
           assertTrue(!applied.contains(number.sequence()), this::reported);
           assertTrue(number.sequence() < state.last(), this::reported);
@@ -87,7 +87,7 @@ final class VersionRulePropertiesTest {
           state = step.next();
           return false;
         }
-        case BACK -> throw new AssertionError(reported());
+        default -> throw new AssertionError(reported());
       }
       return true;
     }

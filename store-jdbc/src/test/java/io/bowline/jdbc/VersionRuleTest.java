@@ -37,9 +37,9 @@ final class VersionRuleTest {
   @Test
   void theNextNumberTakesEffectAndALowerOneDid() {
     assertEquals(Verdict.APPLY, takes(STRICT, 1));
-    assertEquals(Verdict.DONE, takes(STRICT, 1));
+    assertEquals(Verdict.USED, takes(STRICT, 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 2));
-    assertEquals(Verdict.DONE, takes(STRICT, 1));
+    assertEquals(Verdict.USED, takes(STRICT, 1));
     assertEquals(2, state.last());
   }
 
@@ -86,7 +86,7 @@ final class VersionRuleTest {
     assertEquals(Verdict.APPLY, takes(STRICT, new KeyNumber(4, 2, false), 1));
     assertEquals(Verdict.LATE, takes(STRICT, 2));
     assertEquals(Verdict.LATE, takes(STRICT, 3));
-    assertEquals(Verdict.DONE, takes(STRICT, 4));
+    assertEquals(Verdict.USED, takes(STRICT, 4));
   }
 
   @Test
@@ -94,7 +94,7 @@ final class VersionRuleTest {
     assertEquals(Verdict.APPLY, takes(STRICT, 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 2));
     assertEquals(Verdict.APPLY, takes(STRICT, new KeyNumber(3, 1, false), 1));
-    assertEquals(Verdict.DONE, takes(STRICT, 2));
+    assertEquals(Verdict.USED, takes(STRICT, 2));
   }
 
   /** Number 5 voids 2, and 6 voids 4, though they come the other way round. */
@@ -114,7 +114,7 @@ final class VersionRuleTest {
     assertEquals(Verdict.WAIT, takes(STRICT, new KeyNumber(4, 1, 2, false), 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 2));
-    assertEquals(Verdict.DONE, takes(STRICT, 2));
+    assertEquals(Verdict.USED, takes(STRICT, 2));
     assertEquals(Verdict.APPLY, takes(STRICT, 3));
     assertEquals(Verdict.APPLY, takes(STRICT, 4));
     assertEquals(NumberRanges.NONE, state.without());
@@ -134,9 +134,9 @@ final class VersionRuleTest {
     assertEquals(Verdict.WAIT, takes(THROUGH, new KeyNumber(2, 0, true), 2), "1 is another's");
     assertEquals(Verdict.APPLY, takes(THROUGH, new KeyNumber(1, 0, true), 1));
     assertEquals(Verdict.APPLY, takes(THROUGH, new KeyNumber(2, 0, true), 2));
-    assertEquals(Verdict.DONE, takes(THROUGH, new KeyNumber(1, 0, true), 1));
+    assertEquals(Verdict.USED, takes(THROUGH, new KeyNumber(1, 0, true), 1));
     assertEquals(Verdict.APPLY, takes(THROUGH, new KeyNumber(3, 0, true), 1));
-    assertEquals(Verdict.DONE, takes(THROUGH, new KeyNumber(2, 0, true), 2));
+    assertEquals(Verdict.USED, takes(THROUGH, new KeyNumber(2, 0, true), 2));
   }
 
   @Test
@@ -144,17 +144,17 @@ final class VersionRuleTest {
     assertEquals(Verdict.APPLY, takes(THROUGH, new KeyNumber(1, 0, true), 1));
     assertEquals(Verdict.APPLY, takes(THROUGH, new KeyNumber(2, 0, false), 1));
     assertEquals(Verdict.BACK, takes(THROUGH, new KeyNumber(1, 0, true), 2));
-    assertEquals(Verdict.DONE, takes(THROUGH, new KeyNumber(1, 0, true), 1));
+    assertEquals(Verdict.USED, takes(THROUGH, new KeyNumber(1, 0, true), 1));
   }
 
   @Test
   void whatALaterRelayOfAnOutboxSendsAgainWasDone() {
     assertEquals(Verdict.APPLY, takes(AGAIN, new KeyNumber(1, 0, true), 1));
     assertEquals(Verdict.WAIT, takes(AGAIN, new KeyNumber(3, 0, true), 2));
-    assertEquals(Verdict.DONE, takes(AGAIN, new KeyNumber(1, 0, true), 2));
+    assertEquals(Verdict.USED, takes(AGAIN, new KeyNumber(1, 0, true), 2));
     assertEquals(Verdict.APPLY, takes(AGAIN, new KeyNumber(2, 0, true), 2));
     assertEquals(Verdict.APPLY, takes(AGAIN, new KeyNumber(3, 0, true), 1));
-    assertEquals(Verdict.DONE, takes(AGAIN, new KeyNumber(2, 0, true), 3));
+    assertEquals(Verdict.USED, takes(AGAIN, new KeyNumber(2, 0, true), 3));
   }
 
   @Test
