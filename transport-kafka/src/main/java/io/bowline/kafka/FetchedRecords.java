@@ -9,7 +9,6 @@ import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +26,9 @@ final class FetchedRecords {
     fetched.forEach(records::add);
   }
 
-  /** Sets the client's positions, after all added records. */
-  void continuesAt(Map<TopicPartition, OffsetAndMetadata> positions) {
-    positions.forEach((partition, position) -> next.put(partition.partition(), position));
+  /** Sets the client's position in a lane, after all added records. */
+  void continuesAt(int lane, OffsetAndMetadata position) {
+    next.put(lane, position);
   }
 
   int size() {

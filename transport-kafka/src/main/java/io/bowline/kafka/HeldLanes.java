@@ -5,6 +5,7 @@ import io.bowline.transport.SubscriptionSpec;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -43,6 +44,15 @@ final class HeldLanes {
     lanes.forEach(lane -> held.put(lane, new PartitionProgress(++assignments)));
   }
 
+  /**
+   * Reading of a lane starts at this offset.
+   *
+   * @param isCommitted false if it has yet to be committed
+   */
+  void startsAt(int lane, long offset, boolean isCommitted) {
+    Objects.requireNonNull(held.get(lane)).startsAt(offset, isCommitted);
+  }
+
   /** Ends the assignment of these lanes; their deliveries can no longer be settled. */
   void drop(Set<Integer> lanes) {
     for (int lane : lanes) {
@@ -63,6 +73,12 @@ final class HeldLanes {
   void forget(Set<Integer> lanes) {
     drop(lanes);
     lanes.forEach(earlierAttempts::remove);
+  }
+
+  /** The same for all lanes, also those that were revoked earlier. */
+  void forgetAll() {
+    held.clear();
+    earlierAttempts.clear();
   }
 
   /** The assigned lanes. */

@@ -7,6 +7,7 @@ import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
@@ -57,6 +58,23 @@ final class KafkaAnswers {
           throw e;
         }
       }
+    }
+  }
+
+  /**
+   * Waits for the answer to a request that has its own timeout.
+   *
+   * @throws CompletionException with the failure; also if the thread was interrupted, whose flag is
+   *     set then
+   */
+  static <T> T join(Future<T> answer) {
+    try {
+      return answer.get();
+    } catch (ExecutionException e) {
+      throw new CompletionException(e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CompletionException(e);
     }
   }
 

@@ -4,6 +4,7 @@ package io.bowline.kafka;
 import io.bowline.kafka.KafkaVerdicts.Moment;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
 import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
@@ -11,13 +12,17 @@ import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.InvalidOffsetException;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RetriableException;
@@ -37,7 +42,17 @@ final class KafkaSubscription implements Subscription {
   /** The pause after an exception from which the client may recover. */
   private static final long AFTER_TROUBLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final Consumer<byte[], byte[]> consumer;
+  /** The longest poll of the client, which does not return when lanes are assigned. */
+  private static final long LONGEST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** The same while a lane waits for its position. */
+  private static final long WAITING_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  /** The longest wait for a replaced client to leave the group. */
+  private static final Duration LEAVING = Duration.ofSeconds(5);
+
+  private final Supplier<Consumer<byte[], byte[]>> clients;
+  private Consumer<byte[], byte[]> consumer;
   private final SubscriptionSpec spec;
   private final Duration patience;
   private final TopicWatch watch;
@@ -49,27 +64,32 @@ final class KafkaSubscription implements Subscription {
   private final HeldLanes lanes;
   private final FetchedRecords fetched = new FetchedRecords();
   private final HeldDeliveries released = new HeldDeliveries();
-  private final OffsetCommits commits;
+  private OffsetCommits commits;
   private final StartPositions positions;
   private final Rebalances rebalances;
-  private final PausedLanes paused;
+  private PausedLanes paused;
+  private final Compaction compaction;
   private final OncePerMinute warnings = new OncePerMinute();
   private @Nullable TransportException failure;
   private boolean closed;
 
   /**
-   * Reads with this consumer.
+   * Opens a client.
    *
+   * @param clients opens a client; another one is needed for a topic that was created again
    * @param patience the longest wait for an answer of the broker
    * @param watch of the topic; closed with this
    */
   KafkaSubscription(
-      Consumer<byte[], byte[]> consumer,
+      Supplier<Consumer<byte[], byte[]>> clients,
       SubscriptionSpec spec,
       LaneListener listener,
       Duration patience,
-      TopicWatch watch) {
-    this.consumer = consumer;
+      TopicWatch watch,
+      Function<Set<Integer>, Map<Integer, LaneLookup>> lookups,
+      Compaction compaction) {
+    this.clients = clients;
+    this.compaction = compaction;
     this.spec = spec;
     this.patience = patience;
     this.watch = watch;
@@ -77,10 +97,15 @@ final class KafkaSubscription implements Subscription {
     who = "topic " + spec.topic() + " group " + spec.group();
     lanes = new HeldLanes(spec.topic(), spec.maxSpan());
     lanes.note(watch.commit(read));
-    commits = new OffsetCommits(consumer, lanes, who, spec.commitInterval());
-    positions = new StartPositions(consumer, who, patience);
-    paused = new PausedLanes(consumer, lanes);
+    positions = new StartPositions(lookups, watch, who);
     rebalances = new Rebalances(this, listener, who);
+    use(clients.get());
+  }
+
+  private void use(Consumer<byte[], byte[]> client) {
+    consumer = client;
+    commits = new OffsetCommits(client, lanes, who, spec.commitInterval());
+    paused = new PausedLanes(client, lanes, positions::waits);
   }
 
   /**
@@ -89,16 +114,17 @@ final class KafkaSubscription implements Subscription {
    * @throws TransportException REFUSED if the group may not be read
    */
   void start() {
-    consumer.subscribe(List.of(spec.topic()), rebalances);
     try {
-      // The result is not needed, but this fails early if the group may not be read.
-      consumer.committed(Set.of(lanes.partition(0)), patience);
+      positions.checkAccess();
     } catch (RuntimeException e) {
-      if (KafkaVerdicts.endsSubscription(e)) {
-        throw KafkaVerdicts.exception(Moment.POLLED, "Subscribing to " + who, e);
-      }
-      LOG.debug("The committed offsets of {} are not known yet", who, e);
+      throw KafkaVerdicts.exception(Moment.POLLED, "Subscribing to " + who, e);
     }
+    join();
+  }
+
+  private void join() {
+    consumer.subscribe(List.of(spec.topic()), rebalances);
+    compaction.begin(System.nanoTime());
   }
 
   @Override
@@ -112,10 +138,6 @@ final class KafkaSubscription implements Subscription {
     List<Delivery> found = new ArrayList<>();
     if (rebalances.running()) {
       return found;
-    }
-    watch.checkIfDue();
-    if (!watch.id().equals(read)) {
-      readAnother();
     }
     long now = System.nanoTime();
     long end = now + timeout.toNanos();
@@ -136,20 +158,37 @@ final class KafkaSubscription implements Subscription {
     return found;
   }
 
-  /** The topic was deleted and created again: no offset means what it did. */
-  private void readAnother() {
-    boolean known = !read.equals(Uuid.ZERO_UUID);
-    read = watch.id();
-    lanes.note(watch.commit(read));
-    if (!known) {
-      return; // the brokers were upgraded, and return ids now
+  private void followTopic() {
+    watch.checkIfDue();
+    Uuid id = watch.id();
+    if (id.equals(read)) {
+      return;
     }
-    LOG.warn(
-        "{}: the topic was deleted and created again. Reading starts at its oldest message", who);
-    if (!consumer.assignment().isEmpty()) { // the client treats an empty list as all partitions
-      consumer.seekToBeginning(consumer.assignment());
+    if (!read.equals(Uuid.ZERO_UUID)) { // otherwise the brokers were upgraded, and return ids now
+      replaceClient();
     }
-    rebalances.startOver(lanes.lanes());
+    read = id;
+    lanes.note(watch.commit(id));
+  }
+
+  /**
+   * The topic was deleted and created again, so no offset means what it did. The client may have
+   * taken a leader epoch of the old topic from a commit, and would ignore the new leaders for good.
+   */
+  private void replaceClient() {
+    Consumer<byte[], byte[]> next = clients.get();
+    LOG.info("{}: the topic was deleted and created again; joining the group again", who);
+    Set<Integer> gone = held();
+    drop(gone);
+    lanes.forgetAll();
+    rebalances.deleted(gone);
+    try {
+      closeClient(LEAVING);
+    } catch (RuntimeException e) {
+      LOG.debug("The replaced consumer of {} failed to close", who, e);
+    }
+    use(next);
+    join();
   }
 
   private void gather(int max, long end, List<Delivery> found) {
@@ -169,26 +208,40 @@ final class KafkaSubscription implements Subscription {
    * Polls the client, which also lets it take part in the group, and stores the fetched records.
    */
   private void fetch(int max, long end) {
-    long now = System.nanoTime();
-    int ready = fetched.size() + released.due(now);
-    boolean wanted = ready < max && released.size() < spec.maxUnsettled();
-    long wait = Math.max(0, end - now);
-    if (max > 0) {
-      wait = ready > 0 ? 0 : Math.min(wait, released.untilNext(now).orElse(Long.MAX_VALUE));
-    }
     try {
-      paused.update(!wanted);
-      ConsumerRecords<byte[], byte[]> records = consumer.poll(Duration.ofNanos(wait));
-      fetched.add(records);
-      fetched.continuesAt(ReadPositions.after(records, consumer));
+      followTopic();
+      positions.decide(System.nanoTime()).forEach(this::continueAt);
+      long now = System.nanoTime();
+      int ready = fetched.size() + released.due(now);
+      long longest = positions.anyWaits() ? WAITING_POLL_NANOS : LONGEST_POLL_NANOS;
+      long wait = Math.min(longest, Math.max(0, end - now));
+      if (max > 0) {
+        wait = ready > 0 ? 0 : Math.min(wait, released.untilNext(now).orElse(Long.MAX_VALUE));
+      }
+      paused.update(ready >= max || released.size() >= spec.maxUnsettled());
+      store(consumer.poll(Duration.ofNanos(wait)));
     } catch (InterruptException e) {
       // The exception has set the interrupt flag, which ends the caller's loop.
       LOG.debug("A poll was interrupted: {}", who);
-    } catch (InvalidOffsetException e) {
-      recover(e);
+    } catch (OffsetOutOfRangeException e) {
+      e.offsetOutOfRangePartitions().forEach(this::rejected);
     } catch (RuntimeException e) {
       trouble(e, end);
     }
+  }
+
+  private void store(ConsumerRecords<byte[], byte[]> records) {
+    fetched.add(records);
+    ReadPositions.after(records, consumer)
+        .forEach(
+            (partition, next) -> {
+              int lane = partition.partition();
+              if (!positions.waits(lane)) {
+                fetched.continuesAt(lane, next);
+                int count = records.records(partition).size();
+                compaction.fetched(lane, count, next.offset(), System.nanoTime());
+              }
+            });
   }
 
   private void collect(int max, List<Delivery> found) {
@@ -208,13 +261,70 @@ final class KafkaSubscription implements Subscription {
     fetched.takeEnds().forEach(lanes::nothingBefore);
   }
 
-  private void recover(InvalidOffsetException complaint) {
+  private void rejected(TopicPartition partition, long position) {
+    if (held().contains(partition.partition())) { // a rebalance may have revoked it
+      positions.rejected(partition.partition(), position, System.nanoTime());
+      park(partition.partition());
+    }
+  }
+
+  /**
+   * Gives a waiting lane a position that is never read, since the lane is paused. Without one, the
+   * client would fetch the commit itself.
+   */
+  private void park(int lane) {
+    uninterrupted(() -> consumer.seek(lanes.partition(lane), 0));
+  }
+
+  /** A position that differs from the commit is committed, so a loss is not reported again. */
+  private void continueAt(StartPositions.Start start) {
+    int lane = start.lane();
+    long offset = start.position().offset();
+    uninterrupted(() -> consumer.seek(lanes.partition(lane), start.position()));
+    compaction.startsAt(lane, offset);
+    switch (start.kind()) {
+      case COMMITTED -> lanes.startsAt(lane, offset, true);
+      case FIRST -> lanes.startsAt(lane, offset, false);
+      case AHEAD -> fetched.continuesAt(lane, start.position());
+      case BACK -> startOver(lane, offset);
+    }
+    Loss loss = start.loss();
+    if (loss != null) {
+      rebalances.missed(loss);
+    }
+  }
+
+  /** From now on, offsets of this lane belong to other messages. */
+  private void startOver(int lane, long offset) {
+    Set<Integer> one = Set.of(lane);
+    lanes.forget(one);
+    fetched.drop(one);
+    released.drop(one);
+    lanes.assign(one);
+    lanes.startsAt(lane, offset, false);
+    rebalances.startOver(lane);
+  }
+
+  /**
+   * With {@code group.protocol=consumer}, seeking and pausing wait for the client's thread. If an
+   * interrupt ended that, a lane would be read at a wrong position.
+   */
+  private static void uninterrupted(Runnable call) {
+    boolean interrupted = false;
     try {
-      rebalances.startOver(positions.recover(complaint));
-    } catch (InterruptException e) {
-      LOG.debug("Looking for a start position was interrupted: {}", who);
-    } catch (RuntimeException e) {
-      trouble(e, System.nanoTime() + AFTER_TROUBLE_NANOS);
+      while (true) {
+        interrupted |= Thread.interrupted();
+        try {
+          call.run();
+          return;
+        } catch (InterruptException e) {
+          LOG.debug("Positioning a lane was interrupted, and is repeated");
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 
@@ -260,15 +370,18 @@ final class KafkaSubscription implements Subscription {
     throw new IllegalArgumentException("Not a delivery of Kafka: " + delivery);
   }
 
-  /** Ignores commits that were made for a deleted topic of the same name. */
-  void skipCommitsOfAnother(Set<Integer> fresh) {
-    positions.skipCommitsOfAnother(fresh.stream().map(lanes::partition).toList(), watch);
-  }
-
-  /** These lanes were assigned. */
+  /** These lanes were assigned. They are read once their positions are known. */
   void take(Set<Integer> fresh) {
     lanes.assign(fresh);
-    paused.fresh(fresh);
+    long now = System.nanoTime();
+    fresh.forEach(lane -> positions.assigned(lane, now));
+    uninterrupted(() -> paused.fresh(fresh));
+    fresh.forEach(this::park);
+  }
+
+  /** The assigned lanes. */
+  Set<Integer> held() {
+    return lanes.lanes();
   }
 
   /** Commits what was accepted, whether or not the thread was interrupted. */
@@ -295,12 +408,12 @@ final class KafkaSubscription implements Subscription {
     fetched.drop(gone);
     released.drop(gone);
     paused.gone(gone);
+    positions.drop(gone);
   }
 
-  /** From now on, offsets of these lanes belong to other messages. */
-  void forget(Set<Integer> gone) {
-    lanes.forget(gone);
-    drop(gone);
+  @Override
+  public boolean compacts() {
+    return compaction.compacts();
   }
 
   @Override

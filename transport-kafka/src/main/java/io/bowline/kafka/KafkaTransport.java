@@ -18,14 +18,12 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
-import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -208,11 +206,16 @@ final class KafkaTransport implements Transport {
   public Subscription subscribe(SubscriptionSpec spec, LaneListener listener) {
     requireOpen("Subscribing to topic " + spec.topic());
     lanes.remove(spec.topic());
-    TopicWatch watch = watch(admin.described(spec.topic()));
-    KafkaConsumer<byte[], byte[]> consumer =
-        made(config, settings, () -> new KafkaConsumer<>(settings.consumer(spec)));
+    ReadingRequests requests = new ReadingRequests(client, spec);
     KafkaSubscription subscription =
-        new KafkaSubscription(consumer, spec, listener, config.connectTimeout(), watch);
+        new KafkaSubscription(
+            () -> made(config, settings, () -> new KafkaConsumer<>(settings.consumer(spec))),
+            spec,
+            listener,
+            config.connectTimeout(),
+            watch(admin.described(spec.topic()), requests),
+            requests::lanes,
+            new Compaction(requests::cleanupPolicy, requests::hasTransactions, spec.topic()));
     try {
       subscription.start();
       return subscription;
@@ -222,22 +225,13 @@ final class KafkaTransport implements Transport {
     }
   }
 
-  private TopicWatch watch(TopicDescription topic) {
+  private TopicWatch watch(TopicDescription topic, ReadingRequests requests) {
     String cluster =
         KafkaAnswers.await(
             client.describeCluster().clusterId(),
             config.connectTimeout(),
             "Looking up the cluster's id");
-    List<String> name = List.of(topic.name());
-    return new TopicWatch(
-        cluster,
-        topic.topicId(),
-        () ->
-            client
-                .describeTopics(name, new DescribeTopicsOptions().timeoutMs(SHORT_MILLIS))
-                .allTopicNames()
-                .thenApply(found -> Objects.requireNonNull(found.get(topic.name())).topicId()),
-        consuming);
+    return new TopicWatch(cluster, topic.topicId(), requests::topic, consuming);
   }
 
   @Override

@@ -40,6 +40,16 @@ final class PartitionProgress {
     return epoch;
   }
 
+  /**
+   * Reading starts at this offset.
+   *
+   * @param isCommitted false if it has yet to be committed
+   */
+  void startsAt(long offset, boolean isCommitted) {
+    next = offset;
+    committed = isCommitted ? offset : NONE;
+  }
+
   /** A record was handed out for the {@code attempt}-th time. */
   void handedOut(long offset, int attempt) {
     if (next == NONE) {

@@ -4,6 +4,7 @@ package io.bowline.kafka;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
 
@@ -14,21 +15,28 @@ import org.apache.kafka.common.TopicPartition;
 final class PausedLanes {
   private final Consumer<byte[], byte[]> consumer;
   private final HeldLanes lanes;
+  private final IntPredicate waits;
   private final Set<Integer> paused = new HashSet<>();
   private boolean all;
 
-  PausedLanes(Consumer<byte[], byte[]> consumer, HeldLanes lanes) {
+  /**
+   * Pauses lanes of this consumer.
+   *
+   * @param waits whether a lane has no position yet
+   */
+  PausedLanes(Consumer<byte[], byte[]> consumer, HeldLanes lanes, IntPredicate waits) {
+    this.waits = waits;
     this.consumer = consumer;
     this.lanes = lanes;
   }
 
-  /** Pauses all lanes, or only those at their span limit. */
+  /** Pauses all lanes, or only those at their span limit or without a position. */
   void update(boolean all) {
     this.all = all;
     Set<Integer> pause = new HashSet<>();
     Set<Integer> resume = new HashSet<>();
     for (int lane : lanes.lanes()) {
-      boolean stop = all || lanes.atSpanLimit(lane);
+      boolean stop = all || waits.test(lane) || lanes.atSpanLimit(lane);
       if (stop != paused.contains(lane)) {
         (stop ? pause : resume).add(lane);
       }

@@ -2,6 +2,7 @@
 package io.bowline.kafka;
 
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Set;
@@ -46,7 +47,6 @@ final class Rebalances implements ConsumerRebalanceListener {
   public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
     Set<Integer> lanes = lanes(partitions);
     if (!lanes.isEmpty()) {
-      subscription.skipCommitsOfAnother(lanes);
       subscription.take(lanes);
       report(() -> listener.assigned(lanes));
     }
@@ -54,7 +54,7 @@ final class Rebalances implements ConsumerRebalanceListener {
 
   @Override
   public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-    Set<Integer> lanes = lanes(partitions);
+    Set<Integer> lanes = held(partitions);
     if (!lanes.isEmpty()) {
       report(() -> listener.revoking(lanes));
       subscription.commitLast(patience());
@@ -64,7 +64,7 @@ final class Rebalances implements ConsumerRebalanceListener {
 
   @Override
   public void onPartitionsLost(Collection<TopicPartition> partitions) {
-    Set<Integer> lanes = lanes(partitions);
+    Set<Integer> lanes = held(partitions);
     if (!lanes.isEmpty()) {
       LOG.warn(
           "{}: lanes {} lost: this member did not poll or answer in time (max.poll.interval.ms,"
@@ -76,14 +76,21 @@ final class Rebalances implements ConsumerRebalanceListener {
     }
   }
 
-  /** The log of these lanes was replaced: deliveries from the old one are void. */
-  void startOver(Set<Integer> lanes) {
+  /** The log of a lane was cut back: deliveries from it are void, and a new assignment begins. */
+  void startOver(int lane) {
+    report(() -> listener.lost(Set.of(lane)));
+    report(() -> listener.assigned(Set.of(lane)));
+  }
+
+  /** The topic of these lanes was deleted: deliveries from it are void. */
+  void deleted(Set<Integer> lanes) {
     if (!lanes.isEmpty()) {
-      subscription.forget(lanes);
       report(() -> listener.lost(lanes));
-      subscription.take(lanes);
-      report(() -> listener.assigned(lanes));
     }
+  }
+
+  void missed(Loss loss) {
+    report(() -> listener.missed(loss));
   }
 
   private Duration patience() {
@@ -103,6 +110,13 @@ final class Rebalances implements ConsumerRebalanceListener {
     } finally {
       running = false;
     }
+  }
+
+  /** A client that is being replaced still revokes the lanes of its deleted topic. */
+  private Set<Integer> held(Collection<TopicPartition> partitions) {
+    Set<Integer> lanes = lanes(partitions);
+    lanes.retainAll(subscription.held());
+    return lanes;
   }
 
   private static Set<Integer> lanes(Collection<TopicPartition> partitions) {

@@ -1,125 +1,211 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
-import java.time.Duration;
-import java.util.Collection;
+import io.bowline.transport.Loss;
+import io.bowline.transport.OncePerMinute;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
-import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.InvalidOffsetException;
-import org.apache.kafka.clients.consumer.LogTruncationException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.InterruptException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides where reading starts if the group has no committed offset, or one that no longer exists.
- * The client has no reset policy and asks here, so that nothing is skipped silently. Confined to
- * the polling thread.
+ * Decides where a lane is read when it is assigned, and when the broker rejects its position. The
+ * client never decides that, so nothing is skipped silently. A lane waits until its look-up has
+ * succeeded; other lanes are read meanwhile. Confined to the polling thread.
  */
 final class StartPositions {
   private static final Logger LOG = LoggerFactory.getLogger(StartPositions.class);
 
-  private final Consumer<byte[], byte[]> consumer;
+  /** A lane that waits longer for answers is logged. */
+  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** How a position relates to what the group has read. */
+  enum Kind {
+    /** The group's commit. */
+    COMMITTED,
+    /** The oldest message, since the group has no commit for this log. */
+    FIRST,
+    /** The oldest message, which is after those that were fetched. */
+    AHEAD,
+    /** The oldest message; those that were fetched are no longer in the log. */
+    BACK
+  }
+
+  /** Where a lane continues, and what the group misses by that. */
+  record Start(int lane, OffsetAndMetadata position, Kind kind, @Nullable Loss loss) {}
+
+  private static final class Waiting {
+    final OptionalLong rejected;
+    final long since;
+    long askAt;
+    @Nullable LaneLookup lookup;
+
+    /** The look-ups in a row by which the commit belongs to another log. */
+    int contradictions;
+
+    Waiting(OptionalLong rejected, long now) {
+      this.rejected = rejected;
+      since = now;
+      askAt = now;
+    }
+
+    void askAgain(long now) {
+      lookup = null;
+      askAt = now + TopicWatch.DOUBT_NANOS;
+    }
+  }
+
+  private final Function<Set<Integer>, Map<Integer, LaneLookup>> lookups;
+  private final TopicWatch watch;
   private final String who;
-  private final Duration patience;
+  private final Map<Integer, Waiting> waiting = new HashMap<>();
+  private final OncePerMinute warnings = new OncePerMinute();
 
   /**
-   * Uses this consumer.
+   * Uses these look-ups.
    *
    * @param who topic and group, for the log
-   * @param patience the longest wait for an answer
    */
-  StartPositions(Consumer<byte[], byte[]> consumer, String who, Duration patience) {
-    this.consumer = consumer;
+  StartPositions(
+      Function<Set<Integer>, Map<Integer, LaneLookup>> lookups, TopicWatch watch, String who) {
+    this.lookups = lookups;
+    this.watch = watch;
     this.who = who;
-    this.patience = patience;
   }
 
   /**
-   * Starts partitions at their oldest message if their commits belong to a deleted topic of the
-   * same name.
-   */
-  void skipCommitsOfAnother(Collection<TopicPartition> partitions, TopicWatch watch) {
-    try {
-      Map<TopicPartition, OffsetAndMetadata> committed =
-          consumer.committed(Set.copyOf(partitions), patience);
-      Set<TopicPartition> anew = new HashSet<>();
-      committed.forEach(
-          (partition, offset) -> {
-            if (offset != null && watch.isOfAnother(offset)) {
-              anew.add(partition);
-            }
-          });
-      if (!anew.isEmpty()) {
-        LOG.warn(
-            "{} lanes {}: the topic was deleted and created again since the group committed its"
-                + " offsets. Reading starts at the oldest message",
-            who,
-            lanes(anew));
-        consumer.seekToBeginning(anew);
-      }
-    } catch (InterruptException e) {
-      LOG.debug("Looking up the commits was interrupted: {}", who);
-    } catch (KafkaException e) {
-      // The client does not know them either, and waits.
-      LOG.debug("The commits of {} are not known yet", who, e);
-    }
-  }
-
-  /**
-   * Moves each partition without a valid offset to its oldest message.
+   * Waits for one look-up of a commit, to fail early if the group may not be read.
    *
-   * @return the lanes that continue at an earlier offset than was read: their deliveries no longer
-   *     exist in the log
+   * @throws RuntimeException if the subscription can never work
    */
-  Set<Integer> recover(InvalidOffsetException complaint) {
-    Set<TopicPartition> ours = new HashSet<>(complaint.partitions());
-    ours.retainAll(consumer.assignment());
-    if (ours.isEmpty()) {
-      return Set.of(); // the client treats an empty list as all partitions
+  void checkAccess() {
+    try {
+      KafkaAnswers.join(Objects.requireNonNull(lookups.apply(Set.of(0)).get(0)).commit());
+    } catch (CompletionException e) {
+      rethrowIfFinal(e);
+      LOG.debug("The committed offsets of {} are not known yet", who, e);
     }
-    if (!(complaint instanceof OffsetOutOfRangeException gone)) {
-      LOG.info(
-          "{} is new: without committed offsets for lanes {} it starts with the oldest message. If"
-              + " it should not be new, check the name of the group",
-          who,
-          lanes(ours));
-      consumer.seekToBeginning(ours);
-      return Set.of();
-    }
-    Map<TopicPartition, Long> oldest = consumer.beginningOffsets(ours, patience);
-    Set<Integer> back = new HashSet<>();
-    for (TopicPartition partition : ours) {
-      long position = gone.offsetOutOfRangePartitions().getOrDefault(partition, 0L);
-      long start = oldest.getOrDefault(partition, 0L);
-      if (start > position) {
-        warnOfRetention(partition, position, start);
-        consumer.seek(partition, start);
-      } else {
-        seekBack(partition, position, start, gone);
-        back.add(partition.partition());
-      }
-    }
-    return back;
   }
 
-  private void warnOfRetention(TopicPartition partition, long position, long start) {
-    LOG.warn(
-        "{} lane {}: retention deleted messages at offsets {} to {} before they were read. Reading"
-            + " continues at {}, the oldest remaining one. Raise the topic's retention, or find out"
-            + " why the group fell behind",
-        who,
-        partition.partition(),
-        position,
-        start - 1,
-        start);
+  /** A lane was assigned. */
+  void assigned(int lane, long now) {
+    waiting.put(lane, new Waiting(OptionalLong.empty(), now));
+  }
+
+  /** The log of a lane does not have the next offset to read. */
+  void rejected(int lane, long position, long now) {
+    waiting.putIfAbsent(lane, new Waiting(OptionalLong.of(position), now));
+  }
+
+  /** These lanes were revoked. */
+  void drop(Set<Integer> lanes) {
+    waiting.keySet().removeAll(lanes);
+  }
+
+  /** Whether a lane has no position, so that it must not be read. */
+  boolean waits(int lane) {
+    return !waiting.isEmpty() && waiting.containsKey(lane);
+  }
+
+  /** Whether any lane has no position. */
+  boolean anyWaits() {
+    return !waiting.isEmpty();
+  }
+
+  /**
+   * Sends the look-ups that are due, and returns the lanes that have a position now. Does not wait.
+   *
+   * @throws RuntimeException if the subscription can never work again
+   */
+  List<Start> decide(long now) {
+    if (waiting.isEmpty()) {
+      return List.of();
+    }
+    ask(now);
+    List<Start> starts = new ArrayList<>();
+    waiting.forEach(
+        (lane, state) -> {
+          try {
+            decide(lane, state, now).ifPresent(starts::add);
+          } catch (CompletionException e) {
+            failed(lane, state, e, now);
+          }
+        });
+    starts.forEach(start -> waiting.remove(start.lane()));
+    logNewLanes(starts);
+    return starts;
+  }
+
+  private Optional<Start> decide(int lane, Waiting state, long now) {
+    LaneLookup lookup = state.lookup;
+    if (lookup == null || !lookup.topic().isDone()) {
+      return Optional.empty();
+    }
+    if (!watch.agreesWith(lookup.topic().join())) {
+      state.contradictions = 0;
+      state.askAgain(now);
+      return Optional.empty();
+    }
+    if (state.rejected.isEmpty()) {
+      return lookup.commit().isDone() ? byCommit(lane, state, lookup, now) : Optional.empty();
+    }
+    return Optional.ofNullable(lookup.log().getNow(null))
+        .map(log -> afterRejection(lane, state.rejected.getAsLong(), log));
+  }
+
+  private void ask(long now) {
+    Set<Integer> due = new HashSet<>();
+    waiting.forEach(
+        (lane, state) -> {
+          if (state.lookup == null && now - state.askAt >= 0) {
+            due.add(lane);
+          }
+        });
+    if (!due.isEmpty()) {
+      lookups
+          .apply(due)
+          .forEach((lane, lookup) -> Objects.requireNonNull(waiting.get(lane)).lookup = lookup);
+    }
+  }
+
+  private Optional<Start> byCommit(int lane, Waiting state, LaneLookup lookup, long now) {
+    OffsetAndMetadata commit = lookup.commit().join().orElse(null);
+    if (commit != null && watch.isOfThis(commit)) {
+      return Optional.of(new Start(lane, commit, Kind.COMMITTED, null));
+    }
+    LaneLookup.Log log = lookup.log().getNow(null);
+    if (log == null) {
+      return Optional.empty();
+    }
+    if (commit != null && !watch.isOfAnother(commit) && !isAhead(commit, log)) {
+      return Optional.of(new Start(lane, commit, Kind.COMMITTED, null));
+    }
+    if (commit != null && ++state.contradictions < TopicWatch.PROOF) {
+      state.askAgain(now); // the broker that answered may lag behind the commit
+      return Optional.empty();
+    }
+    // Kafka deletes the commits of a topic with it.
+    boolean deleted = commit != null || watch.sawDeletionOf(lane);
+    Loss loss = deleted ? KafkaLosses.deletion(watch.id(), lane, log) : null;
+    return Optional.of(oldest(lane, log, Kind.FIRST, loss));
+  }
+
+  /** The leader epoch of a partition never decreases, so such a commit is for another one. */
+  private static boolean isAhead(OffsetAndMetadata commit, LaneLookup.Log log) {
+    return commit.leaderEpoch().orElse(0) > log.leaderEpoch().orElse(Integer.MAX_VALUE);
   }
 
   /**
@@ -127,25 +213,50 @@ final class StartPositions {
    * leader epochs, which start again with a recreated topic, and earlier messages may never have
    * been read.
    */
-  private void seekBack(
-      TopicPartition partition, long position, long start, OffsetOutOfRangeException gone) {
-    OffsetAndMetadata parting =
-        gone instanceof LogTruncationException cut ? cut.divergentOffsets().get(partition) : null;
-    LOG.warn(
-        "{} lane {}: the log ends before offset {}, the next one to read{}. It was truncated by an"
-            + " unclean leader election, or the topic was created again; confirmed messages may be"
-            + " lost. Reading continues at {}, the oldest one, so messages will be redelivered",
-        who,
-        partition.partition(),
-        position,
-        parting == null ? "" : ", or is another from offset " + parting.offset() + " on",
-        start);
-    consumer.seek(partition, start);
+  private Start afterRejection(int lane, long position, LaneLookup.Log log) {
+    return position < log.oldest()
+        ? oldest(lane, log, Kind.AHEAD, KafkaLosses.retention(watch.id(), lane, position, log))
+        : oldest(lane, log, Kind.BACK, KafkaLosses.truncation(watch.id(), lane, position, log));
   }
 
-  private static Set<Integer> lanes(Set<TopicPartition> partitions) {
+  private static Start oldest(int lane, LaneLookup.Log log, Kind kind, @Nullable Loss loss) {
+    return new Start(lane, new OffsetAndMetadata(log.oldest()), kind, loss);
+  }
+
+  private void failed(int lane, Waiting state, CompletionException failure, long now) {
+    rethrowIfFinal(failure);
+    state.askAgain(now);
+    if (now - state.since >= QUIET_NANOS && warnings.allows("lookup")) {
+      LOG.warn(
+          "{} lane {} is not read, because the look-up of its position fails; it is retried. If"
+              + " this lasts, check the topic, the lane's leader and the group's coordinator: {}",
+          who,
+          lane,
+          KafkaAnswers.cause(failure).toString());
+    }
+  }
+
+  private static void rethrowIfFinal(CompletionException failure) {
+    if (failure.getCause() instanceof RuntimeException cause
+        && KafkaVerdicts.endsSubscription(cause)) {
+      throw cause;
+    }
+  }
+
+  private void logNewLanes(List<Start> starts) {
     Set<Integer> lanes = new TreeSet<>();
-    partitions.forEach(partition -> lanes.add(partition.partition()));
-    return lanes;
+    for (Start start : starts) {
+      if (start.kind() == Kind.FIRST && start.loss() == null) {
+        lanes.add(start.lane());
+      }
+    }
+    if (!lanes.isEmpty()) {
+      LOG.info(
+          "{} is new: without committed offsets for lanes {} it starts with the oldest message. If"
+              + " it should not be new, check the name of the group, and whether it had no member"
+              + " for offsets.retention.minutes",
+          who,
+          lanes);
+    }
   }
 }

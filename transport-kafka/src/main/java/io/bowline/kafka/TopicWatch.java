@@ -2,13 +2,11 @@
 package io.bowline.kafka;
 
 import io.bowline.transport.ConsumingConnection;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
@@ -16,9 +14,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Queries the topic of a subscription every 5 s, to notice what the client does not report: that no
  * broker answers, and that the topic was deleted and created again, so that its offsets belong to
- * other messages. Thread-safe.
+ * other messages. A lagging broker may return a deleted topic, and ids have no order, so another id
+ * counts only after several answers in a row. Thread-safe.
  */
 final class TopicWatch {
+  /** The answers in a row that prove a topic to be another one. */
+  static final int PROOF = 3;
+
+  /** The same for a return to the previous id, which is what a lagging broker usually reports. */
+  static final int PROOF_OF_RETURN = 20;
+
+  /** The interval between such answers. */
+  static final long DOUBT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The interval while no broker answers. */
@@ -27,13 +35,27 @@ final class TopicWatch {
   /** The prefix of a commit's metadata. */
   private static final String COMMIT = "bowline-topic=";
 
+  /**
+   * A topic as one broker reports it.
+   *
+   * @param id {@link Uuid#ZERO_UUID} if the broker has no ids
+   */
+  record Seen(Uuid id, int lanes) {}
+
   private final String cluster;
-  private final Supplier<KafkaFuture<Uuid>> question;
+  private final Supplier<CompletableFuture<Seen>> question;
   private final ConsumingConnection connection;
   private final AtomicBoolean asking = new AtomicBoolean();
   private volatile long askedAt = System.nanoTime();
   private volatile Uuid id;
-  private final Set<Uuid> former = new HashSet<>();
+
+  /** 0 until a second answer has confirmed the id. */
+  private int lanes;
+
+  private Seen previous = new Seen(Uuid.ZERO_UUID, 0);
+  private Uuid candidate = Uuid.ZERO_UUID;
+  private int inARow;
+  private volatile boolean inDoubt;
   private volatile boolean lost;
   private volatile boolean closed;
 
@@ -43,12 +65,12 @@ final class TopicWatch {
    * @param cluster the id of the cluster: offsets that were copied from another one are not
    *     compared
    * @param id the present id of the topic
-   * @param question a short request for the id
+   * @param question a short request for the topic
    */
   TopicWatch(
       String cluster,
       Uuid id,
-      Supplier<KafkaFuture<Uuid>> question,
+      Supplier<CompletableFuture<Seen>> question,
       ConsumingConnection connection) {
     this.cluster = cluster;
     this.id = id;
@@ -59,7 +81,7 @@ final class TopicWatch {
   /** Sends the request if the last one was long enough ago. Does not wait. */
   void checkIfDue() {
     long now = System.nanoTime();
-    long period = lost ? SHORT_NANOS : PERIOD_NANOS;
+    long period = lost ? SHORT_NANOS : inDoubt ? DOUBT_NANOS : PERIOD_NANOS;
     if (closed || now - askedAt < period || !asking.compareAndSet(false, true)) {
       return;
     }
@@ -75,16 +97,12 @@ final class TopicWatch {
   }
 
   /** Records an answer, or why there is none. */
-  synchronized void answered(@Nullable Uuid seen, @Nullable Throwable failure) {
+  synchronized void answered(@Nullable Seen seen, @Nullable Throwable failure) {
     if (closed) {
       return;
     }
-    // A lagging broker may still return the deleted topic, and an old one returns no id.
-    if (seen != null && !seen.equals(Uuid.ZERO_UUID) && !former.contains(seen)) {
-      if (!seen.equals(id)) {
-        former.add(id);
-      }
-      id = seen;
+    if (seen != null) {
+      count(seen);
     }
     lost =
         failure != null
@@ -96,14 +114,50 @@ final class TopicWatch {
     }
   }
 
-  /** The id of the topic, as last seen; {@link Uuid#ZERO_UUID} if the broker has none. */
+  private void count(Seen seen) {
+    if (!agreesWith(seen)) {
+      inARow = seen.id().equals(candidate) ? inARow + 1 : 1;
+      candidate = seen.id();
+      int proof = candidate.equals(previous.id()) ? PROOF_OF_RETURN : PROOF;
+      if (inARow < proof && !id.equals(Uuid.ZERO_UUID)) {
+        return;
+      }
+      previous = new Seen(id, id.equals(Uuid.ZERO_UUID) ? 0 : lanes);
+      lanes = seen.lanes();
+      id = candidate;
+    }
+    inARow = 0;
+    inDoubt = false;
+  }
+
+  /** Whether an answer is about the topic of {@link #id}. If not, the next request comes sooner. */
+  synchronized boolean agreesWith(Seen seen) {
+    if (seen.id().equals(id) || seen.id().equals(Uuid.ZERO_UUID)) {
+      lanes = Math.max(lanes, seen.lanes());
+      return true;
+    }
+    inDoubt = true;
+    return false;
+  }
+
+  /** The id of the topic; {@link Uuid#ZERO_UUID} if the broker has none. */
   Uuid id() {
     return id;
+  }
+
+  /** Whether a topic with this lane was deleted while it was watched. */
+  synchronized boolean sawDeletionOf(int lane) {
+    return lane < previous.lanes();
   }
 
   /** The metadata of a commit for a topic of this id. */
   String commit(Uuid read) {
     return COMMIT + read + "@" + cluster;
+  }
+
+  /** Whether a commit names the present topic. */
+  boolean isOfThis(OffsetAndMetadata committed) {
+    return !id.equals(Uuid.ZERO_UUID) && commit(id).equals(committed.metadata());
   }
 
   /** Whether a commit was made for a topic of the same name that was deleted since. */

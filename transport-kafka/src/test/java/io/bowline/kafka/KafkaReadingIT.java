@@ -6,9 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
@@ -31,16 +28,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.admin.NewPartitions;
-import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.NoOffsetForPartitionException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 /**
  * Where reading starts and continues, and what plain clients wrote: Kafka's own, beside the kit.
@@ -119,21 +112,6 @@ final class KafkaReadingIT {
     }
   }
 
-  /** A rebalance may take the partition away between the complaint and its answer. */
-  @Test
-  void aComplaintAboutARevokedPartitionMovesNoOther() {
-    transport.admin().ensure(TopicSpec.of(topic).lanes(2));
-    store(0, "a", "b");
-    TopicPartition kept = new TopicPartition(topic, 0);
-    try (KafkaConsumer<byte[], byte[]> consumer = kafka.consumer()) {
-      consumer.assign(List.of(kept));
-      consumer.seek(kept, 2);
-      new StartPositions(consumer, topic, Patience.limit())
-          .recover(new NoOffsetForPartitionException(new TopicPartition(topic, 1)));
-      assertEquals(2, consumer.position(kept));
-    }
-  }
-
   @Test
   void partitionsAddedUnderARunningConsumerAreReadFromTheirBeginning() {
     transport.admin().ensure(TopicSpec.of(topic).lanes(1));
@@ -176,22 +154,6 @@ final class KafkaReadingIT {
   }
 
   @Test
-  void retentionThatOvertookTheGroupIsReported() {
-    transport.admin().ensure(TopicSpec.of(topic).lanes(1));
-    store(0, "a");
-    readAndAccept(1);
-    store(0, "b", "c", "d");
-    TopicPartition partition = new TopicPartition(topic, 0);
-    PlainKafka.get(
-        kafka.admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(3))).all());
-    ListAppender<ILoggingEvent> log = capture();
-    try (Subscription subscription = subscribe()) {
-      assertEquals(List.of("d"), texts(read(subscription, 1)));
-    }
-    assertWarned(log, "lane 0: retention deleted messages at offsets 1 to 2");
-  }
-
-  @Test
   void aTopicMadeAnewUnderAKnownGroupIsReportedAndReadWhole() {
     transport.admin().ensure(TopicSpec.of(topic).lanes(1));
     store(0, "a", "b", "c");
@@ -208,11 +170,10 @@ final class KafkaReadingIT {
       // Kafka forgets the offsets of a deleted topic, sooner or later; here it did not yet.
       commit(new OffsetAndMetadata(committed.offset())); // as version 1 commits
     }
-    ListAppender<ILoggingEvent> log = capture();
-    try (Subscription subscription = subscribe()) {
-      assertEquals(List.of("new"), texts(read(subscription, 1)));
+    try (Member member = new Member(transport, topic, group)) {
+      assertEquals(List.of("new"), member.receive("new"));
+      assertEquals(List.of("0 TRUNCATION 0"), member.missed());
     }
-    assertWarned(log, "lane 0: the log ends before offset 3");
   }
 
   private void commit(OffsetAndMetadata offset) {
@@ -309,21 +270,6 @@ final class KafkaReadingIT {
             return committed != null && committed.offset() == kafka.end(topic, 0);
           });
     }
-  }
-
-  private static ListAppender<ILoggingEvent> capture() {
-    ListAppender<ILoggingEvent> log = new ListAppender<>();
-    log.start();
-    ((Logger) LoggerFactory.getLogger(StartPositions.class)).addAppender(log);
-    return log;
-  }
-
-  private static void assertWarned(ListAppender<ILoggingEvent> log, String part) {
-    ((Logger) LoggerFactory.getLogger(StartPositions.class)).detachAppender(log);
-    List<String> said = log.list.stream().map(Object::toString).toList();
-    assertTrue(
-        said.stream().anyMatch(line -> line.contains("WARN") && line.contains(part)),
-        said::toString);
   }
 
   private static final class Silent implements LaneListener {

@@ -38,6 +38,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -282,6 +284,56 @@ final class KafkaSecurityIT {
       assertEquals(List.of(), producerThreads(reader));
       consumer.close(Patience.limit());
     }
+  }
+
+  @Test
+  void aServiceThatMayOnlyReadTakesNoTransactionMarkerForCompaction() {
+    String own = TOPICS + PlainKafka.name();
+    try (Transport transport = reader("markers", own)) {
+      kafka.plain.storeInTransaction(own, "a");
+      kafka.plain.store(own, 0, "b");
+      try (Member member = new Member(transport, own, own)) {
+        member.receive("b");
+        assertFalse(member.subscription.compacts());
+      }
+    }
+    assertEquals(
+        List.of(), logged.list.stream().filter(line -> line.getLevel() == Level.WARN).toList());
+  }
+
+  @Test
+  @Tag("long")
+  void aServiceThatMayOnlyReadNoticesCompaction() {
+    String own = TOPICS + PlainKafka.name();
+    try (Transport transport = reader("compaction", own)) {
+      kafka.plain.set(own, "cleanup.policy", "compact");
+      kafka.plain.set(own, "segment.ms", "1");
+      kafka.plain.store(own, 0, "replaced", "kept");
+      kafka.plain.store(own, 0, "last");
+      try (KafkaConsumer<byte[], byte[]> plain = kafka.plain.consumer()) {
+        plain.assign(List.of(new TopicPartition(own, 0)));
+        PlainKafka.await(
+            () -> {
+              plain.seekToBeginning(plain.assignment());
+              return plain.poll(Patience.limit()).iterator().next().offset() > 0;
+            });
+      }
+      try (Member member = new Member(transport, own, own)) {
+        assertFalse(member.subscription.compacts(), "the policy cannot be read");
+        member.receive("last");
+        assertTrue(member.subscription.compacts());
+      }
+    }
+  }
+
+  /** Creates a topic, and a user that may only read it, in a group of the topic's name. */
+  private Transport reader(String user, String own) {
+    try (Transport maker = Transports.open(Patience.config(kafka.server.address()))) {
+      maker.admin().ensure(TopicSpec.of(own).lanes(1));
+    }
+    logged.list.clear();
+    kafka.grantGroup(user, own, AclOperation.READ);
+    return with(user, AclOperation.READ);
   }
 
   private static List<String> producerThreads(String client) {

@@ -11,6 +11,7 @@ import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -18,14 +19,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.LogTruncationException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
@@ -49,29 +52,41 @@ final class KafkaSubscriptionTest {
 
   private static final Uuid TOPIC = Uuid.randomUuid();
 
-  private static final TopicWatch WATCH =
+  private final TopicWatch watch =
       new TopicWatch(
-          "cluster",
-          TOPIC,
-          () -> KafkaFuture.completedFuture(TOPIC),
-          new ConsumingConnection(BrokerEvents.NONE));
+          "cluster", TOPIC, CompletableFuture::new, new ConsumingConnection(BrokerEvents.NONE));
 
+  private final ScriptedLookups broker = new ScriptedLookups(TOPIC);
   private final Recorder lanes = new Recorder();
   private final ScriptedConsumer consumer = new ScriptedConsumer();
+  private final ScriptedConsumer second = new ScriptedConsumer();
   private final KafkaSubscription subscription =
-      new KafkaSubscription(
-          consumer,
-          new SubscriptionSpec("orders", "billing", 100, MAX_SPAN),
-          lanes,
-          Duration.ofSeconds(1),
-          WATCH);
+      subscription(
+          new SubscriptionSpec("orders", "billing", 100, MAX_SPAN), lanes, consumer, second);
+
+  private KafkaSubscription subscription(
+      SubscriptionSpec spec, LaneListener listener, ScriptedConsumer... clients) {
+    return new KafkaSubscription(
+        List.of(clients).iterator()::next,
+        spec,
+        listener,
+        Duration.ofSeconds(1),
+        watch,
+        broker,
+        new Compaction(
+            () -> CompletableFuture.completedFuture(Optional.of("delete")),
+            lane -> CompletableFuture.completedFuture(false),
+            "orders"));
+  }
 
   @BeforeEach
   void join() {
+    broker.commit = new OffsetAndMetadata(0, watch.commit(TOPIC));
     subscription.start();
     consumer.updateBeginningOffsets(Map.of(LANE_0, 0L, LANE_1, 0L));
     consumer.schedulePollTask(() -> consumer.rebalance(List.of(LANE_0, LANE_1)));
     assertEquals(List.of(), subscription.poll(10, SHORT));
+    assertEquals(List.of(), subscription.poll(10, Duration.ZERO)); // finds the positions
   }
 
   private void store(TopicPartition lane, int from, int to) {
@@ -82,14 +97,8 @@ final class KafkaSubscriptionTest {
                     new ConsumerRecord<>("orders", lane.partition(), offset, null, new byte[0])));
   }
 
-  private static Map<TopicPartition, OffsetAndMetadata> offset(TopicPartition lane, long offset) {
-    return Map.of(lane, new OffsetAndMetadata(offset, WATCH.commit(WATCH.id())));
-  }
-
-  @Test
-  void aNewGroupStartsAtTheOldestMessage() {
-    store(LANE_0, 0, 1);
-    assertEquals("orders/0/0", subscription.poll(10, PATIENCE).get(0).nativeId());
+  private Map<TopicPartition, OffsetAndMetadata> offset(TopicPartition lane, long offset) {
+    return Map.of(lane, new OffsetAndMetadata(offset, watch.commit(watch.id())));
   }
 
   @Test
@@ -130,8 +139,7 @@ final class KafkaSubscriptionTest {
     SubscriptionSpec hourly =
         new SubscriptionSpec("orders", "billing", 100, MAX_SPAN, Duration.ofHours(1));
     ScriptedConsumer client = new ScriptedConsumer();
-    KafkaSubscription rarely =
-        new KafkaSubscription(client, hourly, new Recorder(), Duration.ofSeconds(1), WATCH);
+    KafkaSubscription rarely = subscription(hourly, new Recorder(), client);
     rarely.start();
     client.updateBeginningOffsets(Map.of(LANE_0, 0L));
     client.schedulePollTask(() -> client.rebalance(List.of(LANE_0)));
@@ -250,11 +258,14 @@ final class KafkaSubscriptionTest {
     consumer.setPollException(
         new LogTruncationException(
             Map.of(LANE_0, 6L),
-            Map.of(LANE_0, new OffsetAndMetadata(4, WATCH.commit(WATCH.id())))));
-    subscription.poll(10, SHORT);
+            Map.of(LANE_0, new OffsetAndMetadata(4, watch.commit(watch.id())))));
+    subscription.poll(10, Duration.ZERO);
+    subscription.poll(10, Duration.ZERO);
     assertEquals(0, consumer.position(LANE_0));
+    assertEquals(offset(LANE_0, 0), consumer.lastCommit);
     assertFalse(subscription.accept(six.get(1)), "to come again");
-    assertEquals(List.of("assigned [0, 1]", "lost [0]", "assigned [0]"), lanes.heard);
+    assertEquals(
+        List.of("assigned [0, 1]", "lost [0]", "assigned [0]", "TRUNCATION 0"), lanes.heard);
   }
 
   @Test
@@ -262,9 +273,61 @@ final class KafkaSubscriptionTest {
     store(LANE_0, 0, 1);
     subscription.accept(subscription.poll(10, PATIENCE).get(0));
     consumer.updateBeginningOffsets(Map.of(LANE_0, 5L));
+    broker.oldest = 5;
     store(LANE_0, 5, 6);
     assertEquals("5", subscription.poll(10, PATIENCE).get(0).position());
-    assertEquals(List.of("assigned [0, 1]"), lanes.heard, "nothing handed out is void");
+    assertEquals(List.of("assigned [0, 1]", "RETENTION 0"), lanes.heard, "no delivery is void");
+  }
+
+  /** A rebalance may take the partition away between the complaint and its answer. */
+  @Test
+  void aComplaintAboutARevokedPartitionMovesNoOther() {
+    store(LANE_0, 0, 2);
+    assertEquals(2, subscription.poll(10, PATIENCE).size());
+    consumer.setPollException(
+        new OffsetOutOfRangeException(Map.of(new TopicPartition("orders", 2), 7L)));
+    subscription.poll(10, Duration.ZERO);
+    subscription.poll(10, Duration.ZERO);
+    assertEquals(2, consumer.position(LANE_0));
+    assertEquals(List.of("assigned [0, 1]"), lanes.heard);
+  }
+
+  @Test
+  void aLaneIsNeitherReadNorCommittedUntilItsCommitIsKnown() {
+    TopicPartition fresh = new TopicPartition("orders", 2);
+    broker.failure = new TimeoutException("no answer");
+    consumer.schedulePollTask(() -> consumer.rebalance(List.of(LANE_0, LANE_1, fresh)));
+    subscription.poll(10, Duration.ZERO);
+    store(fresh, 0, 9);
+    store(LANE_0, 0, 1);
+    assertEquals(List.of(0), subscription.poll(10, PATIENCE).stream().map(Delivery::lane).toList());
+    assertEquals(List.of(), subscription.poll(10, SHORT));
+    assertEquals(Map.of(), consumer.lastCommit);
+    broker.failure = null;
+    broker.commit = new OffsetAndMetadata(7, watch.commit(TOPIC));
+    assertEquals("7", subscription.poll(10, PATIENCE).get(0).position());
+  }
+
+  /** The client may have taken a leader epoch of the deleted topic from a commit. */
+  @Test
+  void aTopicThatWasCreatedAgainIsReadByAnotherClient() {
+    store(LANE_0, 0, 1);
+    Delivery old = subscription.poll(10, PATIENCE).get(0);
+    broker.topic = Uuid.randomUuid();
+    broker.commit = null;
+    for (int i = 0; i < TopicWatch.PROOF; i++) {
+      watch.answered(new TopicWatch.Seen(broker.topic, 2), null);
+    }
+    second.schedulePollTask(() -> second.rebalance(List.of(LANE_0)));
+    subscription.poll(10, Duration.ZERO);
+    subscription.poll(10, Duration.ZERO);
+    assertTrue(consumer.closed());
+    assertFalse(subscription.accept(old));
+    assertEquals(
+        List.of("assigned [0, 1]", "lost [0, 1]", "assigned [0]", "DELETION 0"), lanes.heard);
+    assertEquals(offset(LANE_0, 0), second.lastCommit);
+    second.addRecord(new ConsumerRecord<>("orders", 0, 0, null, new byte[0]));
+    assertEquals(1, subscription.poll(10, PATIENCE).get(0).attempt());
   }
 
   @Test
@@ -328,6 +391,11 @@ final class KafkaSubscriptionTest {
     public void lost(Set<Integer> lanes) {
       heard.add("lost " + lanes);
       whileLost.run();
+    }
+
+    @Override
+    public void missed(Loss loss) {
+      heard.add(loss.cause() + " " + loss.lane());
     }
   }
 }

@@ -14,18 +14,22 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +83,40 @@ final class PlainKafka implements PlainClient {
                 .listOffsets(Map.of(partition, org.apache.kafka.clients.admin.OffsetSpec.latest()))
                 .all());
     return Objects.requireNonNull(ends.get(partition)).offset();
+  }
+
+  /** Stores texts under one key, each in a batch of its own. */
+  void store(String topic, int lane, String... texts) {
+    try (KafkaProducer<byte[], byte[]> producer = producer(Map.of("linger.ms", 0))) {
+      for (String text : texts) {
+        write(producer, new ProducerRecord<>(topic, lane, new byte[] {1}, text.getBytes(UTF_8)));
+      }
+    }
+  }
+
+  /** Stores a text in lane 0, followed by the marker of its transaction. */
+  void storeInTransaction(String topic, String text) {
+    long before = end(topic, 0);
+    try (KafkaProducer<byte[], byte[]> producer = producer(Map.of("transactional.id", name()))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      write(producer, new ProducerRecord<>(topic, 0, new byte[] {1}, text.getBytes(UTF_8)));
+      producer.commitTransaction();
+    }
+    await(() -> end(topic, 0) == before + 2);
+  }
+
+  /** Changes a setting of a topic, and returns when the broker reports it. */
+  void set(String topic, String name, String value) {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    AlterConfigOp change =
+        new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
+    get(admin.incrementalAlterConfigs(Map.of(resource, List.of(change))).all());
+    await(
+        () ->
+            new KafkaSettings(get(admin.describeConfigs(List.of(resource)).all()).get(resource))
+                .text(name)
+                .equals(Optional.of(value)));
   }
 
   void delete(String topic) {

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka;
+
+import io.bowline.transport.SubscriptionSpec;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeConfigsOptions;
+import org.apache.kafka.clients.admin.DescribeProducersOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsResult;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.ProducerState;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+
+/**
+ * The requests of a subscription to the admin client. None of them waits. All but {@link
+ * #cleanupPolicy} need only the permissions of a consumer. Thread-safe.
+ */
+final class ReadingRequests {
+  /** Short, so that a silent cluster is noticed. */
+  private static final int WATCH_MILLIS = 2_000;
+
+  /** Long enough for a busy broker. */
+  private static final int MILLIS = 5_000;
+
+  private final Admin admin;
+  private final String topic;
+  private final String group;
+
+  ReadingRequests(Admin admin, SubscriptionSpec spec) {
+    this.admin = admin;
+    this.topic = spec.topic();
+    this.group = spec.group();
+  }
+
+  /** The topic, for a {@link TopicWatch}. */
+  CompletableFuture<TopicWatch.Seen> topic() {
+    return topic(WATCH_MILLIS);
+  }
+
+  private CompletableFuture<TopicWatch.Seen> topic(int millis) {
+    DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs(millis);
+    return plain(admin.describeTopics(List.of(topic), options).allTopicNames())
+        .thenApply(found -> Objects.requireNonNull(found.get(topic)))
+        .thenApply(found -> new TopicWatch.Seen(found.topicId(), found.partitions().size()));
+  }
+
+  /**
+   * Looks up lanes. The consumer must not read the commits: it would adopt their leader epochs, and
+   * then ignore the metadata of a topic that was created again, whose epochs are lower.
+   */
+  Map<Integer, LaneLookup> lanes(Set<Integer> lanes) {
+    List<TopicPartition> partitions = lanes.stream().map(this::partition).toList();
+    CompletableFuture<TopicWatch.Seen> seen = topic(MILLIS);
+    CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commits = commits(partitions);
+    ListOffsetsResult first = offsets(partitions, OffsetSpec.earliest());
+    ListOffsetsResult last = offsets(partitions, OffsetSpec.latest());
+    Map<Integer, LaneLookup> lookups = new HashMap<>();
+    for (TopicPartition partition : partitions) {
+      CompletableFuture<LaneLookup.Log> log =
+          plain(first.partitionResult(partition))
+              .thenCombine(
+                  plain(last.partitionResult(partition)),
+                  (oldest, end) -> new LaneLookup.Log(oldest.offset(), end.leaderEpoch()));
+      lookups.put(
+          partition.partition(),
+          new LaneLookup(seen, commits.thenApply(all -> commit(all, partition)), log));
+    }
+    return lookups;
+  }
+
+  private CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commits(
+      List<TopicPartition> partitions) {
+    return plain(
+        admin
+            .listConsumerGroupOffsets(
+                Map.of(group, new ListConsumerGroupOffsetsSpec().topicPartitions(partitions)),
+                new ListConsumerGroupOffsetsOptions().requireStable(true).timeoutMs(MILLIS))
+            .partitionsToOffsetAndMetadata(group));
+  }
+
+  /** The client maps a partition without a commit to null, and omits one with an error. */
+  private static Optional<OffsetAndMetadata> commit(
+      Map<TopicPartition, OffsetAndMetadata> all, TopicPartition partition) {
+    if (!all.containsKey(partition)) {
+      throw new KafkaException("The coordinator returned an error for the commit of " + partition);
+    }
+    return Optional.ofNullable(all.get(partition));
+  }
+
+  private ListOffsetsResult offsets(List<TopicPartition> partitions, OffsetSpec which) {
+    Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
+    partitions.forEach(partition -> wanted.put(partition, which));
+    return admin.listOffsets(wanted, new ListOffsetsOptions().timeoutMs(MILLIS));
+  }
+
+  /** The topic's {@code cleanup.policy}, if the broker reports it. Needs DESCRIBE_CONFIGS. */
+  CompletableFuture<Optional<String>> cleanupPolicy() {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    DescribeConfigsOptions options = new DescribeConfigsOptions().timeoutMs(MILLIS);
+    return plain(admin.describeConfigs(List.of(resource), options).all())
+        .thenApply(all -> new KafkaSettings(all.get(resource)).text("cleanup.policy"));
+  }
+
+  /** Whether the leader of a lane remembers a producer that wrote a transaction to it. */
+  CompletableFuture<Boolean> hasTransactions(int lane) {
+    TopicPartition partition = partition(lane);
+    DescribeProducersOptions options = new DescribeProducersOptions().timeoutMs(MILLIS);
+    return plain(admin.describeProducers(List.of(partition), options).partitionResult(partition))
+        .thenApply(all -> all.activeProducers().stream().anyMatch(ReadingRequests::transacts));
+  }
+
+  private static boolean transacts(ProducerState producer) {
+    return producer.coordinatorEpoch().isPresent()
+        || producer.currentTransactionStartOffset().isPresent();
+  }
+
+  private TopicPartition partition(int lane) {
+    return new TopicPartition(topic, lane);
+  }
+
+  private static <T> CompletableFuture<T> plain(KafkaFuture<T> answer) {
+    return answer.toCompletionStage().toCompletableFuture();
+  }
+}
