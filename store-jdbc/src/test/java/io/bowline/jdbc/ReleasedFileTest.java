@@ -15,16 +15,19 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The file that a durable producer of a released version left, its broker being away. */
 final class ReleasedFileTest {
   private static final String TOPIC = ReleasedTablesWriter.TOPIC;
 
-  @Test
-  void itsMessagesAreSentInOrderAndNewOnesFollow(@TempDir Path folder) throws Exception {
-    String name = "released/" + ReleasedTables.FIRST_FILE + ".mv.db";
+  @ParameterizedTest(name = "format {0}")
+  @MethodSource("io.bowline.jdbc.ReleasedTables#versions")
+  void itsMessagesAreSentInOrderAndNewOnesFollow(int version, @TempDir Path folder)
+      throws Exception {
+    String name = "released/" + ReleasedTables.durableFile(version) + ".mv.db";
     try (InputStream in = getClass().getClassLoader().getResourceAsStream(name)) {
       Files.copy(Objects.requireNonNull(in, name), folder.resolve("shop.mv.db"));
     }

@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 
 /**
@@ -24,8 +25,8 @@ final class ReleasedTables {
   /** The format of commit 8379868. */
   static final int FIRST = 1;
 
-  /** The file of a durable producer in that format, without its ending. */
-  static final String FIRST_FILE = "durable-1";
+  /** The format of the newest released commit. */
+  static final int NEWEST = 2;
 
   /** Stands in the scripts for each time that a clock gave. */
   static final Instant STORED_AT = Instant.parse("2026-12-18T00:00:00Z");
@@ -37,6 +38,20 @@ final class ReleasedTables {
   static final String TOKEN = "00000000-0000-4000-8000-000000000000";
 
   private ReleasedTables() {}
+
+  static IntStream versions() {
+    return IntStream.rangeClosed(FIRST, NEWEST);
+  }
+
+  /** The file of a durable producer, without its ending. */
+  static String durableFile(int version) {
+    return "durable-" + version;
+  }
+
+  /** The token of a dedupe claim that is still held; since format 2 it includes the lease. */
+  static String claimToken(int version) {
+    return version == FIRST ? TOKEN : TOKEN + "/" + FOREVER.toMillis();
+  }
 
   /** A database of its own on the shared server, without tables. */
   static DataSource empty(TestDatabases kind) throws SQLException {

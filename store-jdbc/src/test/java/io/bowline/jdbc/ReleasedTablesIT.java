@@ -47,28 +47,38 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * What {@link ReleasedTablesWriter} stored by a released version is read by this one, every value
  * of it, and this one continues from there. Each test has tables that no other one uses.
  */
-@ParameterizedClass(name = "{0}")
-@EnumSource
+@ParameterizedClass(name = "{0}, format {1}")
+@MethodSource("samples")
 final class ReleasedTablesIT {
-  private static final Map<TestDatabases, DataSource> RESTORED = new ConcurrentHashMap<>();
+  private static final Map<String, DataSource> RESTORED = new ConcurrentHashMap<>();
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   private final DataSource database;
+  private final int version;
 
-  ReleasedTablesIT(TestDatabases kind) throws Exception {
-    if (!RESTORED.containsKey(kind)) {
-      RESTORED.put(kind, ReleasedTables.restored(kind, ReleasedTables.FIRST));
+  ReleasedTablesIT(TestDatabases kind, int version) throws Exception {
+    String sample = ReleasedTables.file(kind, version);
+    if (!RESTORED.containsKey(sample)) {
+      RESTORED.put(sample, ReleasedTables.restored(kind, version));
     }
-    database = RESTORED.get(kind);
+    this.database = RESTORED.get(sample);
+    this.version = version;
+  }
+
+  static Stream<Arguments> samples() {
+    return Stream.of(TestDatabases.values())
+        .flatMap(kind -> ReleasedTables.versions().mapToObj(one -> Arguments.of(kind, one)));
   }
 
   @Test
@@ -180,7 +190,7 @@ final class ReleasedTablesIT {
     var atWork = ReleasedTablesWriter.handled("at-work");
     Duration left = assertInstanceOf(Answer.Busy.class, store.claim(atWork)).left();
     assertTrue(left.compareTo(Duration.ofDays(365)) > 0, left::toString);
-    assertTrue(store.done(new Claim(atWork, ReleasedTables.TOKEN)));
+    assertTrue(store.done(new Claim(atWork, ReleasedTables.claimToken(version))));
     assertEquals(new Answer.Done(), store.claim(atWork));
     var abandoned = store.claim(ReleasedTablesWriter.handled("abandoned"));
     assertInstanceOf(Answer.Mine.class, abandoned);

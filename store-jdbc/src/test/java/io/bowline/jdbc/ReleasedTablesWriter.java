@@ -111,14 +111,14 @@ final class ReleasedTablesWriter {
     storeLeases(database);
     Path folder = Files.createDirectories(Path.of("target", "released"));
     String script = SqlScript.of(database);
-    Path file = folder.resolve(ReleasedTables.file(kind, ReleasedTables.FIRST));
+    Path file = folder.resolve(ReleasedTables.file(kind, ReleasedTables.NEWEST));
     Files.writeString(file, script);
     assertTrue(script.contains("insert into bowline_version"), script);
   }
 
   @Test
   void writeFile() throws Exception {
-    Path file = Path.of("target", "released", ReleasedTables.FIRST_FILE);
+    Path file = Path.of("target", "released", ReleasedTables.durableFile(ReleasedTables.NEWEST));
     Files.deleteIfExists(Path.of(file + ".mv.db"));
     try (DurableProducer producer =
         DurableProducer.at(file, "shop").open(ReleasedTablesWriter::noBroker)) {

@@ -24,6 +24,7 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Keys as released versions left them: the commands in {@code released/}, whose README says how
@@ -31,7 +32,10 @@ import java.util.regex.Pattern;
  */
 final class ReleasedKeys implements AutoCloseable {
   /** The format of commit 8379868. */
-  static final String FIRST = "keys-1.redis";
+  static final int FIRST = 1;
+
+  /** The format of the newest released commit. */
+  static final int NEWEST = 2;
 
   /** Stands in the commands for each time that a clock gave. */
   static final Instant STORED_AT = Instant.parse("2026-12-18T00:00:00Z");
@@ -63,6 +67,19 @@ final class ReleasedKeys implements AutoCloseable {
   private final String run = redis.info("server").replaceAll("(?s).*run_id:(\\w+).*", "$1");
   private final long now = System.currentTimeMillis();
 
+  static IntStream versions() {
+    return IntStream.rangeClosed(FIRST, NEWEST);
+  }
+
+  static String file(int version) {
+    return "keys-" + version + ".redis";
+  }
+
+  /** The token of a dedupe claim that is still held; since format 2 it includes the lease. */
+  static String claimToken(int version) {
+    return version == FIRST ? TOKEN : TOKEN + "/" + FOREVER.toMillis();
+  }
+
   private static long micros2020(long millis) {
     return (millis - Instant.parse("2020-01-01T00:00:00Z").toEpochMilli()) * 1_000;
   }
@@ -80,11 +97,11 @@ final class ReleasedKeys implements AutoCloseable {
   }
 
   /** Puts the keys of a format version in place of those that are there. */
-  void restore(RedisAccess access, String version) throws IOException {
+  void restore(RedisAccess access, int version) throws IOException {
     delete();
-    try (InputStream in =
-        ReleasedKeys.class.getClassLoader().getResourceAsStream("released/" + version)) {
-      String text = new String(Objects.requireNonNull(in, version).readAllBytes(), UTF_8);
+    String name = "released/" + file(version);
+    try (InputStream in = ReleasedKeys.class.getClassLoader().getResourceAsStream(name)) {
+      String text = new String(Objects.requireNonNull(in, name).readAllBytes(), UTF_8);
       for (String line : text.replace(RUN, run).lines().toList()) {
         byte[][] words =
             WORD.matcher(line).results().map(ReleasedKeys::bytes).toArray(byte[][]::new);

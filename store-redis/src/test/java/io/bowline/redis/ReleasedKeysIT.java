@@ -29,21 +29,36 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * What {@link ReleasedKeysWriter} stored by a released version is read by this one, every value of
  * it, and this one continues from there. Each test has keys that no other one uses.
  */
+@ParameterizedClass(name = "format {0}")
+@MethodSource("io.bowline.redis.ReleasedKeys#versions")
 final class ReleasedKeysIT {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   private static RedisAccess redis;
 
+  private final int version;
+
+  ReleasedKeysIT(int version) {
+    this.version = version;
+  }
+
   @BeforeAll
-  static void restore() throws IOException {
+  static void connect() {
     redis = RedisAccess.connect(Servers.redis().address());
+  }
+
+  @BeforeParameterizedClassInvocation
+  static void restore(int version) throws IOException {
     try (ReleasedKeys keys = new ReleasedKeys()) {
-      keys.restore(redis, ReleasedKeys.FIRST);
+      keys.restore(redis, version);
     }
   }
 
@@ -58,7 +73,7 @@ final class ReleasedKeysIT {
     assertEquals(new Answer.Done(), store.claim(handled("done/1")));
     Duration left = assertInstanceOf(Answer.Busy.class, store.claim(handled("at-work"))).left();
     assertTrue(left.compareTo(Duration.ofDays(365)) > 0, left::toString);
-    assertTrue(store.done(new Claim(handled("at-work"), ReleasedKeys.TOKEN)));
+    assertTrue(store.done(new Claim(handled("at-work"), ReleasedKeys.claimToken(version))));
     assertEquals(new Answer.Done(), store.claim(handled("at-work")));
   }
 

@@ -86,7 +86,7 @@ final class ReleasedKeysWriter {
       storeLeases(redis);
       String commands = keys.commands();
       Path folder = Files.createDirectories(Path.of("target", "released"));
-      Files.writeString(folder.resolve(ReleasedKeys.FIRST), commands);
+      Files.writeString(folder.resolve(ReleasedKeys.file(ReleasedKeys.NEWEST)), commands);
       assertTrue(commands.contains("bowline:workers:released"), commands);
     }
   }
