@@ -11,7 +11,7 @@
 
   <artifactId>bowline-compatibility</artifactId>
   <name>Bowline compatibility</name>
-  <description>Tests that programs written against the released version keep working</description>
+  <description>Tests that programs written against a released version keep working</description>
 
   <dependencies>
     <dependency>
@@ -64,6 +64,46 @@
       <groupId>io.bowline</groupId>
       <artifactId>bowline-store-zookeeper</artifactId>
       <scope>test</scope>
+    </dependency>
+    <!-- Built first, because their classes are compared; not on the class path. -->
+    <dependency>
+      <groupId>io.bowline</groupId>
+      <artifactId>bowline-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.bowline</groupId>
+      <artifactId>bowline-server-kafka</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.bowline</groupId>
+      <artifactId>bowline-server-rocketmq</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>com.github.siom79.japicmp</groupId>

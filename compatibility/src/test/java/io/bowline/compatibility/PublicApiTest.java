@@ -2,6 +2,7 @@
 package io.bowline.compatibility;
 
 import static java.util.stream.Collectors.joining;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
@@ -16,43 +17,54 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Programs written against the released classes compile and link with today's. */
+/** Programs written against the classes of any release compile and link with today's. */
 final class PublicApiTest {
-  /** Modules that were parts of others then; who depends on those still gets them. */
+  /** Modules that were once parts of others, which still depend on them. */
   private static final Map<String, String> SPLIT_OFF = Map.of("testkit", "transport-memory");
 
   private static final String EXCEPTIONS = "compatibility/src/test/resources/api-exceptions.txt";
 
-  private static List<ApiChange> changes = List.of();
+  private static Map<ReleasedJars, List<ApiChange>> changes = Map.of();
   private static List<String> exceptions = List.of();
 
   @BeforeAll
   static void compare(@TempDir Path folder) throws IOException {
-    ReleasedJars released = ReleasedJars.given();
-    changes =
-        ReleasedJars.MODULES.stream()
-            .flatMap(module -> changes(released, module, folder.resolve(module + ".jar")))
-            .toList();
+    changes = new LinkedHashMap<>();
+    for (ReleasedJars released : ReleasedJars.given()) {
+      changes.put(
+          released,
+          released.modules().stream()
+              .flatMap(module -> changes(released, module, folder))
+              .toList());
+    }
     exceptions =
         Files.readAllLines(ReleasedJars.ROOT.resolve(EXCEPTIONS)).stream()
             .filter(line -> !line.isBlank() && !line.startsWith("#"))
             .toList();
   }
 
-  private static Stream<ApiChange> changes(ReleasedJars released, String module, Path jar) {
-    pack(module, jar);
+  private static Stream<ApiChange> changes(ReleasedJars released, String module, Path folder) {
+    Path jar = folder.resolve(released + "-" + released.of(module).getFileName());
+    pack(released, module, jar);
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
     options.setClassPathMode(ClassPathMode.TWO_SEPARATE_CLASSPATHS);
     // All else, and all of today's, is on the class path of this test.
     options.setOldClassPath(released.all());
+    // The starter gets Spring from the application, so it is the same on both sides.
+    options
+        .getIgnoreMissingClasses()
+        .setIgnoreMissingClassRegularExpression(
+            List.of(Pattern.compile("org\\.springframework\\..*")));
     List<JApiClass> classes =
         new JarArchiveComparator(options)
             .compare(
@@ -62,11 +74,12 @@ final class PublicApiTest {
   }
 
   /** Maven makes a module's jar only after its tests, but its classes before. */
-  private static void pack(String module, Path jar) {
+  private static void pack(ReleasedJars released, String module, Path jar) {
     List<String> arguments = new ArrayList<>(List.of("cf", jar.toString()));
     arguments.addAll(List.of("-C", classes(module), "."));
-    if (SPLIT_OFF.containsKey(module)) {
-      arguments.addAll(List.of("-C", classes(SPLIT_OFF.get(module)), "io"));
+    String part = SPLIT_OFF.get(module);
+    if (part != null && !released.modules().contains(part)) {
+      arguments.addAll(List.of("-C", classes(part), "io"));
     }
     PrintWriter errors = new PrintWriter(new StringWriter());
     ToolProvider tool = ToolProvider.findFirst("jar").orElseThrow();
@@ -87,8 +100,14 @@ final class PublicApiTest {
 
   @Test
   void programsWrittenForTheReleaseCompileAndLink() {
+    assertAll(
+        changes.entrySet().stream()
+            .map(release -> () -> assertExcused(release.getKey(), release.getValue())));
+  }
+
+  private static void assertExcused(ReleasedJars released, List<ApiChange> found) {
     List<ApiChange> breaking =
-        changes.stream()
+        found.stream()
             .filter(change -> exceptions.stream().noneMatch(one -> excuses(one, change)))
             .toList();
     if (!breaking.isEmpty()) {
@@ -98,19 +117,20 @@ final class PublicApiTest {
               .collect(
                   joining(
                       "\n",
-                      breaking.size() + " changes break programs written for the release:\n",
-                      "\nWhat can affect nobody gets a line with the reason in " + EXCEPTIONS)));
+                      breaking.size() + " changes break programs written for " + released + ":\n",
+                      "\nA change that cannot affect a program needs a line in " + EXCEPTIONS)));
     }
   }
 
   @Test
   void eachExceptionHasAReasonAndIsNeeded() {
+    List<ApiChange> all = changes.values().stream().flatMap(List::stream).toList();
     List<String> wrong =
         exceptions.stream()
             .filter(
                 one ->
                     !one.matches(".+ \\| .+")
-                        || changes.stream().noneMatch(change -> excuses(one, change)))
+                        || all.stream().noneMatch(change -> excuses(one, change)))
             .toList();
     assertEquals(List.of(), wrong, "Exceptions without a reason, or that match no change: remove");
   }

@@ -4,6 +4,8 @@ package io.bowline.compatibility;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -11,34 +13,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
-/** The jars that {@code scripts/released} built, one for each published module. */
-final class ReleasedJars {
-  static final List<String> MODULES =
-      List.of(
-          "core",
-          "codec-jackson",
-          "transport-kafka",
-          "transport-rabbitmq",
-          "transport-rocketmq",
-          "store-jdbc",
-          "store-redis",
-          "store-zookeeper",
-          "testkit",
-          "cli");
-
+/**
+ * The jars that {@code scripts/released} built of one released commit.
+ *
+ * @param commit its first seven digits
+ * @param modules the folders of the modules that it published
+ */
+record ReleasedJars(String commit, List<String> modules, Path folder) {
   /** The repository. */
   static final Path ROOT = Path.of(System.getProperty("bowline.root", "..")).toAbsolutePath();
 
-  private final Path folder;
-
-  private ReleasedJars(Path folder) {
-    this.folder = folder;
-  }
-
-  /** Skips the test that asks if there are none. */
-  static ReleasedJars given() {
-    String folder = System.getProperty("bowline.released", "");
-    if (folder.isEmpty()) {
+  /** Those of each commit in {@code releases.txt}. Skips the calling test if there are none. */
+  static List<ReleasedJars> given() throws IOException {
+    String cache = System.getProperty("bowline.released", "");
+    if (cache.isEmpty()) {
       String reason =
           "SKIPPED: no released jars to compare with; run scripts/released, and give Maven the"
               + " folder that it prints by -Dbowline.released=";
@@ -46,15 +34,24 @@ final class ReleasedJars {
       LoggerFactory.getLogger(ReleasedJars.class).warn(reason);
       abort(reason);
     }
-    return new ReleasedJars(Path.of(folder));
+    return Files.readAllLines(ROOT.resolve("compatibility/releases.txt")).stream()
+        .filter(line -> !line.isBlank() && !line.startsWith("#"))
+        .map(line -> parse(List.of(line.split(" +")), cache))
+        .toList();
+  }
+
+  private static ReleasedJars parse(List<String> words, String cache) {
+    String commit = words.get(0).substring(0, 7);
+    return new ReleasedJars(
+        commit, words.subList(1, words.size()), Path.of(cache, "released-" + commit));
   }
 
   Path of(String module) {
-    return folder.resolve(module + ".jar");
+    return folder.resolve(module.replace('/', '-') + ".jar");
   }
 
   List<String> all() {
-    return MODULES.stream().map(module -> of(module).toString()).toList();
+    return modules.stream().map(module -> of(module).toString()).toList();
   }
 
   /** The class path of this test with these jars in the place of today's classes. */
@@ -66,5 +63,10 @@ final class ReleasedJars {
                     !Path.of(entry).startsWith(ROOT)
                         || Path.of(entry).startsWith(ROOT.resolve("compatibility")));
     return Stream.concat(all().stream(), others).collect(Collectors.joining(File.pathSeparator));
+  }
+
+  @Override
+  public String toString() {
+    return commit;
   }
 }

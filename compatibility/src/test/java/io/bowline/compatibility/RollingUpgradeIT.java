@@ -26,11 +26,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Services on the released classes are replaced by services on today's, one after the other, while
- * both write to one outbox, relay it, read as one group and take one lock.
+ * Services on the classes of a release are replaced by services on today's, one after the other,
+ * while both write to one outbox, relay it, read as one group and take one lock.
  */
 @Tag("long")
 final class RollingUpgradeIT {
@@ -51,7 +52,6 @@ final class RollingUpgradeIT {
   /** How many messages a new service handles before the next one comes. */
   private static final int PROGRESS = 50;
 
-  private final ReleasedJars released = ReleasedJars.given();
   private final BrokerServer broker = Servers.kafka();
   private final BrokerServer server = LocalPostgres.startNew();
   private final Connection database = DriverManager.getConnection(server.address());
@@ -67,14 +67,16 @@ final class RollingUpgradeIT {
     server.close();
   }
 
-  @Test
-  void nothingIsLostRepeatedOrOutOfOrder() throws Exception {
-    prepare();
+  @ParameterizedTest(name = "from {0}")
+  @MethodSource("io.bowline.compatibility.ReleasedJars#given")
+  void nothingIsLostRepeatedOrOutOfOrder(ReleasedJars released) throws Exception {
+    String topic = "upgrade-from-" + released;
+    prepare(topic);
     String before = released.classPath();
     String today = System.getProperty("java.class.path");
     for (String classPath : List.of(before, before, today, today)) {
       String name = "service-" + started.size();
-      running.add(start(classPath, name));
+      running.add(start(classPath, topic, name));
       String handled = "select count(*) from effects where service = '" + name + "'";
       Patience.until(name + " takes part", () -> ask(handled) > PROGRESS);
       if (running.size() > 2) {
@@ -93,10 +95,9 @@ final class RollingUpgradeIT {
     check();
   }
 
-  private void prepare() throws SQLException {
+  private void prepare(String topic) throws SQLException {
     try (Bowline bowline = Patience.connect(broker.address())) {
-      TopicSpec topic = TopicSpec.of(UpgradedService.TOPIC).lanes(4);
-      bowline.admin().ensure(topic.groups(UpgradedService.GROUP));
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(4).groups(UpgradedService.group(topic)));
     }
     String columns = " (place bigserial, message_key text, number int, service text)";
     try (Statement statement = database.createStatement()) {
@@ -107,9 +108,9 @@ final class RollingUpgradeIT {
     }
   }
 
-  private Process start(String classPath, String name) throws IOException {
-    Path folder = Files.createDirectories(Path.of("target", "upgrade"));
-    List<String> arguments = List.of(broker.address(), server.address(), name);
+  private Process start(String classPath, String topic, String name) throws IOException {
+    Path folder = Files.createDirectories(Path.of("target", "upgrade", topic));
+    List<String> arguments = List.of(broker.address(), server.address(), topic, name);
     JavaCommand java =
         JavaCommand.of(classPath, UpgradedService.class.getName(), arguments).maxHeap("256m");
     Process service =

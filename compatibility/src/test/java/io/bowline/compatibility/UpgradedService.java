@@ -28,26 +28,30 @@ import javax.sql.DataSource;
  * under a lock. A byte on its standard input ends its writing, and the end of the input all of it.
  */
 final class UpgradedService {
-  static final String TOPIC = "upgrade";
-  static final String GROUP = "service";
   private static final int KEYS = 20;
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
   private final DataSource database;
+  private final String topic;
   private final String name;
   private final CountDownLatch writingEnds = new CountDownLatch(1);
   private final CountDownLatch serviceEnds = new CountDownLatch(1);
 
-  private UpgradedService(DataSource database, String name) {
+  private UpgradedService(DataSource database, String topic, String name) {
     this.database = database;
+    this.topic = topic;
     this.name = name;
   }
 
-  /** Arguments: the address of the broker, that of the database, and a name. */
+  static String group(String topic) {
+    return topic + "-service";
+  }
+
+  /** Arguments: the address of the broker, that of the database, the topic, and a name. */
   public static void main(String[] args) throws Exception {
     try (HikariDataSource database = new HikariDataSource()) {
       database.setJdbcUrl(args[1]);
-      new UpgradedService(database, args[2]).serve(args[0]);
+      new UpgradedService(database, args[2], args[3]).serve(args[0]);
     }
     // Some clients take long to end, and nobody waits for them.
     Runtime.getRuntime().halt(0);
@@ -55,14 +59,14 @@ final class UpgradedService {
 
   private void serve(String broker) throws Exception {
     JdbcSchema.of(database).create();
-    JdbcOutbox outbox = JdbcOutbox.in(database, TOPIC);
+    JdbcOutbox outbox = JdbcOutbox.in(database, topic);
     try (Bowline bowline = Bowline.at(broker).connectTimeout(LONGEST_WAIT).connect();
-        LeasedLocks locks = LeasedLocks.in(JdbcLockLeases.in(database, TOPIC));
-        JdbcInbox inbox = JdbcInbox.in(database, GROUP).open();
-        OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer(TOPIC)).start();
+        LeasedLocks locks = LeasedLocks.in(JdbcLockLeases.in(database, topic));
+        JdbcInbox inbox = JdbcInbox.in(database, group(topic)).open();
+        OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer(topic)).start();
         ReliableConsumer consumer =
             bowline
-                .consumer(TOPIC, GROUP)
+                .consumer(topic, group(topic))
                 .start(
                     inbox.handler(
                         (message, connection) ->
@@ -102,7 +106,7 @@ final class UpgradedService {
     outbox.inTransaction(
         connection -> {
           insert(connection, "insert into sent (message_key, number, service)", key, number);
-          return outbox.append(connection, Message.to(TOPIC).key(key).text("" + number));
+          return outbox.append(connection, Message.to(topic).key(key).text("" + number));
         });
   }
 

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.compatibility;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.TreeSet;
+import javassist.bytecode.ClassFile;
+import javassist.bytecode.MethodInfo;
+import javassist.bytecode.MethodParametersAttribute;
+import javassist.bytecode.ParameterAnnotationsAttribute;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Configuration files written for a released starter keep their meaning. */
+final class StarterPropertiesTest {
+  private static final String MODULE = "spring-boot";
+  private static final String METADATA = "META-INF/spring-configuration-metadata.json";
+  private static final String TOPIC = "io/bowline/spring/BowlineProperties$Topic.class";
+
+  @Test
+  void propertiesKeepTheirNamesTypesAndDefaults() throws IOException {
+    for (ReleasedJars released : ReleasedJars.given()) {
+      if (released.modules().contains(MODULE)) {
+        try (FileSystem jar = FileSystems.newFileSystem(released.of(MODULE))) {
+          Set<String> gone = properties(jar.getPath("/"));
+          gone.removeAll(properties(ReleasedJars.ROOT.resolve(MODULE).resolve("target/classes")));
+          assertEquals(Set.of(), gone, "Restore these properties of " + released);
+        }
+      }
+    }
+  }
+
+  private static Set<String> properties(Path classes) throws IOException {
+    JsonNode metadata = new JsonMapper().readTree(Files.readString(classes.resolve(METADATA)));
+    Set<String> lines = new TreeSet<>();
+    for (JsonNode property : metadata.path("properties")) {
+      lines.add(
+          "%s: %s, default %s"
+              .formatted(
+                  property.path("name").asString(),
+                  property.path("type").asString(),
+                  property.get("defaultValue")));
+    }
+    assertFalse(lines.isEmpty(), () -> "No properties in " + classes.toUri());
+    lines.addAll(ofTopics(classes.resolve(TOPIC)));
+    return lines;
+  }
+
+  /** The metadata omits the properties of list elements, so they are read from the constructor. */
+  private static Set<String> ofTopics(Path file) throws IOException {
+    ClassFile type;
+    try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
+      type = new ClassFile(in);
+    }
+    Set<String> lines = new TreeSet<>();
+    for (MethodInfo method : type.getMethods()) {
+      if (method.isConstructor()
+          && method.getAttribute(ParameterAnnotationsAttribute.visibleTag)
+              instanceof ParameterAnnotationsAttribute defaults) {
+        var names = (MethodParametersAttribute) method.getAttribute(MethodParametersAttribute.tag);
+        for (int i = 0; i < names.size(); i++) {
+          String annotations = Arrays.toString(defaults.getAnnotations()[i]);
+          lines.add("bowline.topics[]." + names.parameterName(i) + ": " + annotations);
+        }
+      }
+    }
+    return lines;
+  }
+}
