@@ -10,7 +10,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files of epochs as commit 8379868 wrote them (format version 1), which users keep. */
+/** Files of epochs as commits 8379868 and 144c076c wrote them (format version 1). */
 final class ReleasedEpochsTest {
   @TempDir private Path folder;
 

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Exchanges and queues as commit 8379868 declared them (format version 1), declared here by a plain
- * client, and used as they are. RabbitMQ refuses to declare a queue again with other arguments, so
- * users keep theirs for ever.
+ * Exchanges and queues as commits 8379868 and 144c076c declared them (format version 1), declared
+ * here by a plain client, and used as they are. RabbitMQ refuses to declare a queue again with
+ * other arguments, so users keep theirs for ever.
  *
  * <p>These declarations are never changed. When the transport declares something otherwise, a test
  * of the same kind is added for the new format, from what {@code rabbitmqctl list_exchanges name

@@ -27,8 +27,9 @@ import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfi
 import org.junit.jupiter.api.Test;
 
 /**
- * A topic with its record of lanes and its group as commit 8379868 made them (format version 1),
- * made here by RocketMQ's own tools, and used as they are.
+ * A topic with its record of lanes and its group as released versions made them, made here by
+ * RocketMQ's own tools, and used as they are. Commit 8379868 recorded the lanes at the name server;
+ * 144c076c also in the topic's system flags. Their groups and messages are the same.
  *
  * <p>These calls are never changed. When the transport records something otherwise, a test of the
  * same kind is added for the new format, from what {@code mqadmin getKvConfig}, {@code topicRoute}
@@ -37,19 +38,23 @@ import org.junit.jupiter.api.Test;
 final class ReleasedRocketTopicIT {
   private static final BrokerAddress ADDRESS = BrokerAddress.parse(Servers.rocketmq().address());
   private static final int LANES = 5;
+  private static final int FLAGS_OF_144C076C = 0x42000500;
 
   private final String id = UUID.randomUUID().toString();
   private final String topic = "released." + id;
   private final String group = "billing." + id;
 
-  private void make() throws Exception {
+  private void make(int flags, boolean atNameServer) throws Exception {
     try (Operator operator = new Operator(Servers.rocketmq().address())) {
-      operator.tools.createAndUpdateKvConfig("BOWLINE_LANES", "released--" + id, "5");
+      if (atNameServer) {
+        operator.tools.createAndUpdateKvConfig("BOWLINE_LANES", "released--" + id, "5");
+      }
 
       TopicConfig queues = new TopicConfig("released--" + id);
       queues.setReadQueueNums(8);
       queues.setWriteQueueNums(8);
       queues.setOrder(true);
+      queues.setTopicSysFlag(flags);
       queues.setAttributes(Map.of("+message.type", "FIFO"));
       operator.tools.createAndUpdateTopicConfig(operator.master, queues);
 
@@ -61,7 +66,9 @@ final class ReleasedRocketTopicIT {
     }
   }
 
-  /** As a sender of that commit writes a message with a key, an empty header and an empty body. */
+  /**
+   * As a sender of those commits writes a message with a key, an empty header and an empty body.
+   */
   private void sendAsThen() throws Exception {
     ClientServiceProvider client = ClientServiceProvider.loadService();
     ClientConfiguration configuration =
@@ -88,16 +95,32 @@ final class ReleasedRocketTopicIT {
     }
   }
 
+  private static Transport open() {
+    return new RocketTransportProvider()
+        .open(TransportConfig.of(ADDRESS).connectTimeout(Patience.connect()));
+  }
+
+  private void assertPresent(Transport transport) {
+    Provisioning found = transport.admin().ensure(TopicSpec.of(topic).lanes(LANES).groups(group));
+    assertEquals(3, found.parts().size(), found::toString); // lanes, kind and group
+    assertEquals(found.parts(), found.parts(Part.State.PRESENT));
+    assertEquals(LANES, transport.lanes(topic));
+  }
+
+  @Test
+  void lanesInTheFlagsAreReadAfterTheNameServerLostItsRecord() throws Exception {
+    make(FLAGS_OF_144C076C, false);
+    try (Transport transport = open()) {
+      assertEquals(LANES, transport.lanes(topic));
+      assertPresent(transport);
+    }
+  }
+
   @Test
   void aTopicWithItsLanesAndItsGroupIsUsedAsItIs() throws Exception {
-    make();
-    try (Transport transport =
-        new RocketTransportProvider()
-            .open(TransportConfig.of(ADDRESS).connectTimeout(Patience.connect()))) {
-      Provisioning found = transport.admin().ensure(TopicSpec.of(topic).lanes(LANES).groups(group));
-      assertEquals(3, found.parts().size(), found::toString); // lanes, kind and group
-      assertEquals(found.parts(), found.parts(Part.State.PRESENT));
-      assertEquals(LANES, transport.lanes(topic));
+    make(0, true);
+    try (Transport transport = open()) {
+      assertPresent(transport);
 
       sendAsThen();
       transport
