@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -26,6 +27,7 @@ import org.slf4j.LoggerFactory;
  * and loses answers: no id is drawn twice, as long as the store forgets nothing.
  */
 @ExtendWith(Seed.class)
+@Isolated("sets log levels")
 class WorkerHistoriesTest {
   private static final int HISTORIES = Boolean.getBoolean("bowline.long") ? 20_000 : 500;
   private static final Duration LENGTH = Duration.ofSeconds(30);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
@@ -26,6 +27,7 @@ import org.slf4j.LoggerFactory;
  * -Dbowline.seed=… -Dbowline.seeds=1} replays one and logs all its events.
  */
 @ExtendWith(Seed.class)
+@Isolated("sets log levels")
 final class SimulationTest {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
 
