@@ -17,10 +17,14 @@ final class GapPropertiesTest {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
   private static final int SIZES = 5;
 
+  private static final long[] FOUND = {
+    14_377_805_045_407L, // without a store: a late duplicate, and a late send that ended as UNKNOWN
+  };
+
   private static void worlds(Kind kind, int histories) {
     for (int size = 0; size < SIZES; size++) {
       int steps = 16 << (2 * size);
-      for (long seed : Seed.series(histories / SIZES)) {
+      for (long seed : Seed.series(histories / SIZES, FOUND)) {
         GapWorld played = new GapWorld(new Random(seed), kind);
         try {
           played.play(steps);

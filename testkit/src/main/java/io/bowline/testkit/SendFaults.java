@@ -21,6 +21,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests producers while the broker and the network fail: Bowline's own producer with the transport
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.Test;
  * the longest test has {@value #LONG_FAULTS} faults in {@value #LONG_SENDS} sends instead of
  * {@value #FAULTS} in {@value #SENDS}.
  */
+@ExtendWith(Seed.class)
 public abstract class SendFaults extends FaultStage {
   private static final int LONG_FAULTS = 20;
   private static final int LONG_SENDS = 100_000;
@@ -57,6 +59,10 @@ public abstract class SendFaults extends FaultStage {
 
   /** Few enough keys that several messages of each are in flight at once. */
   private static final int FEW_KEYS = 20;
+
+  private static final long[] FOUND = {
+    35_701_047_190_119L, // on Kafka: the broker is killed twice in a row
+  };
 
   /** For subclasses. */
   protected SendFaults() {}
@@ -90,6 +96,10 @@ public abstract class SendFaults extends FaultStage {
   }
 
   private SendStory story(Order order, Duration deadline) {
+    return story(order, deadline, seed());
+  }
+
+  private SendStory story(Order order, Duration deadline, long seed) {
     printSeed();
     Place place = scene().place(LANES);
     TransportConfig config = throughProxy().confirmTimeout(confirm(order));
@@ -108,7 +118,7 @@ public abstract class SendFaults extends FaultStage {
         scene(),
         place,
         producer(builder.open()),
-        new Keys(keys, seed(), several ? Order.PIPELINED : Order.STRICT));
+        new Keys(keys, seed, several ? Order.PIPELINED : Order.STRICT));
   }
 
   private void check(SendStory story) {
@@ -271,16 +281,18 @@ public abstract class SendFaults extends FaultStage {
 
   @Test
   final void manyFaultsInARowCostNoOutcome() {
-    manyFaults(Order.STRICT);
+    for (long seed : Seed.series(1, FOUND)) {
+      manyFaults(Order.STRICT, seed);
+    }
   }
 
   @Test
   final void manyFaultsInARowKeepPipelinedOrder() {
-    manyFaults(Order.PIPELINED);
+    manyFaults(Order.PIPELINED, seed());
   }
 
-  private void manyFaults(Order order) {
-    boolean longer = isLong();
+  private void manyFaults(Order order, long seed) {
+    boolean longer = isLong() && seed == seed();
     int faults = longer ? LONG_FAULTS : FAULTS;
     int sends = longer ? LONG_SENDS : SENDS;
     List<FaultKind> kinds =
@@ -288,8 +300,8 @@ public abstract class SendFaults extends FaultStage {
             .filter(kind -> fixture().fault(kind).isPresent())
             .toList();
     Assumptions.assumeFalse(kinds.isEmpty(), "nothing of this broker can be broken");
-    Random random = new Random(seed());
-    SendStory story = story(order);
+    Random random = new Random(seed);
+    SendStory story = story(order, fixture().patience().multipliedBy(2), seed);
     story.begin(sends, pace(longer ? LONG_PACE : PACE));
     int share = sends / (faults + 1);
     for (int i = 0; i < faults; i++) {
@@ -302,7 +314,7 @@ public abstract class SendFaults extends FaultStage {
     story.awaitEnded(fixture().patience().multipliedBy(3));
     check(story);
     System.out.printf(
-        "[bowline] %s, seed %d: %s%n", getClass().getSimpleName(), seed(), story.ledger());
+        "[bowline] %s, seed %d: %s%n", getClass().getSimpleName(), seed, story.ledger());
     int confirmed = story.ledger().count(Outcome.CONFIRMED);
     assertTrue(confirmed > sends / 2, "only " + confirmed + " of " + sends + " were confirmed");
   }
