@@ -53,6 +53,16 @@ final class SourceRulesTest {
   }
 
   @Test
+  void randomTestsCanBeRepeated() {
+    holds(SeedRules::chance);
+  }
+
+  @Test
+  void randomTestsShowTheirSeed() {
+    holds(SeedRules::reporting);
+  }
+
+  @Test
   void nothingPrintsStackTraces() {
     holds(CallRules::stackTraces);
   }
