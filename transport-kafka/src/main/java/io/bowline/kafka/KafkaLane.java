@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * confirmed; likewise after {@link #IDLE_NANOS} without a message, because brokers forget idle
  * producers.
  *
+ * <p>A topic that is created again forgets all producers, and the client retries into it without a
+ * callback. So batches in flight at that time can be reordered, and no gate here could be shut in
+ * time.
+ *
  * <p>Thread-safe. Sends are queued without a lock and leave from the front.
  */
 final class KafkaLane {

@@ -136,7 +136,7 @@ final class KafkaSend implements Callback {
     ProducerInstance instance = lane.instance();
     boolean last = ends && instance.retire(seen);
     if (ends && moment != Moment.HANDING_OVER) {
-      // On the client's own thread, which sends nothing more from here on.
+      // On the client's own thread, which takes no further batch from its buffer.
       instance.stop();
     } else if (seen instanceof BufferExhaustedException) {
       instance.bufferFull();

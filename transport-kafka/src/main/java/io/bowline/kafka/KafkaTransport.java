@@ -195,7 +195,8 @@ final class KafkaTransport implements Transport {
    * producer and partition in their order. Three cases need more: {@link KafkaLane} covers a
    * producer that the broker does not know yet; {@link KafkaSend} ends a producer that gave up a
    * message and may store later ones; and {@link KafkaSender} opens a new producer only after all
-   * sends of the old one have a result.
+   * sends of the old one have a result. The exception is a topic that is deleted and created again
+   * under sends in flight: see {@link KafkaLane}.
    */
   @Override
   public boolean keepsStrictOrder() {

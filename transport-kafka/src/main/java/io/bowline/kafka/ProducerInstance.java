@@ -213,7 +213,9 @@ final class ProducerInstance {
 
   /**
    * Closes the client without waiting for the broker. Waits for the client's thread unless called
-   * by it, in which case nothing is sent after the callback has returned.
+   * by it. That thread then still sends the batches that it has taken from its buffer, at most one
+   * for each partition, even one that it has just reported as expired. They keep their sequence
+   * numbers, so they overtake nothing, and their sends are UNKNOWN.
    */
   void stop() {
     try {
