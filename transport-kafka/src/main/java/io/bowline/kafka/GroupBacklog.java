@@ -17,9 +17,12 @@ import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.jspecify.annotations.Nullable;
 
@@ -47,10 +50,12 @@ final class GroupBacklog {
   }
 
   /** Reads the end offsets last, so that messages committed meanwhile are not counted. */
-  Backlog count(int partitions) {
-    Map<TopicPartition, OffsetAndMetadata> committed = committed();
+  Backlog count(TopicDescription described) {
+    int partitions = described.partitions().size();
+    Map<TopicPartition, OffsetAndMetadata> committed = committedFor(described);
     Map<TopicPartition, ListOffsetsResultInfo> first = offsets(partitions, OffsetSpec::earliest);
     Map<TopicPartition, ListOffsetsResultInfo> last = offsets(partitions, OffsetSpec::latest);
+    dropThoseAhead(committed, last);
     Map<TopicPartition, ListOffsetsResultInfo> stable =
         offsets(partitions, OffsetSpec::latest, IsolationLevel.READ_COMMITTED);
     Map<Integer, Long> lanes = new HashMap<>();
@@ -86,6 +91,27 @@ final class GroupBacklog {
         tried("Looking up the commits"));
   }
 
+  /** The commits, except those for a deleted topic of the same name, which members ignore. */
+  private Map<TopicPartition, OffsetAndMetadata> committedFor(TopicDescription described) {
+    KafkaFuture<String> asked = admin.describeCluster().clusterId();
+    Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>(committed());
+    String cluster = KafkaAnswers.await(asked, left(), tried("Looking up the cluster"));
+    Uuid id = described.topicId();
+    commits.values().removeIf(each -> each == null || TopicWatch.isOfAnother(each, id, cluster));
+    return commits;
+  }
+
+  private static void dropThoseAhead(
+      Map<TopicPartition, OffsetAndMetadata> commits,
+      Map<TopicPartition, ListOffsetsResultInfo> last) {
+    last.forEach(
+        (partition, end) ->
+            commits.computeIfPresent(
+                partition,
+                (same, commit) ->
+                    StartPositions.isAhead(commit, end.leaderEpoch()) ? null : commit));
+  }
+
   /** Whether the group has commits or members. */
   boolean isKnown() {
     if (!committed().isEmpty()) {
@@ -108,13 +134,15 @@ final class GroupBacklog {
   }
 
   /** Whether any of the older messages is unread. */
-  boolean isOlder(int partitions, Duration time) {
+  boolean isOlder(TopicDescription described, Duration time) {
+    int partitions = described.partitions().size();
     long since = System.currentTimeMillis() - time.toMillis();
-    Map<TopicPartition, OffsetAndMetadata> committed = committed();
+    Map<TopicPartition, OffsetAndMetadata> committed = committedFor(described);
     Map<TopicPartition, ListOffsetsResultInfo> first = offsets(partitions, OffsetSpec::earliest);
     Map<TopicPartition, ListOffsetsResultInfo> younger =
         offsets(partitions, () -> OffsetSpec.forTimestamp(since));
     Map<TopicPartition, ListOffsetsResultInfo> last = offsets(partitions, OffsetSpec::latest);
+    dropThoseAhead(committed, last);
     return last.entrySet().stream()
         .anyMatch(
             each -> {

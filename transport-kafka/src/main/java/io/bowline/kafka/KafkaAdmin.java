@@ -53,7 +53,7 @@ final class KafkaAdmin implements BrokerAdmin {
   @Override
   public Backlog backlog(String topic, String group) {
     GroupBacklog question = new GroupBacklog(admin, topic, group, patience);
-    return question.count(partitions(topic));
+    return question.count(described(topic));
   }
 
   /** Kafka has a group as long as it has members or commits. */
@@ -69,7 +69,7 @@ final class KafkaAdmin implements BrokerAdmin {
   @Override
   public Fact<Boolean> unreadFor(String topic, String group, Duration time) {
     GroupBacklog question = new GroupBacklog(admin, topic, group, patience);
-    return Fact.of(question.isOlder(partitions(topic), time));
+    return Fact.of(question.isOlder(described(topic), time));
   }
 
   @Override

@@ -190,7 +190,7 @@ final class StartPositions {
     if (log == null) {
       return Optional.empty();
     }
-    if (commit != null && !watch.isOfAnother(commit) && !isAhead(commit, log)) {
+    if (commit != null && !watch.isOfAnother(commit) && !isAhead(commit, log.leaderEpoch())) {
       return Optional.of(new Start(lane, commit, Kind.COMMITTED, null));
     }
     if (commit != null && ++state.contradictions < TopicWatch.PROOF) {
@@ -204,8 +204,8 @@ final class StartPositions {
   }
 
   /** The leader epoch of a partition never decreases, so such a commit is for another one. */
-  private static boolean isAhead(OffsetAndMetadata commit, LaneLookup.Log log) {
-    return commit.leaderEpoch().orElse(0) > log.leaderEpoch().orElse(Integer.MAX_VALUE);
+  static boolean isAhead(OffsetAndMetadata commit, Optional<Integer> leaderEpoch) {
+    return commit.leaderEpoch().orElse(0) > leaderEpoch.orElse(Integer.MAX_VALUE);
   }
 
   /**

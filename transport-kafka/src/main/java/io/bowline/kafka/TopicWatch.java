@@ -152,6 +152,10 @@ final class TopicWatch {
 
   /** The metadata of a commit for a topic of this id. */
   String commit(Uuid read) {
+    return commit(read, cluster);
+  }
+
+  private static String commit(Uuid read, String cluster) {
     return COMMIT + read + "@" + cluster;
   }
 
@@ -162,12 +166,17 @@ final class TopicWatch {
 
   /** Whether a commit was made for a topic of the same name that was deleted since. */
   boolean isOfAnother(OffsetAndMetadata committed) {
+    return isOfAnother(committed, id, cluster);
+  }
+
+  /** The same for the topic of this id in this cluster. */
+  static boolean isOfAnother(OffsetAndMetadata committed, Uuid id, String cluster) {
     String metadata = committed.metadata();
     return metadata != null
         && metadata.startsWith(COMMIT)
         && metadata.endsWith("@" + cluster)
-        && !metadata.equals(commit(id))
-        && !metadata.equals(commit(Uuid.ZERO_UUID))
+        && !metadata.equals(commit(id, cluster))
+        && !metadata.equals(commit(Uuid.ZERO_UUID, cluster))
         && !id.equals(Uuid.ZERO_UUID);
   }
 

@@ -133,6 +133,27 @@ final class KafkaClusterIT {
     assertTrue(!verdicts.contains(Verdict.REFUSED), "refused: " + verdicts);
   }
 
+  /** The commit of "old" has a leader epoch that the new topic does not reach. */
+  @Test
+  @Tag("long")
+  void aTopicCreatedAgainAfterALeaderChangeIsReadByARunningMember() {
+    int leader = partitions().get(0).leader().id();
+    cluster.kill(leader);
+    cluster.start(leader);
+    PlainKafka.await(() -> inSync() == LANES * LocalKafkaCluster.NODES);
+    kafka.store(topic, 0, "old");
+    try (Member member = new Member(transport, topic, topic + "-g")) {
+      member.receive("old");
+      member.acceptAll();
+      kafka.delete(topic);
+      transport.admin().ensure(TopicSpec.of(topic).lanes(LANES));
+      kafka.store(topic, 0, "x", "y");
+      member.receive("x", "y");
+      member.pollUntil(() -> member.losses.size() >= LANES);
+      assertEquals(List.of("0 DELETION 0", "1 DELETION 0", "2 DELETION 0"), member.missed());
+    }
+  }
+
   private List<TopicPartitionInfo> partitions() {
     Map<String, TopicDescription> all =
         PlainKafka.get(kafka.admin.describeTopics(List.of(topic)).allTopicNames());

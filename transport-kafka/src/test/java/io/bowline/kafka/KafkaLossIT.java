@@ -246,6 +246,18 @@ class KafkaLossIT {
   }
 
   @Test
+  void theBacklogIgnoresTheCommitsThatMembersIgnore() {
+    create(1);
+    OffsetAndMetadata old = process("a");
+    createAgain(1);
+    kafka.store(topic, 0, "x");
+    for (OffsetAndMetadata stale : List.of(old, new OffsetAndMetadata(1, Optional.of(5), ""))) {
+      commit(stale);
+      assertEquals(1, transport.admin().backlog(topic, group).messages(), stale::toString);
+    }
+  }
+
+  @Test
   void aPlainClientsCommitIsContinued() {
     create(1);
     kafka.store(topic, 0, "x", "y");
