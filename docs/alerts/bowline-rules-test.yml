@@ -80,6 +80,8 @@ tests:
         values: '2x60'
       - series: 'bowline_consumer_stamps_garbled_total{instance="a",group="billing",topic="orders"}'
         values: '1x60'
+      - series: 'bowline_consumer_stamps_mismatched_total{instance="a",group="billing",topic="orders"}'
+        values: '1x60'
       - series: 'bowline_connection_lost_total{instance="a",broker="kafka",connection="publishing"}'
         values: '1x30 2x30'
       - series: 'bowline_connection_restored_total{instance="a",broker="kafka",connection="publishing"}'
@@ -430,4 +432,15 @@ tests:
         eval_time: 15m
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineStampsGarbled", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
+            value: 1
+  - name: BowlineStampsMismatched
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_stamps_mismatched_total{instance="a",group="billing",topic="orders"}'
+        values: '0x10 1x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineStampsMismatched", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
             value: 1

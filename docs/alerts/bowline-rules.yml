@@ -186,7 +186,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $value }} messages of {{ $labels.topic }} did not reach {{ $labels.group }}"
-          description: "They were confirmed to the producer. A WARN has source, epoch, lane and numbers."
+          description: "A WARN has the lane, and the producer and numbers or what the broker did."
           runbook: docs/operations.md#bowlinemessagesmissing
       - alert: BowlineStrayNumbers
         expr: |-
@@ -206,6 +206,15 @@ groups:
           summary: "Messages of {{ $labels.topic }} reach {{ $labels.group }} with unreadable stamps"
           description: "They are processed, but the loss of such messages is not detected."
           runbook: docs/operations.md#bowlinestampsgarbled
+      - alert: BowlineStampsMismatched
+        expr: |-
+          sum by (group, topic) (increase(bowline_consumer_stamps_mismatched_total[1h])) > 0
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Messages of {{ $labels.topic }} reach {{ $labels.group }} with the stamps of other messages"
+          description: "They are processed, but duplicates that the copying program writes may be processed twice."
+          runbook: docs/operations.md#bowlinestampsmismatched
   - name: bowline-backlog
     rules:
       - alert: BowlineGroupBehind

@@ -23,6 +23,16 @@ public final class Digest {
     return crc(body) ^ topic;
   }
 
+  /** The part of a digest that stands for the topic, if it is the digest of this body. */
+  static long topicOf(long digest, byte[] body) {
+    return digest ^ crc(body);
+  }
+
+  /** Whether this part of a digest stands for this topic. */
+  static boolean isOf(String topic, long part) {
+    return crc(topic.getBytes(UTF_8)) == part;
+  }
+
   private static long crc(byte[] bytes) {
     CRC32C crc = new CRC32C(); // that it has its own costs nothing: it does not leave this method
     crc.update(bytes, 0, bytes.length);

@@ -57,6 +57,9 @@ public final class Message {
    * header, which the new sender writes. Names of headers that Bowline does not allow are
    * percent-encoded here, and sent unchanged. An outbox stores only the text.
    *
+   * <p>Copies with one id are one message for an inbox, whatever their bodies. To make several
+   * messages from one, give each its own {@link #id(String) id}.
+   *
    * @throws IllegalArgumentException if the topic is blank
    */
   public static Message copyOf(Received received, String topic) {

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,11 @@ public final class Received {
   /** Created on the first use, since few handlers need it; a race creates an equal one. */
   private @Nullable Origin origin;
 
+  /** Like the origin. */
+  private @Nullable String id;
+
+  private @Nullable Boolean stampMismatched;
+
   /**
    * The position of a message.
    *
@@ -43,6 +49,19 @@ public final class Received {
 
     /** The message as the broker stores it. */
     RawMessage raw();
+
+    /** The topic of {@link #origin}, which may be cheaper to get. */
+    default String topic() {
+      return origin().topic();
+    }
+
+    /**
+     * The timestamp of a message in a log, in milliseconds since 1970, if its native id is its
+     * position there. Empty by default.
+     */
+    default OptionalLong logTimestamp() {
+      return OptionalLong.empty();
+    }
   }
 
   private Received(Source source, @Nullable String key, Map<String, String> all, byte[] body) {
@@ -112,6 +131,8 @@ public final class Received {
   private Received(Received earlier, int attempt) {
     this.source = earlier.source;
     this.origin = earlier.origin;
+    this.id = earlier.id;
+    this.stampMismatched = earlier.stampMismatched;
     this.key = earlier.key;
     this.headers = earlier.headers;
     this.body = earlier.body;
@@ -125,9 +146,35 @@ public final class Received {
     return attempt == this.attempt ? this : new Received(this, attempt);
   }
 
-  /** The message id; for a message that Bowline did not send, the broker's own id. */
+  /**
+   * The id of the message, the same at each delivery and in its dead letter: the one that Bowline
+   * sent it with, or else the broker's own id. On RabbitMQ, a message of another client without a
+   * {@code message-id} has a new id at each delivery.
+   *
+   * <p>Two kinds of id may belong to several messages, and get a suffix that is {@linkplain
+   * DerivedId derived} from the message: a position in a log, as on Kafka, which is used again in a
+   * recreated or truncated topic; and the id of a {@linkplain #stampMismatched() mismatched} stamp.
+   */
   public String id() {
-    return stamp.isPresent() ? stamp.get().id() : origin().nativeId;
+    String known = id;
+    if (known == null) {
+      known = stamp.isPresent() && !stampMismatched() ? stamp.get().id() : idOfAnother();
+      id = known;
+    }
+    return known;
+  }
+
+  private String idOfAnother() {
+    Origin at = origin();
+    OptionalLong logged = source.logTimestamp();
+    if (stamp.isEmpty() && logged.isEmpty()) {
+      return at.nativeId;
+    }
+    // A position outside a log, such as a delivery tag, changes with each delivery.
+    boolean changes =
+        logged.isEmpty() && at.nativeId.equals(at.topic + "/" + at.lane + "/" + at.position);
+    String base = stamp.map(Stamp::id).orElse(at.nativeId);
+    return DerivedId.of(base, logged.orElse(0), changes ? "" : at.nativeId, key, headers, body);
   }
 
   /** Its position. */
@@ -142,7 +189,7 @@ public final class Received {
 
   /** The topic. */
   public String topic() {
-    return origin().topic;
+    return source.topic();
   }
 
   /** The key, if it has one. */
@@ -199,6 +246,38 @@ public final class Received {
    */
   public boolean stampGarbled() {
     return stampGarbled;
+  }
+
+  /**
+   * Whether the stamp was written for another body or topic: a program copied the headers of a
+   * message to this one, as stream processors do, or changed the body. Such a stamp does not
+   * identify the message. An unchanged message in the same lane of a mirror, named {@code
+   * prefix.topic}, matches.
+   */
+  public boolean stampMismatched() {
+    Boolean known = stampMismatched;
+    if (known == null) {
+      known = stamp.isPresent() && !matches(stamp.get());
+      stampMismatched = known;
+    }
+    return known;
+  }
+
+  private boolean matches(Stamp own) {
+    if (own.digest() == Stamp.NO_DIGEST) {
+      return true;
+    }
+    String topic = topic();
+    long ofTopic = Digest.topicOf(own.digest(), body);
+    if (Digest.isOf(topic, ofTopic)) {
+      return true;
+    }
+    for (int dot = topic.indexOf('.'); dot >= 0; dot = topic.indexOf('.', dot + 1)) {
+      if (Digest.isOf(topic.substring(dot + 1), ofTopic)) {
+        return own.laneNumber().filter(number -> number.lane() != origin().lane).isEmpty();
+      }
+    }
+    return false;
   }
 
   /** The number of this attempt, from 1: redeliveries by the broker and retries by the consumer. */

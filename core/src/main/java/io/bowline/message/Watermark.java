@@ -52,9 +52,15 @@ public record Watermark(
     return StampCodec.fields(value, StampFields::watermark);
   }
 
-  /** Whether a message is a watermark, readable or not. */
+  /**
+   * Whether a message is a watermark, readable or not. One with a key or a body is not: a program
+   * has copied the header to it.
+   */
   public static boolean is(Received message) {
-    return message.stamp().isEmpty() && message.headers().containsKey(HEADER);
+    return message.stamp().isEmpty()
+        && message.headers().containsKey(HEADER)
+        && message.key().isEmpty()
+        && message.body().length == 0;
   }
 
   /** The watermark of a received message; empty if this version cannot read it. */

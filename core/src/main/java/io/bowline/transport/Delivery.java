@@ -5,6 +5,7 @@ import io.bowline.message.RawMessage;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,16 @@ public interface Delivery {
   String nativeId();
 
   /**
+   * If the {@link #nativeId} is a position in a log: the timestamp that is stored with the message,
+   * in milliseconds since 1970, or 0 if it has none. Both are the same at each delivery. A
+   * recreated or truncated log uses its positions again, so the id of such a message is derived
+   * from the timestamp and the content too. Empty by default.
+   */
+  default OptionalLong logTimestamp() {
+    return OptionalLong.empty();
+  }
+
+  /**
    * The message as the broker stores it. Copies such as dead letters and replays pass it back to
    * {@link Transport#send}: see {@link Outgoing#raw}.
    */
@@ -68,6 +79,16 @@ public interface Delivery {
           @Override
           public RawMessage raw() {
             return Delivery.this.raw();
+          }
+
+          @Override
+          public String topic() {
+            return Delivery.this.topic();
+          }
+
+          @Override
+          public OptionalLong logTimestamp() {
+            return Delivery.this.logTimestamp();
           }
         };
     return Received.of(source, key(), headers(), body());

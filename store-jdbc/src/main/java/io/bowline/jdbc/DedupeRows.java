@@ -35,8 +35,9 @@ final class DedupeRows {
    *
    * @param left milliseconds until its lease ends
    * @param token of its claim
+   * @param until when its lease ends, or when it was done
    */
-  record Found(boolean done, long left, String token) {
+  record Found(boolean done, long left, String token, long until) {
     boolean isExpired() {
       return !done && left <= 0;
     }
@@ -93,12 +94,14 @@ final class DedupeRows {
 
   Optional<Found> found(DedupeKey message) throws SQLException {
     String select =
-        "select done, until_at - %s, token from %s where message_key = ?".formatted(now, TABLE);
+        "select done, until_at - %s, token, until_at from %s where message_key = ?"
+            .formatted(now, TABLE);
     try (PreparedStatement asked = transaction.prepare(select)) {
       asked.setBytes(1, key(message));
       try (ResultSet row = asked.executeQuery()) {
         return row.next()
-            ? Optional.of(new Found(row.getInt(1) == DONE, row.getLong(2), row.getString(3)))
+            ? Optional.of(
+                new Found(row.getInt(1) == DONE, row.getLong(2), row.getString(3), row.getLong(4)))
             : Optional.empty();
       }
     }

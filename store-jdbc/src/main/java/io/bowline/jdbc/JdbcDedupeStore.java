@@ -6,6 +6,8 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.jdbc.DedupeRows.Found;
 import io.bowline.jdbc.JdbcSchema.Table;
+import io.bowline.message.DerivedId;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -39,6 +41,9 @@ public final class JdbcDedupeStore implements DedupeStore {
 
   /** One in this many processed messages deletes old ones: more than arrive meanwhile. */
   private static final int DONE_PER_DROP = 64;
+
+  /** Begins the tokens of versions that know derived ids. */
+  private static final String TOKEN = "v2-";
 
   private static final Logger log = LoggerFactory.getLogger(JdbcDedupeStore.class);
 
@@ -103,11 +108,15 @@ public final class JdbcDedupeStore implements DedupeStore {
 
   @Override
   public Answer claim(DedupeKey message) {
-    Claim claim = new Claim(message, LeaseOwner.stored(UUID.randomUUID().toString(), lease));
+    Claim claim = new Claim(message, LeaseOwner.stored(TOKEN + UUID.randomUUID(), lease));
     return transactions.run(
         "Claiming " + message,
         transaction -> {
           DedupeRows rows = new DedupeRows(transaction);
+          Optional<Found> earlier = earlierRow(rows, message);
+          if (earlier.isPresent()) {
+            return answer(earlier);
+          }
           if (rows.claimedNew(claim, lease)) {
             return new Answer.Mine(claim);
           }
@@ -122,6 +131,18 @@ public final class JdbcDedupeStore implements DedupeStore {
               ? new Answer.Mine(claim)
               : answer(rows.found(message));
         });
+  }
+
+  /** The valid row that an earlier version wrote for a message with a derived id. */
+  private static Optional<Found> earlierRow(DedupeRows rows, DedupeKey message)
+      throws SQLException {
+    DerivedId id = DerivedId.in(message.messageId()).orElse(null);
+    if (id == null) {
+      return Optional.empty();
+    }
+    return rows.found(new DedupeKey(message.topic(), message.group(), id.base()))
+        .filter(row -> !row.token().startsWith(TOKEN) && !row.isExpired())
+        .filter(row -> !row.done() || !id.isNewerThan(row.until()));
   }
 
   /** A message that was released during this call may be claimed by the next one. */

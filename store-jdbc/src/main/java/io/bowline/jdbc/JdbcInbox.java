@@ -30,9 +30,8 @@ import javax.sql.DataSource;
  * shows whether it had been committed. While the database is down, full or read-only, the message
  * is {@link Postponed}, which uses up no attempt.
  *
- * <p>A message is identified by topic, group and message id; messages that Bowline did not send, by
- * the broker's own id. {@code docs/effects-once.md} describes the consequences and the limits.
- * Thread-safe.
+ * <p>A message is identified by topic, group and {@linkplain Received#id id}. {@code
+ * docs/effects-once.md} describes the consequences and the limits. Thread-safe.
  */
 public final class JdbcInbox implements AutoCloseable {
   private static final String MEMORY = "The inbox in table " + InboxRows.NAME;

@@ -51,7 +51,12 @@ final class RowKey {
 
   /** A name, truncated to the length of its column. */
   static String shown(String name) {
-    int end = Math.min(name.length(), SHOWN); // H2 counts a letter beyond 16 bits twice
+    return shown(name, SHOWN);
+  }
+
+  /** A name, truncated to this length. */
+  static String shown(String name, int length) {
+    int end = Math.min(name.length(), length); // H2 counts a letter beyond 16 bits twice
     boolean halved = end < name.length() && Character.isHighSurrogate(name.charAt(end - 1));
     String cut = name.substring(0, halved ? end - 1 : end);
     return cut.replace('\0', '?'); // PostgreSQL refuses it

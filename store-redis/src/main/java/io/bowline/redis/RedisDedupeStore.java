@@ -4,13 +4,15 @@ package io.bowline.redis;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.message.DerivedId;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 
 /**
  * Stores in Redis which messages were processed, with a key for each message, so that they spread
- * over a cluster. Each call takes one round trip. Leases use Redis's clock. Thread-safe.
+ * over a cluster. Each call takes one round trip, the claim of a {@link DerivedId} two. Leases use
+ * Redis's clock. Thread-safe.
  *
  * <p>Redis may forget claims and processed messages if it crashes without {@code appendonly}, fails
  * over or evicts keys: such a message is processed again. Each method throws a {@link
@@ -59,6 +61,19 @@ public final class RedisDedupeStore implements DedupeStore {
               return {0}
               """);
 
+  /**
+   * Reads the key that an earlier version may have written. Returns 0; the remaining time of its
+   * lease; or -1 and the time at which it was done, which follows from the time that it has left.
+   */
+  private static final Script EARLIER =
+      Script.of(
+          BEGIN
+              + """
+              if not token or string.sub(token, 1, #ARGV[1]) == ARGV[1] then return {0} end
+              if ends ~= 'done' then return {math.max(0, tonumber(ends) - now)} end
+              return {-1, now + redis.call('PTTL', KEYS[1]) - tonumber(ARGV[3])}
+              """);
+
   private static final Script EXTEND =
       Script.of(BEGIN + "if token == ARGV[1] and ends ~= 'done' then claim() end return {}");
 
@@ -81,6 +96,9 @@ public final class RedisDedupeStore implements DedupeStore {
               """);
 
   private static final long IS_DONE = -1;
+
+  /** Begins the tokens of versions that know derived ids. */
+  private static final String TOKEN = "v2-";
 
   private final RedisAccess redis;
   private final Duration lease;
@@ -153,12 +171,25 @@ public final class RedisDedupeStore implements DedupeStore {
 
   @Override
   public Answer claim(DedupeKey message) {
-    Claim claim = new Claim(message, UUID.randomUUID() + "/" + lease.toMillis());
-    long result = Values.number(run("Claiming", CLAIM, claim).get(0));
+    Claim claim = new Claim(message, TOKEN + UUID.randomUUID() + "/" + lease.toMillis());
+    long result = DerivedId.in(message.messageId()).map(id -> earlier(message, id)).orElse(0L);
+    if (result == 0) {
+      result = Values.number(run("Claiming", CLAIM, claim).get(0));
+    }
     if (result == IS_DONE) {
       return new Answer.Done();
     }
     return result == 0 ? new Answer.Mine(claim) : new Answer.Busy(Duration.ofMillis(result));
+  }
+
+  /**
+   * What an earlier version recorded for a message with a derived id, as {@link #CLAIM} says it.
+   */
+  private long earlier(DedupeKey message, DerivedId id) {
+    DedupeKey base = new DedupeKey(message.topic(), message.group(), id.base());
+    List<Object> found = run("Looking up", EARLIER, new Claim(base, TOKEN));
+    long result = Values.number(found.get(0));
+    return result == IS_DONE && id.isNewerThan(Values.number(found.get(1))) ? 0 : result;
   }
 
   @Override

@@ -12,9 +12,11 @@ import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.testkit.DedupeStoreConformance;
 import io.bowline.testkit.servers.Servers;
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.SetArgs;
 import io.lettuce.core.api.StatefulRedisConnection;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -52,6 +54,35 @@ final class RedisDedupeStoreIT extends DedupeStoreConformance {
     } finally {
       client.shutdown();
     }
+  }
+
+  @Test
+  void whatAReleasedVersionRecordedIsRecognisedUnlessTheMessageIsNewer() {
+    RedisDedupeStore store = RedisDedupeStore.in(redis);
+    String topic = "topic-" + UUID.randomUUID();
+    long now = System.currentTimeMillis();
+    long hour = Duration.ofHours(1).toMillis();
+    long left = store.remembers().plus(store.lease()).toMillis() - hour;
+    RedisClient client = RedisClient.create(Servers.redis().address());
+    try (StatefulRedisConnection<String, String> connection = client.connect()) {
+      String key = "bowline:dedupe:{" + topic + "/billing/%s}";
+      String token = " " + UUID.randomUUID() + "/60000";
+      connection.sync().set(key.formatted("done"), "done" + token, SetArgs.Builder.px(left));
+      connection.sync().set(key.formatted("busy"), (now + hour) + token, SetArgs.Builder.px(left));
+      connection
+          .sync()
+          .set(key.formatted("expired"), (now - hour) + token, SetArgs.Builder.px(left));
+    } finally {
+      client.shutdown();
+    }
+    BiFunction<String, Long, Answer> claim =
+        (base, timestamp) ->
+            store.claim(
+                new DedupeKey(topic, "billing", base + "~" + timestamp + ".0123456789abcdef"));
+    assertInstanceOf(Answer.Done.class, claim.apply("done", now - 2 * hour));
+    assertInstanceOf(Answer.Mine.class, claim.apply("done", now));
+    assertInstanceOf(Answer.Busy.class, claim.apply("busy", 0L));
+    assertInstanceOf(Answer.Mine.class, claim.apply("expired", 0L));
   }
 
   @Test

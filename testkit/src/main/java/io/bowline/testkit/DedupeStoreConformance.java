@@ -77,6 +77,15 @@ public abstract class DedupeStoreConformance {
     assertInstanceOf(Answer.Done.class, store.claim(message(id)));
   }
 
+  @Test
+  final void messagesWhoseIdsHaveOneBaseAreApart() {
+    DedupeStore store = open(LONG);
+    for (String id : List.of("a", "a~0.0000000000000001", "a~0.0000000000000002")) {
+      assertTrue(store.done(claim(store, id)));
+      assertDone(store, id);
+    }
+  }
+
   /** Retries until the claim succeeds. */
   private Claim awaited(DedupeStore store, String id) {
     List<Answer> answers = new ArrayList<>();

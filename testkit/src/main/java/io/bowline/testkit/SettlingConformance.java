@@ -1,17 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.message.Digest;
+import io.bowline.message.Stamp;
+import io.bowline.message.StampCodec;
 import io.bowline.testkit.Scene.Place;
+import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests accepting and releasing deliveries, and leaving them unsettled. */
@@ -38,6 +46,30 @@ abstract class SettlingConformance extends SendingConformance {
     assertTrue(first.accept(first.latest("b")));
     first.close();
     scene().awaitTexts(scene().worker(place), "a", "c");
+  }
+
+  /** Another program has copied the headers of a message to two messages of its own. */
+  @Test
+  final void messagesWithACopiedStampKeepTheirOwnIdsWhenRedelivered() {
+    Place place = scene().place(1);
+    Stamp stamp = new Stamp("order", "shop", 1, null, null, new Digest("orders").of(new byte[1]));
+    Map<String, String> copied = Map.of(StampCodec.HEADER, StampCodec.write(stamp), "line", "1");
+    for (String text : List.of("a", "b")) {
+      Outgoing line = new Outgoing("order", place.topic(), 0, "k", copied, text.getBytes(UTF_8));
+      scene().confirmed(scene().transport().send(line));
+    }
+    Member first = scene().holder(place);
+    List<String> ids = idsOfAAndB(first);
+    assertNotEquals(ids.get(0), ids.get(1));
+    first.close();
+    assertEquals(ids, idsOfAAndB(scene().worker(place)));
+  }
+
+  private List<String> idsOfAAndB(Member member) {
+    scene().awaitTexts(member, "a", "b");
+    return Stream.of("a", "b")
+        .map(text -> member.latest(text).delivery().asReceived().id())
+        .toList();
   }
 
   @Test

@@ -7,8 +7,10 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Transports that settle wrongly, one defect each. */
@@ -193,26 +195,55 @@ final class BrokenSettlements {
   static final class CountsDown extends BrokenKit {
     @Override
     Subscription broken(Subscription healthy) {
-      return new Reading(healthy) {
-        @Override
-        public List<Delivery> poll(int max, Duration timeout) {
-          return healthy.poll(max, timeout).stream().<Delivery>map(Falling::new).toList();
-        }
-
-        @Override
-        public boolean accept(Delivery delivery) {
-          return healthy.accept(((Falling) delivery).counted);
-        }
-
-        @Override
-        public boolean release(Delivery delivery, Duration delay) {
-          return healthy.release(((Falling) delivery).counted, delay);
-        }
-      };
+      return new Altering(
+          healthy, real -> new Altered(real, Math.max(1, 100 - real.attempt()), real.headers()));
     }
   }
 
-  private record Falling(Delivery counted) implements Delivery {
+  @CaughtBy("messagesWithACopiedStampKeepTheirOwnIdsWhenRedelivered")
+  static final class ShowsTheBrokersCounterAsAHeader extends BrokenKit {
+    @Override
+    Subscription broken(Subscription healthy) {
+      return new Altering(
+          healthy,
+          real -> {
+            Map<String, String> headers = new HashMap<>(real.headers());
+            if (real.attempt() > 1) {
+              headers.put("deliveries", Integer.toString(real.attempt()));
+            }
+            return new Altered(real, real.attempt(), headers);
+          });
+    }
+  }
+
+  private static final class Altering extends Reading {
+    private final Subscription real;
+    private final Function<Delivery, Delivery> alter;
+
+    Altering(Subscription healthy, Function<Delivery, Delivery> alter) {
+      super(healthy);
+      this.real = healthy;
+      this.alter = alter;
+    }
+
+    @Override
+    public List<Delivery> poll(int max, Duration timeout) {
+      return real.poll(max, timeout).stream().map(alter).toList();
+    }
+
+    @Override
+    public boolean accept(Delivery delivery) {
+      return real.accept(((Altered) delivery).counted);
+    }
+
+    @Override
+    public boolean release(Delivery delivery, Duration delay) {
+      return real.release(((Altered) delivery).counted, delay);
+    }
+  }
+
+  private record Altered(Delivery counted, int attempt, Map<String, String> headers)
+      implements Delivery {
     @Override
     public String topic() {
       return counted.topic();
@@ -229,18 +260,8 @@ final class BrokenSettlements {
     }
 
     @Override
-    public Map<String, String> headers() {
-      return counted.headers();
-    }
-
-    @Override
     public byte[] body() {
       return counted.body();
-    }
-
-    @Override
-    public int attempt() {
-      return Math.max(1, 100 - counted.attempt());
     }
 
     @Override

@@ -4,6 +4,7 @@ package io.bowline.kafka;
 import io.bowline.message.RawMessage;
 import io.bowline.transport.Delivery;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,11 @@ final class KafkaDelivery implements Delivery {
   @Override
   public String nativeId() {
     return record.topic() + "/" + record.partition() + "/" + record.offset();
+  }
+
+  @Override
+  public OptionalLong logTimestamp() {
+    return OptionalLong.of(Math.max(0, record.timestamp()));
   }
 
   @Override

@@ -32,7 +32,7 @@ public final class EarlierDeliveries {
 
   /** It was processed and not acknowledged. */
   public synchronized void handled(Delivery delivery) {
-    handled.add(delivery.nativeId());
+    handled.add(identity(delivery));
     empty = false;
   }
 
@@ -47,9 +47,15 @@ public final class EarlierDeliveries {
     if (empty || delivery.attempt() < 2) {
       return false;
     }
+    String identity = identity(delivery);
     synchronized (this) {
-      return handled.contains(delivery.nativeId());
+      return handled.contains(identity);
     }
+  }
+
+  /** The broker's id alone may belong to another message too, as in a recreated topic. */
+  private static String identity(Delivery delivery) {
+    return delivery.nativeId() + " " + delivery.asReceived().id();
   }
 
   /** How many deliveries of this message never reached the handler; removes the entry. */

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** A delivery of a stored message. Settled only by its subscription's thread. */
@@ -85,6 +86,11 @@ final class MemoryDelivery implements Delivery {
   @Override
   public String nativeId() {
     return topic() + "/" + lane() + "/" + position();
+  }
+
+  @Override
+  public OptionalLong logTimestamp() {
+    return OptionalLong.of(stored.timestamp());
   }
 
   @Override

@@ -9,8 +9,9 @@ import java.util.LinkedHashMap;
  * A stored message.
  *
  * @param since the time at which it was stored, by {@link System#nanoTime}
+ * @param timestamp the same in milliseconds since 1970
  */
-record StoredMessage(long offset, Outgoing message, long since) {
+record StoredMessage(long offset, Outgoing message, long since, long timestamp) {
 
   /** Copies the body, so that the stored message cannot be changed. */
   static StoredMessage copyOf(long offset, Outgoing sent) {
@@ -20,6 +21,7 @@ record StoredMessage(long offset, Outgoing message, long since) {
         offset,
         new Outgoing(
             sent.messageId(), sent.topic(), sent.lane(), sent.key(), headers, body, sent.raw()),
-        System.nanoTime());
+        System.nanoTime(),
+        System.currentTimeMillis());
   }
 }

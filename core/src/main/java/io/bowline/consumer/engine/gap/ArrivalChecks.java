@@ -29,26 +29,24 @@ final class ArrivalChecks {
   void arrived(Received message) {
     if (message.stampGarbled()) {
       garbled(message);
-      return;
+    } else if (message.stampMismatched()) {
+      mismatched(message);
     }
-    switch (bodies.look(message)) {
-      case CHANGED -> {
-        if (warnings.allows("changed")) {
-          log.warn(
-              "{} does not match its digest: its body was changed on the way, or it was sent to"
-                  + " another topic. It is delivered as it is. Logged at most once a minute",
-              message);
-        }
-      }
-      case OTHER_TOPIC -> {
-        if (warnings.allows("topic")) {
-          log.warn(
-              "{} was sent to another topic, like an earlier one: a program copies messages here."
-                  + " It is delivered as it is. Logged at most once a minute",
-              message);
-        }
-      }
-      case AS_SENT, NOT_TOLD -> {}
+  }
+
+  private void mismatched(Received message) {
+    meters.mismatched();
+    boolean copied = bodies.look(message) == BodyCheck.Finding.OTHER_TOPIC;
+    if (warnings.allows(copied ? "topic" : "changed")) {
+      log.warn(
+          "{} {}. It is delivered under an id of its own, so duplicates that such a program writes"
+              + " may be processed twice. Let the program remove the header bowline. Logged at most"
+              + " once a minute",
+          message,
+          copied
+              ? "was sent to another topic, like an earlier one: a program copies messages here"
+              : "does not match its digest: a program changed its body or topic, or gave it the"
+                  + " headers of another message");
     }
   }
 

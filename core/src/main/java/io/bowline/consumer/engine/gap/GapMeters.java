@@ -35,11 +35,13 @@ public final class GapMeters {
   private final Map<State, Counter> numbers = new EnumMap<>(State.class);
   private final Map<Sight, Counter> counters = new EnumMap<>(Sight.class);
   private final @Nullable Counter garbled;
+  private final @Nullable Counter mismatched;
 
   private GapMeters() {
     meters = null;
     tags = Tags.empty();
     garbled = null;
+    mismatched = null;
   }
 
   public GapMeters(MeterSet meters, Tags tags) {
@@ -59,6 +61,8 @@ public final class GapMeters {
     }
     garbled =
         counter("bowline.consumer.stamps.garbled", "Messages whose stamp cannot be read", tags);
+    String ofAnother = "Messages whose stamp was written for another body or topic";
+    mismatched = counter("bowline.consumer.stamps.mismatched", ofAnother, tags);
   }
 
   private Counter counter(String name, String what, Tags by) {
@@ -110,6 +114,13 @@ public final class GapMeters {
   void garbled() {
     if (garbled != null) {
       garbled.increment();
+    }
+  }
+
+  /** A message with the stamp of another one arrived. */
+  void mismatched() {
+    if (mismatched != null) {
+      mismatched.increment();
     }
   }
 }

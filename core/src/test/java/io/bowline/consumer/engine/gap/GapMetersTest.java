@@ -9,6 +9,8 @@ import io.bowline.consumer.Numbers;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.Sight;
+import io.bowline.message.Digest;
+import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Await;
@@ -92,6 +94,18 @@ class GapMetersTest {
     Await.until("it shows", () -> gauge("bowline.consumer.gaps.suspect") == 3);
     assertEquals(0, gauge("bowline.consumer.gaps.open"));
     assertEquals(0, gauge("bowline.consumer.gaps.age"));
+  }
+
+  @Test
+  void stampsOfOtherMessagesAreCounted() throws InterruptedException {
+    long digest = new Digest("orders").of(new byte[] {'a'});
+    Stamp stamp = new Stamp("order-1", "shop", 1, null, null, digest);
+    ScriptedSubscription member = start();
+    for (String body : List.of("a", "b", "c")) {
+      member.deliver(0, "k", body, Map.of(StampCodec.HEADER, StampCodec.write(stamp)));
+    }
+    Await.until("all are acknowledged", () -> member.accepted().size() == 3);
+    assertEquals(2, count("bowline.consumer.stamps.mismatched"));
   }
 
   @Test
