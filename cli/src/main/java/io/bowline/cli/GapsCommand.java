@@ -3,6 +3,7 @@ package io.bowline.cli;
 
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainState.Absent;
+import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import java.time.Clock;
 import java.time.Duration;
@@ -30,7 +31,8 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "A GAP was reported as lost; a SUSPECT may still arrive. Exit status 1 if there is a GAP,",
-      "or if the store has nothing for this topic and group.",
+      "or if the store has nothing for this topic and group. A source that begins with broker:",
+      "names the cause of a loss at the broker; its numbers only count the messages.",
       "",
       "  bowline gaps jdbc:postgresql://db/beans --store-user me beans.deduct bean-service",
       "  bowline gaps redis://localhost:6379 beans.deduct bean-service --chains"
@@ -52,19 +54,7 @@ final class GapsCommand implements Callable<Integer> {
 
   private final Clock clock = Clock.systemUTC();
 
-  private record Missed(int lane, ChainState chain, Absent absent) {
-    long numbers() {
-      return absent.to() - absent.from() + 1;
-    }
-
-    String state() {
-      return absent.told() ? "GAP" : "SUSPECT";
-    }
-
-    Instant since() {
-      return Instant.ofEpochMilli(absent.since());
-    }
-  }
+  private record Saved(Map<Integer, List<ChainState>> lanes, List<Gap> losses) {}
 
   GapsCommand(Terminal terminal) {
     output = new Output(terminal);
@@ -73,11 +63,11 @@ final class GapsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Map<Integer, List<ChainState>> saved = store.gaps(all -> all.read(topic, group));
-    Map<Integer, List<ChainState>> lanes = new TreeMap<>(saved);
-    List<Missed> missed = missed(lanes);
-    List<Missed> gaps = missed.stream().filter(one -> one.absent.told()).toList();
-    boolean known = lanes.values().stream().anyMatch(all -> !all.isEmpty());
+    Saved saved = store.gaps(all -> new Saved(all.read(topic, group), all.losses(topic, group)));
+    Map<Integer, List<ChainState>> lanes = new TreeMap<>(saved.lanes);
+    List<Gap> missed = missed(lanes, saved.losses);
+    List<Gap> gaps = missed.stream().filter(GapsCommand::isReported).toList();
+    boolean known = !missed.isEmpty() || lanes.values().stream().anyMatch(all -> !all.isEmpty());
     if (output.isJson()) {
       output.document(json(lanes, missed, known && gaps.isEmpty()));
     } else if (known) {
@@ -90,18 +80,31 @@ final class GapsCommand implements Callable<Integer> {
     return Exit.of(known && gaps.isEmpty());
   }
 
-  private static List<Missed> missed(Map<Integer, List<ChainState>> lanes) {
-    List<Missed> all = new ArrayList<>();
+  private List<Gap> missed(Map<Integer, List<ChainState>> lanes, List<Gap> losses) {
+    List<Gap> all = new ArrayList<>(losses);
     lanes.forEach(
         (lane, chains) ->
             chains.forEach(
-                chain ->
-                    chain.missing().forEach(absent -> all.add(new Missed(lane, chain, absent)))));
-    all.sort(Comparator.comparing(Missed::state).thenComparing(Missed::since));
+                chain -> chain.missing().forEach(absent -> all.add(gap(lane, chain, absent)))));
+    all.sort(Comparator.comparing((Gap gap) -> !isReported(gap)).thenComparing(Gap::since));
     return all;
   }
 
-  private void print(Map<Integer, List<ChainState>> lanes, List<Missed> missed) {
+  private Gap gap(int lane, ChainState chain, Absent absent) {
+    return new Gap(
+        new Gap.Chain(topic, group, chain.source(), chain.epoch(), lane),
+        absent.from(),
+        absent.to(),
+        absent.keys(),
+        Instant.ofEpochMilli(absent.since()),
+        absent.told() ? Gap.State.GAP : Gap.State.SUSPECT);
+  }
+
+  private static boolean isReported(Gap gap) {
+    return gap.state() == Gap.State.GAP;
+  }
+
+  private void print(Map<Integer, List<ChainState>> lanes, List<Gap> missed) {
     if (!missed.isEmpty()) {
       Table table = new Table("STATE", "LANE", "SOURCE", "EPOCH", "NUMBERS", "FOR", "KEYS");
       missed.forEach(one -> row(table, one));
@@ -112,7 +115,7 @@ final class GapsCommand implements Callable<Integer> {
       lanes.forEach((lane, all) -> all.forEach(chain -> row(table, lane, chain)));
       output.print(table.toString());
     }
-    long gaps = missed.stream().filter(one -> one.absent.told()).count();
+    long gaps = missed.stream().filter(GapsCommand::isReported).count();
     String line =
         "%d gaps, %d suspects, %d chains in %d lanes"
             .formatted(
@@ -123,15 +126,15 @@ final class GapsCommand implements Callable<Integer> {
     output.print(output.coloured(gaps > 0 ? Output.Colour.RED : Output.Colour.GREEN, line));
   }
 
-  private void row(Table table, Missed one) {
+  private void row(Table table, Gap one) {
     table.row(
-        one.state(),
-        one.lane,
-        one.chain.source(),
-        Long.toHexString(one.chain.epoch()),
-        range(one.absent.from(), one.absent.to()),
+        one.state().name(),
+        one.lane(),
+        one.source(),
+        Long.toHexString(one.epoch()),
+        one.to() == 0 ? "?" : range(one.from(), one.to()),
         Spans.shown(Duration.between(one.since(), clock.instant())),
-        one.absent.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(" ")));
+        one.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(" ")));
   }
 
   private static void row(Table table, int lane, ChainState chain) {
@@ -149,7 +152,7 @@ final class GapsCommand implements Callable<Integer> {
   }
 
   private Map<String, @Nullable Object> json(
-      Map<Integer, List<ChainState>> lanes, List<Missed> missed, boolean fine) {
+      Map<Integer, List<ChainState>> lanes, List<Gap> missed, boolean fine) {
     List<Map<String, @Nullable Object>> all = new ArrayList<>();
     lanes.forEach((lane, chains) -> chains.forEach(chain -> all.add(json(lane, chain))));
     return Output.fields(
@@ -181,26 +184,26 @@ final class GapsCommand implements Callable<Integer> {
         chain.counts().duplicates());
   }
 
-  private static Map<String, @Nullable Object> json(Missed one) {
+  private static Map<String, @Nullable Object> json(Gap one) {
     return Output.fields(
         "state",
-        one.state(),
+        one.state().name(),
         "lane",
-        one.lane,
+        one.lane(),
         "source",
-        one.chain.source(),
+        one.source(),
         "epoch",
-        Long.toHexString(one.chain.epoch()),
+        Long.toHexString(one.epoch()),
         "from",
-        one.absent.from(),
+        one.from(),
         "to",
-        one.absent.to(),
+        one.to(),
         "count",
-        one.numbers(),
+        one.to() - one.from() + 1,
         "since",
         one.since().toString(),
         "keys",
-        one.absent.keys().stream()
+        one.keys().stream()
             .map(key -> Output.fields("key", key.key(), "from", key.from(), "to", key.to()))
             .toList());
   }

@@ -7,10 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.cli.Shell.Result;
+import io.bowline.gap.Gap;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
@@ -37,6 +40,19 @@ final class StoreCommandsTest {
     assertEquals(3, missing.get("count").asLong());
     assertEquals("1a2b", missing.get("epoch").asText());
     assertEquals(16, json.json().get("chains").get(0).get("watermark").asLong());
+  }
+
+  @Test
+  void aLossAtTheBrokerIsAFinding() {
+    JdbcSchema.of(database).create();
+    Gap.Chain chain = new Gap.Chain("beans", "service", Gap.Cause.RETENTION.source(), 20, 0);
+    JdbcGapStore.in(database)
+        .saveLoss(new Gap(chain, 1, 50, List.of(), Instant.now(), Gap.State.GAP));
+    Result gaps = Shell.run("gaps", address, "beans", "service", "--json");
+    assertEquals(Exit.FINDINGS, gaps.status(), gaps.err());
+    JsonNode missing = gaps.json().get("missing").get(0);
+    assertEquals("broker:retention", missing.get("source").asText());
+    assertEquals(50, missing.get("count").asLong());
   }
 
   @Test

@@ -284,9 +284,10 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * Calls this listener for lost messages; each gap is also logged at WARN. Some brokers share
-   * lanes among members, which makes detection impossible (see the page of the transport); then the
-   * consumer logs a WARN at the start.
+   * Calls this listener for lost messages: missing numbers, and losses that the broker reveals,
+   * which have a {@linkplain io.bowline.gap.Gap#cause() cause}. Each gap is also logged at WARN.
+   * Numbers cannot be checked on a compacted topic, or where a broker shares lanes among members
+   * (see the page of the transport); then the consumer logs one WARN.
    */
   public ConsumerBuilder onGap(GapListener listener) {
     this.gapListener = Objects.requireNonNull(listener);

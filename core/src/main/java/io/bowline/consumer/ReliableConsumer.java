@@ -69,6 +69,9 @@ public interface ReliableConsumer extends AutoCloseable {
    * Empty where gaps are not detected, and after the consumer is closed. Gaps that are known by the
    * numbers of keys alone, because the producer assigns no lane numbers, are reported once and not
    * listed.
+   *
+   * <p>Losses with a {@linkplain Gap#cause() cause} come first, on every broker: those that this
+   * member noticed, and with a gap store those of the whole group, which any member can dismiss.
    */
   List<Gap> gaps();
 

@@ -3,11 +3,17 @@ package io.bowline.gap;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Lost messages: numbers that did not arrive although a later message says that they were stored.
+ * Lost messages: numbers that did not arrive although a later message says that they were stored,
+ * or messages that the broker is known to have removed.
+ *
+ * <p>A loss of the second kind has a {@link #cause} and no producer. Its source is {@code broker:}
+ * and the cause, as in {@code broker:retention}; its epoch identifies the incident; {@code from}
+ * and {@code to} are 1 and the most messages that were lost, or both 0 if that is not known.
  *
  * @param chain the sequence of numbers
  * @param from the first missing number of the lane; 0 if the producer assigns none, and then {@code
@@ -15,7 +21,7 @@ import java.util.stream.Collectors;
  * @param to the last missing number of the lane; at least {@code from}
  * @param keys the keys with missing numbers in that range, if a later message of theirs has
  *     arrived; at most {@value #MAX_KEYS}
- * @param since when a later number arrived
+ * @param since when a later number arrived, or the loss at the broker was noticed
  * @param state what is known of them
  */
 public record Gap(
@@ -23,6 +29,8 @@ public record Gap(
 
   /** The most keys that a gap names. */
   public static final int MAX_KEYS = 16;
+
+  private static final String BROKER = "broker:";
 
   /** Makes the list unmodifiable. */
   public Gap {
@@ -83,7 +91,24 @@ public record Gap(
     /** The broker removed them because they were delivered too often. */
     DELIVERY_LIMIT,
     /** The broker keeps them in a place that the group does not read. */
-    STRANDED
+    STRANDED;
+
+    /** The {@linkplain Gap#source() source} of gaps with this cause. */
+    public String source() {
+      return BROKER + name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+  }
+
+  /** Why the messages are missing, if the broker has revealed that. */
+  public Cause cause() {
+    if (chain.source.startsWith(BROKER)) {
+      for (Cause cause : Cause.values()) {
+        if (cause.source().equals(chain.source)) {
+          return cause;
+        }
+      }
+    }
+    return Cause.UNKNOWN;
   }
 
   /** The topic. */
@@ -121,6 +146,11 @@ public record Gap(
   /** Everything needed to search the log of the producer. */
   @Override
   public String toString() {
+    if (cause() != Cause.UNKNOWN) {
+      return "Gap[%s, topic=%s, group=%s, lane=%d, cause=%s, messages=%s, since=%s]"
+          .formatted(
+              state, chain.topic, chain.group, chain.lane, cause(), to == 0 ? "?" : to, since);
+    }
     String named =
         keys.stream().map(KeyNumbers::toString).collect(Collectors.joining(",", ", keys=", ""));
     return "Gap["

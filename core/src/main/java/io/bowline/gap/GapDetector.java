@@ -141,6 +141,15 @@ public final class GapDetector {
     return new LaneTrack(lane, source, epoch, ++tracks, open);
   }
 
+  /**
+   * Stops expecting the numbers that would be reported next, because the broker removes messages on
+   * purpose. Gaps that were reported stay open.
+   */
+  public void expectNothing(long now) {
+    open.giveUpSuspects();
+    keyGaps.due(now, (id, range) -> {});
+  }
+
   /** What to report now: each gap once, and changes of reported ones. */
   public List<Gap> due(long now) {
     open.reportOverdue(now - grace);

@@ -40,6 +40,30 @@ public interface GapStore {
   Map<Integer, List<ChainState>> read(String topic, String group);
 
   /**
+   * Reads the open losses of a topic and group that have a {@linkplain Gap#cause() cause}, the
+   * oldest first. They are kept by the other methods, under a group name of their own, so
+   * implementations need not override this.
+   *
+   * @throws RuntimeException if that is not possible now
+   */
+  default List<Gap> losses(String topic, String group) {
+    return StoredLosses.read(this, topic, group);
+  }
+
+  /**
+   * Saves a loss that has a {@linkplain Gap#cause() cause}: as open if its state is {@link
+   * Gap.State#GAP}, otherwise as closed. Any member may do so, without affecting the claims of the
+   * group's lanes. Implementations need not override this.
+   *
+   * @return false, and nothing is saved, if the store knew as much: the loss is not new, or was not
+   *     open
+   * @throws RuntimeException if that is not possible now
+   */
+  default boolean saveLoss(Gap loss) {
+    return StoredLosses.save(this, loss);
+  }
+
+  /**
    * A lane as one group reads it.
    *
    * @param topic the topic

@@ -66,6 +66,18 @@ final class OpenGaps implements LaneTrack.Observer {
     }
   }
 
+  /** Voids confirmed numbers that are missing and were not reported. */
+  void giveUpSuspects() {
+    for (LaneTrack chain : suspicious) {
+      for (Missing range : chain.missing()) {
+        if (range.promised() && !range.reported()) {
+          chain.explain(range.from(), range.to(), State.VOIDED);
+          toBeSaved.accept(chain);
+        }
+      }
+    }
+  }
+
   /** Returns what to report, each once. */
   List<Gap> takeNews() {
     if (unreported.isEmpty()) {

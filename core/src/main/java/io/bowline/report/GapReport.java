@@ -2,7 +2,9 @@
 package io.bowline.report;
 
 import io.bowline.gap.ChainState;
+import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
+import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Names;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.report.SourceReport.Counts;
@@ -10,9 +12,11 @@ import io.bowline.report.SourceReport.Missing;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * missing messages. Every number that a producer declared as stored is accounted for. Immutable.
  *
  * @param scope the topic, the group and the time
- * @param sources one entry for each source that sent anything, by name
+ * @param sources one entry for each source that sent anything, and for each {@linkplain
+ *     Gap.Cause#source() cause} of open losses at the broker that may concern the time; by name
  */
 public record GapReport(Scope scope, List<SourceReport> sources) {
 
@@ -82,6 +87,7 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
     }
     Map<Integer, List<ChainState>> states = completed.read(scope.topic, scope.group);
     Map<String, SourceReport> bySource = new TreeMap<>();
+    Set<Integer> unaccounted = new HashSet<>();
     stretches.forEach(
         (chain, stretch) -> {
           Numbers numbers = Numbers.between(stretch.before + 1, stretch.last);
@@ -89,7 +95,17 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
           if (numbers.count() > 0) {
             bySource.merge(chain.source(), of(chain, numbers, account), GapReport::both);
           }
+          if (account.open().count() + account.unverified().count() > 0) {
+            unaccounted.add(chain.lane());
+          }
         });
+    for (Gap loss : completed.losses(scope.topic, scope.group)) {
+      // Messages are sent before their loss is noticed, by any length of time.
+      boolean noticedLater = loss.since().isAfter(scope.to);
+      if (noticedLater ? unaccounted.contains(loss.lane()) : !loss.since().isBefore(scope.from)) {
+        bySource.merge(loss.source(), of(loss), GapReport::both);
+      }
+    }
     return new GapReport(scope, List.copyOf(bySource.values()));
   }
 
@@ -109,6 +125,15 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
     }
     long sent = numbers.count() - account.voided().count();
     return new SourceReport(chain.source(), sent, Counts.of(account), missing);
+  }
+
+  private static SourceReport of(Gap loss) {
+    List<Range> numbers = loss.to() == 0 ? List.of() : List.of(new Range(loss.from(), loss.to()));
+    return new SourceReport(
+        loss.source(),
+        0,
+        new Counts(0, 0, Math.max(1, loss.to()), 0, 0, 0),
+        List.of(new Missing(loss.lane(), loss.epoch(), numbers, List.of())));
   }
 
   private static SourceReport both(SourceReport one, SourceReport two) {

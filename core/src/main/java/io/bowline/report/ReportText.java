@@ -78,6 +78,14 @@ final class ReportText {
   }
 
   private static String named(SourceReport source, Missing missing) {
+    if (source.sent() == 0) {
+      long messages = missing.numbers().stream().mapToLong(Range::to).sum();
+      return "lost by %s in lane %d: %s messages"
+          .formatted(
+              source.source(),
+              missing.lane(),
+              messages == 0 ? "an unknown number of" : "up to " + messages);
+    }
     String keys =
         missing.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(", "));
     return "missing of "

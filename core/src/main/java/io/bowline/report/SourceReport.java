@@ -6,7 +6,9 @@ import io.bowline.message.LaneNumber.Range;
 import java.util.List;
 
 /**
- * The messages of one source.
+ * The messages of one source. Losses that the broker revealed have the source of their {@linkplain
+ * io.bowline.gap.Gap.Cause cause}, with nothing sent, and count as one message if their size is not
+ * known. Their messages may also be counted under their producers.
  *
  * @param source the producer's stable name
  * @param sent how many messages it sent during the time, without voided numbers

@@ -31,6 +31,8 @@ public final class ScriptedSubscription implements Subscription {
   private volatile boolean closed;
 
   private volatile boolean inTurns;
+  private volatile boolean compacts;
+  private volatile Runnable closing = () -> {};
 
   /** How lanes are shared among members. */
   record Sharing(boolean holdsLanesAlone, boolean inTurns, Duration lateness) {}
@@ -121,6 +123,21 @@ public final class ScriptedSubscription implements Subscription {
   public void redeliver(@Nullable String key, String text, int position) {
     Written first = new Written(0, key, Map.of(), text.getBytes(UTF_8), Integer.toString(position));
     ready.add(new Again(first, 2));
+  }
+
+  /** Says from now on whether its topic is compacted. */
+  public void compacts(boolean compacts) {
+    this.compacts = compacts;
+  }
+
+  @Override
+  public boolean compacts() {
+    return compacts;
+  }
+
+  /** Runs this while it is closed. */
+  public void whileClosing(Runnable order) {
+    closing = order;
   }
 
   /** Runs this on the polling thread, inside the next poll, and returns once it was run. */
@@ -231,6 +248,7 @@ public final class ScriptedSubscription implements Subscription {
 
   @Override
   public void close() {
+    closing.run();
     closed = true;
   }
 }

@@ -101,6 +101,11 @@ final class GapsOnKafkaIT {
         .start(message -> handled.add(message.text()));
   }
 
+  /** The broker's account of a loss is reported too if the next message takes long. */
+  private static boolean isNumbered(Gap gap) {
+    return gap.cause() == Gap.Cause.UNKNOWN;
+  }
+
   private long notAcknowledged() {
     return bowline.admin().backlog(topic, GROUP).messages();
   }
@@ -127,11 +132,14 @@ final class GapsOnKafkaIT {
     deleteRecords();
     try (ReliableConsumer second = start()) {
       send(4);
-      Patience.until("the gap is named", () -> !gaps.isEmpty());
+      Patience.until("the gap is named", () -> gaps.stream().anyMatch(GapsOnKafkaIT::isNumbered));
       assertEquals(GROUP, second.group());
     }
     List<Long> named =
-        gaps.stream().flatMap(gap -> LongStream.rangeClosed(gap.from(), gap.to()).boxed()).toList();
+        gaps.stream()
+            .filter(GapsOnKafkaIT::isNumbered)
+            .flatMap(gap -> LongStream.rangeClosed(gap.from(), gap.to()).boxed())
+            .toList();
     assertEquals(List.of(6L, 7L, 8L), named, gaps::toString);
   }
 

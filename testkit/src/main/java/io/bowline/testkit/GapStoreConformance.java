@@ -11,12 +11,14 @@ import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainState.Absent;
 import io.bowline.gap.ChainState.Counts;
 import io.bowline.gap.ChainState.Extent;
+import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.testkit.servers.BrokerServer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -107,6 +109,18 @@ public abstract class GapStoreConformance {
 
   private static void save(GapStore store, Claim claim, ChainState... chains) {
     assertTrue(store.save(claim, List.of(chains)), "the claim holds, so it is saved");
+  }
+
+  @Test
+  final void aLossAtTheBrokerIsKeptUntilItIsDismissed() {
+    Gap.Chain chain = new Gap.Chain(topic, "billing", Gap.Cause.DELETION.source(), 0, 3);
+    Instant since = Instant.ofEpochMilli(1_000);
+    Gap loss = new Gap(chain, 0, 0, List.of(), since, Gap.State.GAP);
+    assertTrue(open().saveLoss(loss));
+    assertEquals(List.of(loss), open().losses(topic, "billing"));
+    assertTrue(open().saveLoss(new Gap(chain, 0, 0, List.of(), since, Gap.State.DISMISSED)));
+    assertFalse(open().saveLoss(loss), "it was saved before");
+    assertEquals(List.of(), open().losses(topic, "billing"));
   }
 
   @Test

@@ -133,6 +133,11 @@ final class LossStory {
     scene.await("all to be handled", () -> handled.containsAll(kept), this::toString);
   }
 
+  /** A broker may reveal the same loss before a later message shows its numbers. */
+  private List<Gap> numbered() {
+    return gaps.stream().filter(gap -> gap.cause() == Gap.Cause.UNKNOWN).toList();
+  }
+
   /** Gives members time to report gaps. */
   void awaitNothingNamed() {
     boolean named = scene.holdsWithin(lateness.plusSeconds(1), () -> !gaps.isEmpty());
@@ -141,7 +146,7 @@ final class LossStory {
 
   private Set<String> named() {
     Set<String> named = new TreeSet<>();
-    for (Gap gap : gaps) {
+    for (Gap gap : numbered()) {
       LongStream.rangeClosed(gap.from(), gap.to())
           .forEach(number -> named.add(gap.lane() + ":" + number));
     }
@@ -151,7 +156,7 @@ final class LossStory {
   /** Checks that exactly the lost numbers were reported, each once. */
   void finish() {
     assertEquals(lost, named(), this::toString);
-    int numbers = gaps.stream().mapToInt(gap -> (int) (gap.to() - gap.from() + 1)).sum();
+    int numbers = numbered().stream().mapToInt(gap -> (int) (gap.to() - gap.from() + 1)).sum();
     assertEquals(lost.size(), numbers, () -> "some were named twice: " + gaps);
     assertEquals(Set.of(), both(handled, lost), "were handled, and should be lost");
   }

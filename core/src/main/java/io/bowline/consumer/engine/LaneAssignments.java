@@ -4,6 +4,7 @@ package io.bowline.consumer.engine;
 import io.bowline.consumer.engine.gap.GapTracker;
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -78,5 +79,10 @@ final class LaneAssignments implements LaneListener {
         settings.group(),
         settings.topic(),
         lanes);
+  }
+
+  @Override
+  public void missed(Loss loss) {
+    gaps.missed(loss);
   }
 }

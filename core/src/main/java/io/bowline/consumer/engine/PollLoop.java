@@ -5,8 +5,8 @@ import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.engine.backlog.BacklogMonitor;
 import io.bowline.consumer.engine.backlog.HeldBacklog;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
+import io.bowline.consumer.engine.gap.ConsumerGaps;
 import io.bowline.consumer.engine.gap.GapTracker;
-import io.bowline.consumer.engine.gap.GapView;
 import io.bowline.consumer.engine.gap.WatermarkLog;
 import io.bowline.consumer.engine.handling.Gate;
 import io.bowline.consumer.engine.handling.HandlerThreads;
@@ -88,14 +88,14 @@ public final class PollLoop implements LaneAssignments.Settler {
       Machine machine,
       EarlierDeliveries earlier) {}
 
-  PollLoop(Transport transport, ConsumerSettings settings, Crew crew, GapView view) {
+  PollLoop(Transport transport, ConsumerSettings settings, Crew crew, ConsumerGaps lost) {
     this.settings = settings;
     this.machine = crew.machine;
     this.clock = machine.clock();
     this.earlier = crew.earlier;
     this.held =
         new HeldMessages(settings.subscription().maxUnsettled(), settings.maxBytes(), crew.earlier);
-    this.gaps = new GapTracker(settings, crew, view, held);
+    this.gaps = new GapTracker(settings, crew, lost, held);
     this.lanes = new LaneAssignments(settings, held, gaps, this);
     this.worker = crew.worker;
     this.gate = crew.gate;
@@ -224,7 +224,7 @@ public final class PollLoop implements LaneAssignments.Settler {
       meters.acknowledged(inFlight);
     } else {
       meters.lost();
-      if (!inFlight.failedLast) {
+      if (!inFlight.failedLast && !inFlight.isSetAside()) {
         earlier.handled(inFlight.delivery);
       }
       log.debug(

@@ -7,7 +7,7 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
 import io.bowline.consumer.engine.failure.ParkedKeys;
-import io.bowline.consumer.engine.gap.GapView;
+import io.bowline.consumer.engine.gap.ConsumerGaps;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.message.Names;
@@ -44,14 +44,13 @@ public final class ReceiveEngine implements ReliableConsumer {
   private final CompletableFuture<DrainReport> ended = new CompletableFuture<>();
   private volatile Duration drainWithin = DEFAULT_DRAIN;
   private final AtomicLong settledEarlier = new AtomicLong();
-  private final GapView gaps;
+  private final ConsumerGaps gaps;
 
   ReceiveEngine(Transport transport, ConsumerSettings settings, PollLoop.Crew crew) {
     this.transport = transport;
     this.settings = settings;
     this.crew = crew;
-    this.gaps = new GapView(crew.machine().clock());
-    crew.meters().gaps().open(gaps);
+    this.gaps = new ConsumerGaps(settings, crew);
   }
 
   /**
@@ -238,7 +237,7 @@ public final class ReceiveEngine implements ReliableConsumer {
 
   @Override
   public List<Gap> gaps() {
-    return gaps.gaps();
+    return gaps.view().gaps();
   }
 
   @Override
@@ -249,7 +248,7 @@ public final class ReceiveEngine implements ReliableConsumer {
           "This consumer reads %s in group %s, and misses nothing of %s"
               .formatted(topic(), group(), gap));
     }
-    return gaps.dismiss(gap, reason);
+    return gaps.view().dismiss(gap, reason);
   }
 
   @Override

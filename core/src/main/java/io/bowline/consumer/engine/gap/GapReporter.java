@@ -7,7 +7,12 @@ import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapDetector;
 import io.bowline.gap.GapListener;
 import io.bowline.gap.Silence;
+import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +23,12 @@ final class GapReporter {
 
   /** How often the view is updated: 100 ms. */
   private static final long SHOW_EVERY_MILLIS = 100;
+
+  /** How long a closing consumer waits for its listener: 5 s. */
+  private static final Duration LAST_CALLS = Duration.ofSeconds(5);
+
+  /** The calls of the listener that have not ended. */
+  private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
 
   private final @Nullable GapListener listener;
   private final HandlerThreads threads;
@@ -36,16 +47,21 @@ final class GapReporter {
 
   /** Reports a gap, or a change of a reported one. */
   void report(Gap gap) {
-    meters.reported(gap);
     if (gap.state() == State.GAP) {
       log.warn("Missing numbers: {}", gap);
     } else if (gap.state() != State.DISMISSED) { // which is logged with its reason
       log.info("No longer missing: {}", gap);
     }
+    publish(gap);
+  }
+
+  /** Reports a gap that was logged already. */
+  void publish(Gap gap) {
+    meters.reported(gap);
     GapListener to = listener;
     if (to != null) {
       boolean named = gap.state() == State.GAP;
-      threads.execute(() -> call(named ? () -> to.onGap(gap) : () -> to.onChange(gap), gap));
+      callSoon(named ? () -> to.onGap(gap) : () -> to.onChange(gap), gap);
     }
   }
 
@@ -54,15 +70,55 @@ final class GapReporter {
     log.warn("A producer stopped without being closed: {}", silence);
     GapListener to = listener;
     if (to != null) {
-      threads.execute(() -> call(() -> to.onSilence(silence), silence));
+      callSoon(() -> to.onSilence(silence), silence);
     }
   }
 
-  private static void call(Runnable listener, Record what) {
-    try {
-      listener.run();
-    } catch (RuntimeException failure) {
-      log.warn("The gap listener failed on {}", what, failure);
+  private void callSoon(Runnable listener, Record what) {
+    Call call = new Call(listener, what);
+    calls.add(call);
+    threads.execute(call);
+  }
+
+  /** One call of the listener, made by the first thread that gets to it. */
+  private final class Call implements Runnable {
+    private final Runnable listener;
+    private final Record what;
+    private final AtomicBoolean begun = new AtomicBoolean();
+    private final CountDownLatch ended = new CountDownLatch(1);
+
+    Call(Runnable listener, Record what) {
+      this.listener = listener;
+      this.what = what;
+    }
+
+    @Override
+    public void run() {
+      if (!begun.compareAndSet(false, true)) {
+        return;
+      }
+      try {
+        listener.run();
+      } catch (RuntimeException failure) {
+        log.warn("The gap listener failed on {}", what, failure);
+      } finally {
+        calls.remove(this);
+        ended.countDown();
+      }
+    }
+  }
+
+  /**
+   * Completes the calls of the listener before the handler threads are stopped. They get a thread
+   * of their own, since all handlers may hang.
+   */
+  void finish() {
+    List<Call> open = List.copyOf(calls);
+    if (!open.isEmpty()) {
+      threads.runApart(
+          () -> open.forEach(Call::run),
+          open.stream().map(call -> call.ended).toList(),
+          LAST_CALLS);
     }
   }
 
@@ -77,6 +133,7 @@ final class GapReporter {
 
   /** Clears the view. */
   void showNothing() {
+    shown = 0; // the next subscription has a new detector
     view.show(List.of());
   }
 }

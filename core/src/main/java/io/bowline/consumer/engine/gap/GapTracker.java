@@ -15,15 +15,18 @@ import io.bowline.message.Received;
 import io.bowline.message.Watermark;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.Loss;
 import io.bowline.transport.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Checks the numbers and digests of the messages of one subscription: passes arrivals to the {@link
@@ -44,6 +47,7 @@ public final class GapTracker {
   private final GapView view;
   private final HeldMessages held;
   private final GapReporter reporter;
+  private final BrokerLosses losses;
   private final ArrivalChecks checks;
   private final @Nullable GapStoreClaims claims;
 
@@ -54,7 +58,10 @@ public final class GapTracker {
   private final List<Asked> onceSaved = new ArrayList<>();
   private @Nullable RotatingLanes turns;
   private GapDetector detector;
+  private LossesAwaitingNumbers awaited;
   private List<InFlightMessage> completed = new ArrayList<>();
+  private BooleanSupplier compacts = () -> false;
+  private boolean compactionLogged;
   private boolean looks;
   private boolean keeps;
   private long now;
@@ -62,15 +69,16 @@ public final class GapTracker {
   private long lookedAt;
 
   public GapTracker(
-      ConsumerSettings settings, PollLoop.Crew crew, GapView view, HeldMessages held) {
+      ConsumerSettings settings, PollLoop.Crew crew, ConsumerGaps gaps, HeldMessages held) {
     this.settings = settings;
     this.clock = crew.machine().clock();
-    this.view = view;
+    this.view = gaps.view;
+    this.losses = gaps.losses;
     this.held = held;
-    GapMeters meters = crew.meters().gaps();
-    this.reporter = new GapReporter(settings.gapListener(), crew.threads(), meters, view);
-    this.checks = new ArrivalChecks(settings.topic(), meters);
+    this.reporter = gaps.reporter;
+    this.checks = new ArrivalChecks(settings.topic(), crew.meters().gaps());
     this.detector = new GapDetector(settings.topic(), settings.group(), GapDetector.DEFAULT_GRACE);
+    this.awaited = new LossesAwaitingNumbers(losses, 0);
     GapStore store = settings.gapStore();
     this.claims =
         store == null ? null : new GapStoreClaims(store, settings.topic(), settings.group(), clock);
@@ -79,6 +87,8 @@ public final class GapTracker {
   /** Starts as the subscription allows. */
   public void begin(Subscription subscription) {
     detector = new GapDetector(settings.topic(), settings.group(), subscription.lateness());
+    awaited = new LossesAwaitingNumbers(losses, subscription.lateness().toMillis());
+    compacts = subscription::compacts;
     boolean inTurns = !subscription.holdsLanesAlone() && subscription.handsOutInTurns();
     if (inTurns && claims != null) {
       turns = new RotatingLanes(subscription, detector, claims, held);
@@ -104,6 +114,21 @@ public final class GapTracker {
   public void assigned(Set<Integer> lanes) {
     ours.addAll(lanes);
     fresh.addAll(lanes);
+    losses.assigned();
+  }
+
+  /** The transport has learned of a loss. */
+  public void missed(Loss loss) {
+    Gap gap = losses.add(loss);
+    if (gap == null) {
+      return;
+    }
+    boolean held = turns != null || ours.contains(loss.lane());
+    if (looks && held && loss.cause() == Gap.Cause.RETENTION && loss.messages() > 0) {
+      awaited.add(gap);
+    } else {
+      losses.publish(gap);
+    }
   }
 
   /** The messages of a poll are about to be added. */
@@ -150,6 +175,7 @@ public final class GapTracker {
   }
 
   private void taken(int lane) {
+    awaited.arrived(lane, now);
     if (turns != null) {
       turns.arrived(lane, completed, now);
     } else if (keeps) {
@@ -171,12 +197,19 @@ public final class GapTracker {
    */
   public void report() {
     failIfRefused();
+    losses.attend();
     if (looks && keeps && turns == null && !fresh.isEmpty()) {
       fresh.forEach(this::claimed); // shows their open gaps even if nothing arrives
       fresh.clear();
     }
     long moment = clock.millis();
-    for (Gap gap : detector.due(moment)) {
+    if (compacts.getAsBoolean()) {
+      logCompaction();
+      detector.expectNothing(moment);
+    }
+    List<Gap> due = detector.due(moment);
+    awaited.decide(detector, moment);
+    for (Gap gap : due) {
       if (turns == null
           || gap.state() != State.GAP
           || turns.isOurs(gap.lane(), completed, moment)) {
@@ -188,6 +221,18 @@ public final class GapTracker {
       lookAfter(turns);
     }
     reporter.show(detector, moment);
+  }
+
+  private void logCompaction() {
+    if (!compactionLogged) {
+      compactionLogged = true;
+      log.atLevel(settings.gapListener() != null || claims != null ? Level.WARN : Level.INFO)
+          .log(
+              "Group {} of {}: lost messages are NOT detected by their numbers, since the topic is"
+                  + " compacted, and messages that later ones have replaced would look missing",
+              settings.group(),
+              settings.topic());
+    }
   }
 
   private void failIfRefused() {
@@ -255,6 +300,10 @@ public final class GapTracker {
   }
 
   private void dismiss(Asked asked) {
+    if (asked.gap().cause() != Gap.Cause.UNKNOWN) {
+      asked.became(losses.dismiss(asked.gap(), asked.reason()));
+      return;
+    }
     int lane = asked.gap().lane();
     if (!looks || (turns == null && !ours.contains(lane))) {
       asked.became(Dismissal.NOT_HELD);
@@ -287,12 +336,15 @@ public final class GapTracker {
 
   /** All lanes are gone. */
   public void end() {
+    looks = false;
+    awaited.publish(lane -> true);
     answerAll(Dismissal.NOT_HELD);
     reporter.showNothing();
   }
 
   /** Lanes were revoked or lost. */
   public void forget(Set<Integer> lanes) {
+    awaited.publish(lanes::contains);
     ours.removeAll(lanes);
     fresh.removeAll(lanes);
     detector.forget(lanes);

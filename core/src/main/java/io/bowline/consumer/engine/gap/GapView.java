@@ -6,6 +6,7 @@ import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.gap.Gap.State;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +33,11 @@ public final class GapView {
   private volatile Shown shown = NOTHING;
   private volatile boolean closed;
 
+  /** Like {@link #losses}, confined to the polling thread. */
+  private List<Gap> numbered = List.of();
+
+  private List<Gap> losses = List.of();
+
   /** One state of the view; {@code oldest} in milliseconds since 1970. */
   private record Shown(List<Gap> gaps, long suspects, long missing, long oldest) {}
 
@@ -57,8 +63,21 @@ public final class GapView {
     this.clock = clock;
   }
 
-  /** Sets the open gaps. */
+  /** Sets the open gaps in the numbers of producers. */
   void show(List<Gap> open) {
+    numbered = open;
+    showAll();
+  }
+
+  /** Sets the open losses that the broker revealed, which are listed first. */
+  void showLosses(List<Gap> open) {
+    losses = open;
+    showAll();
+  }
+
+  private void showAll() {
+    List<Gap> open = new ArrayList<>(losses);
+    open.addAll(numbered);
     long suspects = 0;
     long missing = 0;
     long oldest = Long.MAX_VALUE;
@@ -74,11 +93,11 @@ public final class GapView {
     shown = new Shown(first, suspects, missing, oldest);
   }
 
-  /** The count of missing numbers of a gap: of its lane, or else of its keys. */
+  /** The count of missing numbers of a gap: of its lane, or else of its keys, or else 1. */
   static long numbers(Gap gap) {
     return gap.from() > 0
         ? gap.to() - gap.from() + 1
-        : gap.keys().stream().mapToLong(GapView::numbers).sum();
+        : Math.max(1, gap.keys().stream().mapToLong(GapView::numbers).sum());
   }
 
   private static long numbers(KeyNumbers key) {

@@ -5,6 +5,8 @@ import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.OncePerMinute;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -89,6 +91,19 @@ public final class HandlerThreads {
       return queued;
     } catch (OutOfMemoryError noMemory) {
       return false;
+    }
+  }
+
+  /** Runs user code on one more thread, and waits at most this long until all latches are open. */
+  public void runApart(Runnable task, List<CountDownLatch> until, Duration longest) {
+    long end = machine.clock().nanos() + longest.toNanos();
+    machine.start(() -> own(task), "bowline-handler-" + name);
+    try {
+      for (CountDownLatch latch : until) {
+        machine.await(latch, Duration.ofNanos(Math.max(0, end - machine.clock().nanos())));
+      }
+    } catch (InterruptedException interrupt) {
+      Thread.currentThread().interrupt();
     }
   }
 

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.gap;
+
+import io.bowline.consumer.engine.ConsumerSettings;
+import io.bowline.gap.Dismissal;
+import io.bowline.gap.Gap;
+import io.bowline.gap.Gap.State;
+import io.bowline.gap.GapStore;
+import io.bowline.retry.SteadyClock;
+import io.bowline.transport.Loss;
+import io.bowline.transport.OncePerMinute;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The losses that the transport has learned of from its broker: reports each once, and keeps it
+ * until it is dismissed, with a gap store for the whole group. One object serves all subscriptions
+ * of a consumer. Confined to the polling thread.
+ */
+final class BrokerLosses {
+  private static final Logger log = LoggerFactory.getLogger(BrokerLosses.class);
+
+  /** The most losses that are remembered here; beyond it the oldest is dropped. */
+  static final int MAX_KNOWN = 1_000;
+
+  /** How often the store is asked while a loss is open or the store fails: every 10 s. */
+  private static final long READ_AGAIN_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private final String topic;
+  private final String group;
+  private final @Nullable GapStore store;
+  private final GapReporter reporter;
+  private final GapView view;
+  private final SteadyClock clock;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /** What is not in the store: without one, all that was reported, also if it was dismissed. */
+  private final Map<Gap.Chain, Gap> unsaved = new LinkedHashMap<>();
+
+  private final Set<Gap.Chain> undecided = new HashSet<>();
+  private List<Gap> saved = List.of();
+  private long nextRead;
+
+  /** Whether the store may have something that this member has not read. */
+  private boolean stale = true;
+
+  BrokerLosses(ConsumerSettings settings, GapReporter reporter, GapView view, SteadyClock clock) {
+    this.topic = settings.topic();
+    this.group = settings.group();
+    this.store = settings.gapStore();
+    this.reporter = reporter;
+    this.view = view;
+    this.clock = clock;
+    this.nextRead = clock.nanos();
+  }
+
+  /**
+   * Logs and saves a loss. Does not throw.
+   *
+   * @return its gap, to be {@linkplain #publish published} or {@linkplain #withdraw withdrawn};
+   *     null if it was known
+   */
+  @Nullable Gap add(Loss loss) {
+    Gap.Chain chain =
+        new Gap.Chain(topic, group, loss.cause().source(), loss.incident(), loss.lane());
+    long messages = loss.messages();
+    Gap gap =
+        new Gap(chain, Math.min(1, messages), messages, List.of(), clock.instant(), State.GAP);
+    Gap known = unsaved.get(chain);
+    if ((known != null && known.to() >= messages) || !isNews(gap)) {
+      return null;
+    }
+    log.warn("Messages lost at the broker: {}. {}", gap, loss.detail());
+    undecided.add(chain);
+    return gap;
+  }
+
+  /** Reports a loss that was added. */
+  void publish(Gap gap) {
+    undecided.remove(gap.chain());
+    refresh();
+    reporter.publish(gap);
+  }
+
+  /** Closes a loss that was added, since its messages are reported by their numbers. */
+  void withdraw(Gap gap) {
+    undecided.remove(gap.chain());
+    unsaved.put(gap.chain(), closed(gap));
+    refresh();
+  }
+
+  private static Gap closed(Gap gap) {
+    return new Gap(gap.chain(), gap.from(), gap.to(), List.of(), gap.since(), State.DISMISSED);
+  }
+
+  /** Saves a loss; while the store fails it is news, and waits here. */
+  private boolean isNews(Gap gap) {
+    if (store != null) {
+      try {
+        boolean news = store.saveLoss(gap);
+        unsaved.remove(gap.chain());
+        return news;
+      } catch (RuntimeException failure) {
+        warnOf(failure);
+      }
+    }
+    unsaved.put(gap.chain(), gap);
+    if (unsaved.size() > MAX_KNOWN) {
+      unsaved.remove(unsaved.keySet().iterator().next());
+    }
+    return true;
+  }
+
+  /** Lanes were assigned: the member that has left may have saved losses. */
+  void assigned() {
+    stale = true;
+  }
+
+  /** Exchanges losses with the store, if that is due. */
+  void attend() {
+    if (stale && store != null && clock.nanos() - nextRead >= 0) {
+      refresh();
+    }
+  }
+
+  /** Tries once more to save what the store has not taken. */
+  void close() {
+    if (!unsaved.isEmpty()) {
+      refresh();
+    }
+  }
+
+  private void refresh() {
+    if (store != null) {
+      try {
+        saveAll(store);
+        saved = store.losses(topic, group);
+        stale = !saved.isEmpty(); // another member may dismiss them
+      } catch (RuntimeException failure) {
+        stale = true;
+        warnOf(failure);
+      }
+      nextRead = clock.nanos() + READ_AGAIN_NANOS;
+    }
+    Map<Gap.Chain, Gap> all = new LinkedHashMap<>();
+    saved.forEach(gap -> all.put(gap.chain(), gap));
+    all.putAll(unsaved);
+    all.keySet().removeAll(undecided);
+    view.showLosses(all.values().stream().filter(gap -> gap.state() == State.GAP).toList());
+  }
+
+  private void saveAll(GapStore to) {
+    for (Gap gap : List.copyOf(unsaved.values())) {
+      to.saveLoss(gap);
+      unsaved.remove(gap.chain());
+    }
+  }
+
+  private void warnOf(RuntimeException failure) {
+    if (warnings.allows("store")) {
+      log.warn(
+          "The losses of group {} of {} cannot be saved in or read from its gap store; retried"
+              + " every 10 s. Logged at most once a minute",
+          group,
+          topic,
+          failure);
+    }
+  }
+
+  /**
+   * Closes a loss.
+   *
+   * @throws RuntimeException if the store fails: it stays open
+   */
+  Dismissal dismiss(Gap gap, String reason) {
+    Gap closed = closed(gap);
+    boolean open;
+    if (store == null) {
+      Gap known = unsaved.get(gap.chain());
+      open = known != null && known.state() == State.GAP && known.to() <= gap.to();
+      if (open) {
+        unsaved.put(gap.chain(), closed);
+      }
+    } else {
+      saveAll(store);
+      open = store.saveLoss(closed);
+    }
+    refresh();
+    if (!open) {
+      return Dismissal.NOT_OPEN;
+    }
+    log.info("Gap dismissed: {}. Reason: {}", gap, reason);
+    reporter.publish(closed);
+    return Dismissal.DISMISSED;
+  }
+}
