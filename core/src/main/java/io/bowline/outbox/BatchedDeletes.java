@@ -28,8 +28,12 @@ final class BatchedDeletes {
     this.threads = threads;
   }
 
-  /** The confirmed messages of a lane; there is one such part of a lane at a time. */
-  record Part(LaneLease lease, List<Long> ids, Listener listener) {}
+  /**
+   * The confirmed messages of a lane; there is one such part of a lane at a time.
+   *
+   * @param messages their ids, by the ids of their rows
+   */
+  record Part(LaneLease lease, Map<Long, String> messages, Listener listener) {}
 
   /** Receives the result. */
   @FunctionalInterface
@@ -65,10 +69,10 @@ final class BatchedDeletes {
   }
 
   private void finish(List<Part> parts) {
-    Map<LaneLease, List<Long>> all = new HashMap<>();
-    parts.forEach(part -> all.put(part.lease, part.ids));
+    Map<LaneLease, Map<Long, String>> all = new HashMap<>();
+    parts.forEach(part -> all.put(part.lease, part.messages));
     try {
-      Set<LaneLease> lost = all.isEmpty() ? Set.of() : store.finishAll(all);
+      Set<LaneLease> lost = all.isEmpty() ? Set.of() : store.finishMessages(all);
       parts.forEach(part -> part.listener.ended(!lost.contains(part.lease), null));
     } catch (RuntimeException | Error failure) {
       parts.forEach(part -> part.listener.ended(true, failure));

@@ -7,9 +7,11 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -30,6 +32,10 @@ final class LaneQueue {
   private final Set<Line> held = new LinkedHashSet<>();
   private final Set<Long> confirmed = new LinkedHashSet<>();
   private final Set<Long> finishing = new HashSet<>();
+
+  /** The message ids of confirmed and finishing rows. */
+  private final Map<Long, String> undeleted = new HashMap<>();
+
   private final RecentlyDeleted recentlyDeleted = new RecentlyDeleted();
   private final List<Refused> refused = new ArrayList<>();
   private int inFlight;
@@ -39,6 +45,8 @@ final class LaneQueue {
   record Refused(OutboxRow row, String reason) {}
 
   private record Place(OutboxRow row, Line line) {}
+
+  private record Deleted(long id, String messageId) {}
 
   /** The messages of one key. */
   private static final class Line {
@@ -53,10 +61,18 @@ final class LaneQueue {
     }
   }
 
-  /** Adds rows that were read; known ones are ignored. */
+  /**
+   * Adds rows that were read; known ones are ignored. After a restore of the store, a new row may
+   * have the id of a known one: it and the later rows of its key are left for a later read.
+   */
   void read(List<OutboxRow> rows) {
+    Set<Object> deferred = new HashSet<>();
     for (OutboxRow row : rows) {
-      if (isKnown(row)) {
+      String messageId = messageAt(row.id());
+      if (messageId != null && !messageId.equals(row.messageId())) {
+        deferred.add(row.line());
+      }
+      if (messageId != null || isGone(row) || deferred.contains(row.line())) {
         continue;
       }
       Line line = lines.computeIfAbsent(row.line(), Line::new);
@@ -72,12 +88,14 @@ final class LaneQueue {
     }
   }
 
-  private boolean isKnown(OutboxRow row) {
-    long id = row.id();
-    return known.containsKey(id)
-        || confirmed.contains(id)
-        || finishing.contains(id)
-        || recentlyDeleted.contains(id)
+  /** The id of the message that is known under the id of a row. */
+  private @Nullable String messageAt(long id) {
+    Place place = known.get(id);
+    return place == null ? undeleted.get(id) : place.row.messageId();
+  }
+
+  private boolean isGone(OutboxRow row) {
+    return recentlyDeleted.contains(new Deleted(row.id(), row.messageId()))
         || recentlyDeleted.contains(row.line());
   }
 
@@ -108,6 +126,7 @@ final class LaneQueue {
     if (place != null) {
       forget(place);
       confirmed.add(id);
+      undeleted.put(id, place.row.messageId());
       sendNext(place.line);
     }
   }
@@ -120,6 +139,16 @@ final class LaneQueue {
       place.line.notBefore = notBefore;
       held.add(place.line);
     }
+  }
+
+  /** The number of the message was used before: it is retried now, and marked as sent again. */
+  void numberUsed(long id, long now) {
+    known.computeIfPresent(
+        id,
+        (same, place) ->
+            new Place(
+                new OutboxRow(id, place.row.number(), place.row.message(), true), place.line));
+    failed(id, now);
   }
 
   /** Failed messages may be retried now. */
@@ -167,6 +196,13 @@ final class LaneQueue {
     return List.copyOf(confirmed);
   }
 
+  /** The ids of confirmed messages, by the ids of their rows. */
+  Map<Long, String> messageIds(List<Long> ids) {
+    Map<Long, String> messages = new LinkedHashMap<>();
+    ids.forEach(id -> messages.put(id, Objects.requireNonNull(undeleted.get(id))));
+    return messages;
+  }
+
   boolean hasConfirmed() {
     return !confirmed.isEmpty();
   }
@@ -192,7 +228,9 @@ final class LaneQueue {
     Set<Long> gone = new HashSet<>(ids);
     confirmed.removeAll(gone);
     finishing.removeAll(gone);
-    gone.forEach(id -> recentlyDeleted.add(id, reading));
+    for (long id : gone) {
+      recentlyDeleted.add(new Deleted(id, Objects.requireNonNull(undeleted.remove(id))), reading);
+    }
   }
 
   boolean isFinishing() {

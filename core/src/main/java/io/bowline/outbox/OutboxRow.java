@@ -40,6 +40,10 @@ public record OutboxRow(long id, long number, Message message, boolean again) {
     return message.key().<Object>map(key -> new Line(message.topic(), key)).orElse(id);
   }
 
+  String messageId() {
+    return message.id().orElseThrow();
+  }
+
   int size() {
     return message.body().length;
   }

@@ -105,6 +105,19 @@ public interface OutboxStore {
   }
 
   /**
+   * As {@link #finishAll}, but deletes a row only if it still holds the confirmed message. Relays
+   * call this one. By default only the ids of the rows are used: override it if the store can
+   * assign an id again, as a database does after a restore.
+   *
+   * @param confirmed for each lane the ids of rows, and the id of the message that was read there
+   */
+  default Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+    Map<LaneLease, List<Long>> ids = new LinkedHashMap<>();
+    confirmed.forEach((lease, rows) -> ids.put(lease, List.copyOf(rows.keySet())));
+    return finishAll(ids);
+  }
+
+  /**
    * Parks a message that the broker refused, with all messages of its key, including later ones,
    * until it is unparked; a message without a key alone.
    *

@@ -4,6 +4,7 @@ package io.bowline.outbox;
 import io.bowline.outbox.LaneQueue.Refused;
 import io.bowline.producer.SendException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -236,16 +237,28 @@ final class RelayLane {
 
   private void send(OutboxRow row) {
     try {
+      RelayWork.Sending sending = work.send(row);
       var unused =
-          work.send(row)
+          sending
+              .result()
               .whenComplete(
                   (receipt, failure) -> {
-                    events.add(known -> ended(known, row, failure));
+                    boolean used = !ending && sending.isNumberUsed(failure);
+                    events.add(
+                        used
+                            ? known -> numberUsed(known, row)
+                            : known -> ended(known, row, failure));
                     signal();
                   });
     } catch (RuntimeException failure) {
       ended(queue, row, failure);
     }
+  }
+
+  /** Retrying it unchanged would block its key for as long as this relay runs. */
+  private void numberUsed(LaneQueue known, OutboxRow row) {
+    known.numberUsed(row.id(), work.nanos());
+    work.numberUsed(row);
   }
 
   private void ended(LaneQueue known, OutboxRow row, @Nullable Throwable failure) {
@@ -280,7 +293,7 @@ final class RelayLane {
       return;
     }
     if (all || confirmed.size() >= FINISHED_AT_ONCE) {
-      if (work.store().finish(mine, confirmed)) {
+      if (work.store().finishMessages(Map.of(mine, queue.messageIds(confirmed))).isEmpty()) {
         queue.finished(confirmed, work.queries().begun());
       } else {
         lostTo(mine);
@@ -294,7 +307,7 @@ final class RelayLane {
     queue.finishing(ids);
     work.finish(
         new BatchedDeletes.Part(
-            mine, ids, (held, failure) -> finishEnded(mine, ids, held, failure)));
+            mine, queue.messageIds(ids), (held, failure) -> finishEnded(mine, ids, held, failure)));
   }
 
   private void finishEnded(

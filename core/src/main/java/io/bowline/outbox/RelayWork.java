@@ -3,6 +3,7 @@ package io.bowline.outbox;
 
 import io.bowline.outbox.LaneQueue.Refused;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.SendException;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Receipt;
@@ -123,16 +124,47 @@ final class RelayWork {
     }
   }
 
+  /**
+   * A message that was passed to the producer.
+   *
+   * @param numberChecked whether the producer compared its number with the last one of its key
+   */
+  record Sending(CompletableFuture<Receipt> result, boolean numberChecked) {
+    /**
+     * Whether it failed that comparison. Unless it is closing, the producer of a relay has no other
+     * reason to give up a message that has its number without an attempt: it has no deadline.
+     */
+    boolean isNumberUsed(@Nullable Throwable failure) {
+      return numberChecked && failure instanceof SendException send && send.attempts() == 0;
+    }
+  }
+
   /** Sends a message, and waits while the producer's window is full. */
-  CompletableFuture<Receipt> send(OutboxRow row) {
+  Sending send(OutboxRow row) {
     boolean numbered = store.numbered() && row.message().key().isPresent();
     if (!numbered) {
-      return producer.send(row.message());
+      return new Sending(producer.send(row.message()), false);
     }
     if (row.number() == 0) {
-      return CompletableFuture.failedFuture(new NoNumber());
+      return new Sending(CompletableFuture.failedFuture(new NoNumber()), false);
     }
-    return numbers.with(row, () -> producer.send(row.message()));
+    return numbers.with(
+        row, () -> new Sending(producer.send(row.message()), numbers.isTaken() && !row.again()));
+  }
+
+  /** Logs that the numbers of a key went back. */
+  void numberUsed(OutboxRow row) {
+    if (warnings.allows("number")) {
+      log.warn(
+          "Message {} to topic {} in outbox {} has number {} of its key, but this relay has sent"
+              + " that or a higher one: the database went back, as after a restore or a failover."
+              + " It is sent all the same; a version guard dead-letters it unless it is a"
+              + " duplicate. Logged at most once a minute",
+          row.messageId(),
+          row.message().topic(),
+          store.name(),
+          row.number());
+    }
   }
 
   void sent() {
@@ -165,7 +197,7 @@ final class RelayWork {
           "Message {} to topic {} in outbox {}, lane {}, was refused by the broker, and is parked"
               + " with all later ones of its key: fix the cause, then unpark it. Logged at most"
               + " once a minute. {}",
-          one.row().message().id().orElse(""),
+          one.row().messageId(),
           one.row().message().topic(),
           store.name(),
           lane,

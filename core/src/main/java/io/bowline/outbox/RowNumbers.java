@@ -14,6 +14,9 @@ import java.util.function.Supplier;
 final class RowNumbers implements KeySequences {
   private static final ThreadLocal<OutboxRow> SENDING = new ThreadLocal<>();
 
+  /** Whether the producer has taken the number of that row. */
+  private static final ThreadLocal<Boolean> TAKEN = ThreadLocal.withInitial(() -> false);
+
   /** Sends a row with its number. */
   <T> T with(OutboxRow row, Supplier<T> send) {
     SENDING.set(row);
@@ -21,7 +24,13 @@ final class RowNumbers implements KeySequences {
       return send.get();
     } finally {
       SENDING.remove();
+      TAKEN.remove();
     }
+  }
+
+  /** Within {@link #with}: whether the producer has admitted the row and asked for its number. */
+  boolean isTaken() {
+    return TAKEN.get();
   }
 
   @Override
@@ -30,6 +39,7 @@ final class RowNumbers implements KeySequences {
     if (row == null || keys.size() != 1) {
       throw new IllegalStateException("Numbers of an outbox are for its rows, one at a time");
     }
+    TAKEN.set(true);
     return List.of(row.number());
   }
 

@@ -155,6 +155,23 @@ final class LaneQueueTest {
     assertEquals(List.of(2L), sent(0));
   }
 
+  /** As after a restore of the database. */
+  @Test
+  void aNewRowUnderAKnownIdWaitsWithItsKeyAndIsSent() {
+    queue.read(List.of(row(1, "a")));
+    assertEquals(List.of(1L), sent(0));
+    OutboxRow other = new OutboxRow(1, 0, Message.to("t").key("b").id("other"));
+    List<OutboxRow> restored = List.of(other, row(2, "b"), row(3, "c"));
+    queue.read(restored);
+    assertEquals(List.of(3L), sent(0));
+    queue.confirmed(1);
+    queue.read(restored);
+    assertEquals(List.of(), sent(0));
+    queue.finished(List.of(1L), 7);
+    queue.read(restored);
+    assertEquals(Optional.of(other), queue.next(0));
+  }
+
   @Test
   void notMoreAreUnderWayThanTheBound() {
     queue.read(LongStream.rangeClosed(1, 1_000).mapToObj(LaneQueueTest::unkeyed).toList());

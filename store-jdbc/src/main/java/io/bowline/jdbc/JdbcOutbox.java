@@ -296,6 +296,16 @@ public final class JdbcOutbox implements OutboxStore {
   }
 
   @Override
+  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+    return transactions.run(
+        "Deleting sent messages of outbox " + name,
+        t -> {
+          OutboxRows rows = new OutboxRows(t, name);
+          return rows.finish(rows.unchanged(confirmed), settings.kept() != null);
+        });
+  }
+
+  @Override
   public boolean park(LaneLease lease, OutboxRow row, String reason) {
     return transactions.run(
         "Parking row " + row.id() + " of outbox " + name,

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The parked keys of an outbox, in one transaction. */
@@ -78,7 +79,10 @@ final class OutboxParking {
     } else if (state.isReturning()) {
       parkAnew(line, message, reason); // this ends its unparking
     }
-    new OutboxRows(transaction, outbox).move(List.of(row.id()), OutboxTables.aside(lease.lane()));
+    OutboxRows rows = new OutboxRows(transaction, outbox);
+    var refused = Map.of(lease, Map.of(row.id(), message.id().orElseThrow()));
+    rows.move(
+        rows.unchanged(refused).getOrDefault(lease, List.of()), OutboxTables.aside(lease.lane()));
   }
 
   /**

@@ -43,6 +43,8 @@ final class OutboxRows {
   static final String READY =
       "select l.lane from bowline_outbox_lane l where l.outbox = ? and l.owner = ? and exists"
           + " (select 1 from bowline_outbox o where o.outbox = l.outbox and o.lane = l.lane)";
+  private static final String HELD =
+      "select id, outbox, message_id from bowline_outbox where id in (%s)";
   private static final String DELETE = "delete from bowline_outbox where id in (%s)";
   private static final String MOVE = "update bowline_outbox set lane = ? where id in (%s)";
   private static final String ROWS = "select 1 as one from bowline_outbox where outbox = ?";
@@ -263,6 +265,53 @@ final class OutboxRows {
         update.executeUpdate();
       }
     }
+  }
+
+  /**
+   * The rows that still hold the messages that were read from them. A database assigns the id of a
+   * row again after a restore, a failover or a truncation.
+   *
+   * @param read for each lane the ids of messages, by the ids of their rows
+   */
+  Map<LaneLease, List<Long>> unchanged(Map<LaneLease, Map<Long, String>> read) throws SQLException {
+    Map<Long, String> shown =
+        messageIds(read.values().stream().flatMap(rows -> rows.keySet().stream()).toList());
+    Map<LaneLease, List<Long>> same = new HashMap<>();
+    for (var lane : read.entrySet()) {
+      List<Long> ids = new ArrayList<>();
+      for (var row : lane.getValue().entrySet()) {
+        String now = shown.get(row.getKey());
+        if (now != null && (now.equals(row.getValue()) || holds(row.getKey(), row.getValue()))) {
+          ids.add(row.getKey());
+        }
+      }
+      same.put(lane.getKey(), ids);
+    }
+    return same;
+  }
+
+  /** Reads the message itself, since the column with its id may be truncated. */
+  private boolean holds(long id, String messageId) throws SQLException {
+    OutboxRow row = large(List.of(id)).get(id);
+    return row != null && row.message().id().orElseThrow().equals(messageId);
+  }
+
+  /** Compares the name here, so that the database has no other index to choose. */
+  private Map<Long, String> messageIds(List<Long> all) throws SQLException {
+    Map<Long, String> messages = new HashMap<>();
+    for (List<Long> ids : IdList.parts(all)) {
+      try (PreparedStatement select = transaction.prepare(HELD.formatted(IdList.marks(ids)))) {
+        IdList.set(select, 0, ids);
+        try (ResultSet row = select.executeQuery()) {
+          while (row.next()) {
+            if (row.getString(2).equals(outbox)) {
+              messages.put(row.getLong(1), row.getString(3));
+            }
+          }
+        }
+      }
+    }
+    return messages;
   }
 
   /**
