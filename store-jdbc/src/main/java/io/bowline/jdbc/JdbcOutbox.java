@@ -142,7 +142,10 @@ public final class JdbcOutbox implements OutboxStore {
    */
   public OutboxLedger sent() {
     return new OutboxLedger(
-        new Transactions(database, OutboxTables.ROWS, OutboxTables.SENT), name, this::wake);
+        new Transactions(database, OutboxTables.ROWS, OutboxTables.SENT),
+        name,
+        settings.source(),
+        this::wake);
   }
 
   /**

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The sent messages of an outbox with {@link JdbcOutbox#keepSent}, in the table {@code
  * bowline_outbox_sent}. Until they are deleted, they can be sent again:
  *
  * <pre>{@code
- * for (KeyNumbers missing : gap.keys()) {
- *   Resent<KeyNumbers> answer = outbox.sent().resend(gap.topic(), missing);
- * }
+ * Resent<KeyNumbers> answer = outbox.sent().resend(gap);
  * }</pre>
  *
  * <p>A resent message is moved from this table back into the outbox, with its id and key number,
@@ -32,16 +32,54 @@ public final class OutboxLedger {
 
   private final Transactions transactions;
   private final String outbox;
+  private final @Nullable String source;
   private final Runnable wake;
 
-  OutboxLedger(Transactions transactions, String outbox, Runnable wake) {
+  OutboxLedger(Transactions transactions, String outbox, @Nullable String source, Runnable wake) {
     this.transactions = transactions;
     this.outbox = outbox;
+    this.source = source;
     this.wake = wake;
   }
 
   /**
-   * Resends messages of a key by their numbers: a gap as {@code gap.keys()} returns it.
+   * Resends the messages of a gap, if it names all of them by the numbers of their keys.
+   *
+   * @return the result; missing ones as ranges
+   * @throws IllegalArgumentException if the gap names no messages, as for a loss that the broker
+   *     revealed; if it names only some; or if it is of another source than {@link
+   *     JdbcOutbox#keySequences}. Nothing is resent then. Otherwise as {@link #resend(String,
+   *     KeyNumbers)}
+   * @throws JdbcStoreException as {@link #resend(String, KeyNumbers)}
+   */
+  public Resent<KeyNumbers> resend(Gap gap) {
+    if (gap.keys().isEmpty()) {
+      throw notResent(
+          gap,
+          "it names no messages, as is usual for a loss that the broker revealed. Find their ids"
+              + " in table bowline_outbox_sent by topic and sent_at, and resend them by id");
+    }
+    if (source != null && !source.equals(gap.source())) {
+      throw notResent(gap, "the numbers of this outbox are those of source " + source);
+    }
+    long named = gap.keys().stream().mapToLong(key -> key.to() - key.from() + 1).sum();
+    if (named < gap.to() - gap.from() + 1) {
+      throw notResent(
+          gap,
+          "it names the keys of only "
+              + named
+              + " of its messages. Resend those by resend(topic, numbers), and the others by id");
+    }
+    return joined(gap.keys().stream().map(numbers -> resend(gap.topic(), numbers)).toList());
+  }
+
+  private IllegalArgumentException notResent(Gap gap, String why) {
+    return new IllegalArgumentException(
+        "Nothing of " + gap + " was resent from outbox " + outbox + ": " + why);
+  }
+
+  /**
+   * Resends messages of a key by their numbers: one of {@link Gap#keys()}.
    *
    * @param numbers a key with its first and last number, both included
    * @return the result; missing ones as ranges

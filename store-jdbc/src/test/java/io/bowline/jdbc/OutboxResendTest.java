@@ -3,9 +3,11 @@ package io.bowline.jdbc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -17,7 +19,9 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;
@@ -89,6 +93,32 @@ final class OutboxResendTest {
       assertTrue(relay.lanes() > 0);
     }
     assertEquals(List.of("a=a:1", "b=b:2", "c=c:3", "a=a:1", "b=b:2", "d=d:4"), stored());
+  }
+
+  private static Gap gap(String source, long lost, KeyNumbers... keys) {
+    Gap.Chain chain = new Gap.Chain(TOPIC, "beans", source, 1, 0);
+    return new Gap(chain, 1, lost, List.of(keys), Instant.EPOCH, Gap.State.GAP);
+  }
+
+  @Test
+  void aGapIsResentOnlyIfItNamesMessagesOfThisOutbox() throws Exception {
+    try (OutboxRelay relay = relay()) {
+      append("a", "b", "c");
+      assertTrue(relay.lanes() > 0);
+    }
+    KeyNumbers two = new KeyNumbers("k", 1, 2);
+    Map.of(
+            gap("broker:retention", 2), "the broker revealed",
+            gap("web", 2, two), "those of source trades",
+            gap("trades", 3, two), "only 2 of its messages")
+        .forEach(
+            (gap, why) -> {
+              var error =
+                  assertThrows(IllegalArgumentException.class, () -> outbox.sent().resend(gap));
+              assertTrue(String.valueOf(error.getMessage()).contains(why), error::getMessage);
+            });
+    assertEquals(0, outbox.pending().rows());
+    assertEquals(List.of("a", "b"), outbox.sent().resend(gap("trades", 2, two)).resent());
   }
 
   @Test
