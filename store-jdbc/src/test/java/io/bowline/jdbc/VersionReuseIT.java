@@ -137,6 +137,22 @@ final class VersionReuseIT {
     assertEquals(List.of("1 2 ", "1 "), List.of(stage.reported("a"), stage.reported("b")));
   }
 
+  /** As from a stream processor that splits a record and keeps its headers. */
+  @Test
+  void recordsWithOneStampAreNotTakenForDuplicates() throws Exception {
+    JdbcVersionGuard guard = guard().open();
+    Handler handler = guard.handler(stage::apply);
+    Map<String, String> copied = Map.of(StampCodec.HEADER, "1;i=m;s=trade;e=5;k=1;l=0;n=1;d=1");
+    Received second = stage.received("a", copied, 2);
+    handler.handle(stage.received("a", copied, 1));
+    refusal(handler, second);
+    assertTrue(guard.admit(second.id()));
+    handler.handle(second);
+    handler.handle(stage.received("a", copied, 1));
+    handler.handle(stage.received("a", copied, 2));
+    assertEquals("1 2 ", stage.reported("a"));
+  }
+
   @Test
   void oldProofsAreDeletedAndALateDuplicateIsRefused() throws Exception {
     Handler first = guard().open().handler(stage::apply);
