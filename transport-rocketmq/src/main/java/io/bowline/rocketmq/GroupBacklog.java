@@ -1,27 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.rocketmq.GroupQueue.Page;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.common.message.MessageQueue;
+import org.apache.rocketmq.remoting.protocol.NamespaceUtil;
+import org.apache.rocketmq.remoting.protocol.ResponseCode;
 import org.apache.rocketmq.remoting.protocol.admin.TopicOffset;
 import org.apache.rocketmq.remoting.protocol.body.QueueTimeSpan;
+import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The messages after a group's positions in the queues of a topic, summed over brokers. Uses
- * RocketMQ's own names. In an ordered group a position is that of the oldest unacknowledged
- * message, so the backlog is at most this. For other groups the broker advances positions when it
- * delivers messages, and stores retries elsewhere, so it is an estimate. For one request.
+ * The messages after a group's positions in the queues of a topic and of its {@link RetryTopics},
+ * summed over brokers. Uses RocketMQ's own names. In an ordered group a position is that of the
+ * oldest unacknowledged message, so the backlog is at most this. For other groups the broker
+ * advances positions when it delivers messages, so it is an estimate. For one request.
  */
 final class GroupBacklog {
   /** A broker that does not know a message's time reports one from 1970. */
@@ -31,9 +39,11 @@ final class GroupBacklog {
   private final String topic;
   private final String group;
   private final Set<MessageQueue> waiting = new HashSet<>();
+  private final List<String> heldBack = new ArrayList<>();
   private long messages;
   private boolean exists;
   private boolean ordered = true;
+  private boolean complete = true;
 
   GroupBacklog(DefaultMQAdminExt admin, String topic, String group) {
     this.admin = admin;
@@ -42,9 +52,16 @@ final class GroupBacklog {
   }
 
   /** Counts on these brokers. */
-  Backlog count(Collection<String> brokers) throws Exception {
-    for (String broker : brokers) {
-      count(broker);
+  Backlog count(Collection<BrokerData> brokers) throws Exception {
+    RetryTopics retries = new RetryTopics(admin, topic, group);
+    for (BrokerData broker : brokers) {
+      count(Brokers.master(broker));
+      for (GroupQueue queue : retries.popQueues(broker)) {
+        countRetries(queue, ordered);
+      }
+    }
+    for (GroupQueue queue : retries.classicQueues()) {
+      countRetries(queue, true);
     }
     if (!exists) {
       throw new TransportException(
@@ -53,10 +70,13 @@ final class GroupBacklog {
                   .formatted(group, topic)
               + " with the topic, by TopicSpec.groups, or by its first member");
     }
-    Quality quality = ordered ? Quality.AT_MOST : Quality.ESTIMATE;
+    Quality quality = ordered && complete ? Quality.AT_MOST : Quality.ESTIMATE;
     Backlog all = Backlog.ofAll(topic, group, messages, quality);
+    if (waiting.isEmpty()) {
+      return all.heldBack(String.join("; ", heldBack)); // otherwise they do not explain the backlog
+    }
     // The position of an unordered group does not show its oldest message.
-    return messages == 0 || !ordered ? all : aged(all);
+    return ordered ? aged(all) : all;
   }
 
   private void count(String broker) throws Exception {
@@ -77,6 +97,56 @@ final class GroupBacklog {
       if (left > 0) {
         waiting.add(queue.getKey());
       }
+    }
+  }
+
+  /** The count of a classic retry topic includes the messages of the group's other topics. */
+  private void countRetries(GroupQueue queue, boolean hiddenFromProxies) throws Exception {
+    Page bounds = bounds(queue);
+    if (bounds == null) {
+      complete = false;
+      heldBack.add(
+          "%s cannot be counted: grant Get on group %s"
+              .formatted(queue, NamespaceUtil.withOutRetryAndDLQ(queue.queue().getTopic())));
+      return;
+    }
+    long left = Math.max(0, bounds.end() - Math.max(bounds.first(), queue.position().orElse(0)));
+    messages += left;
+    if (left > 0 && hiddenFromProxies) {
+      heldBack.add(
+          "up to %d wait in %s, which only consumers with namesrv read".formatted(left, queue));
+    }
+  }
+
+  /**
+   * The offsets of a retry queue; null without the right. A broker takes the name of a pop retry
+   * topic for that of another group when it checks Get, but not when it checks Sub.
+   */
+  private @Nullable Page bounds(GroupQueue queue) throws Exception {
+    try {
+      TopicOffset offsets =
+          admin
+              .examineTopicStats(queue.master(), queue.queue().getTopic())
+              .getOffsetTable()
+              .getOrDefault(queue.queue(), new TopicOffset());
+      return new Page(List.of(), offsets.getMinOffset(), offsets.getMaxOffset());
+    } catch (MQBrokerException e) {
+      if (e.getResponseCode() == ResponseCode.TOPIC_NOT_EXIST) {
+        return new Page(List.of(), 0, 0);
+      }
+      requireNoPermission(e);
+    }
+    try {
+      return queue.read(0, 1);
+    } catch (MQBrokerException e) {
+      requireNoPermission(e);
+      return null;
+    }
+  }
+
+  private static void requireNoPermission(MQBrokerException e) throws MQBrokerException {
+    if (e.getResponseCode() != ResponseCode.NO_PERMISSION) {
+      throw e;
     }
   }
 

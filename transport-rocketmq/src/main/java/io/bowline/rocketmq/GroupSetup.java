@@ -25,6 +25,12 @@ final class GroupSetup {
    */
   static final int NEVER_TO_DLQ = 1_000_000;
 
+  /** See {@link RetryTopics}. */
+  private static final String BEFORE_ORDER =
+      "The broker then no longer delivers the group's waiting retries, and only consumers of this"
+          + " version of Bowline with namesrv fetch them: keep one running for each topic of the"
+          + " group";
+
   private final DefaultMQAdminExt admin;
   private final String group;
 
@@ -78,9 +84,10 @@ final class GroupSetup {
     log.warn(
         "Group {} is ordered, but was not on broker {}, which had created it automatically"
             + " (autoCreateSubscriptionGroup): corrected. Until now messages of a key may have been"
-            + " processed out of order",
+            + " processed out of order. {}",
         group,
-        broker);
+        broker,
+        BEFORE_ORDER);
   }
 
   private void store(String broker, SubscriptionGroupConfig config) throws Exception {
@@ -93,7 +100,7 @@ final class GroupSetup {
     log.warn(
         "Group {} at broker {}: {}after {} attempts the broker moves a message to its own dead"
             + " letters (%DLQ%). This changes both: mqadmin updateSubGroup -b {} -g {} -o true -r"
-            + " {}",
+            + " {}{}",
         group,
         broker,
         config.isConsumeMessageOrderly()
@@ -102,6 +109,7 @@ final class GroupSetup {
         config.getRetryMaxTimes() + 1,
         broker,
         group,
-        NEVER_TO_DLQ);
+        NEVER_TO_DLQ,
+        config.isConsumeMessageOrderly() ? "" : ". " + BEFORE_ORDER);
   }
 }

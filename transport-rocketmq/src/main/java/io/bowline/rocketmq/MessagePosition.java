@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import java.util.regex.Pattern;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.java.message.MessageViewImpl;
 
@@ -8,7 +9,8 @@ import org.apache.rocketmq.client.java.message.MessageViewImpl;
  * The position of a message. Two deliveries with the same place are the same message, even after
  * its topic was created again, because the id is part of it.
  *
- * @param queue broker and queue: {@code broker-a/3}; the id itself if they are unknown
+ * @param queue broker and queue: {@code broker-a/3}, after a prefix for a retry topic; the id
+ *     itself if they are unknown
  * @param offset the offset in the queue
  * @param messageId the broker's id of the message
  */
@@ -22,8 +24,15 @@ record MessagePosition(String queue, long offset, String messageId) {
    *     delivered together
    * @param ordered whether the group is ordered: then the queue delivers nothing more until all of
    *     these are settled
+   * @param from the group's position in the queue when the broker read it. For a message of a retry
+   *     topic, or with another handle format, its own offset
    */
-  record Popped(MessagePosition place, String popTime, boolean ordered) {}
+  record Popped(MessagePosition place, String popTime, boolean ordered, long from) {}
+
+  /** The topic kind in the handles of messages that are not from a retry topic. */
+  private static final String NO_RETRY = "0";
+
+  private static final Pattern OFFSET = Pattern.compile("\\d{1,18}");
 
   /** The revive queue in the handles of ordered groups. */
   private static final String IN_ORDER = "999";
@@ -36,12 +45,16 @@ record MessagePosition(String queue, long offset, String messageId) {
     String id = view.getMessageId().toString();
     String handle = view instanceof MessageViewImpl known ? known.getReceiptHandle() : "";
     String[] parts = handle.split(" ", -1);
-    if (parts.length < 8 || !parts[6].matches("\\d{1,9}") || !parts[7].matches("\\d{1,18}")) {
-      return new Popped(new MessagePosition(id, 0, id), handle, false);
+    if (parts.length < 8 || !parts[6].matches("\\d{1,9}") || !OFFSET.matcher(parts[7]).matches()) {
+      return new Popped(new MessagePosition(id, 0, id), handle, false, 0);
     }
-    MessagePosition place =
-        new MessagePosition(parts[5] + "/" + parts[6], Long.parseLong(parts[7]), id);
-    return new Popped(place, parts[1], parts[3].equals(IN_ORDER));
+    boolean retry = !parts[4].equals(NO_RETRY);
+    // A retry topic has the same queue numbers and offsets as its topic.
+    String queue = (retry ? "retry" + parts[4] + "/" : "") + parts[5] + "/" + parts[6];
+    long offset = Long.parseLong(parts[7]);
+    long from = retry || !OFFSET.matcher(parts[0]).matches() ? offset : Long.parseLong(parts[0]);
+    return new Popped(
+        new MessagePosition(queue, offset, id), parts[1], parts[3].equals(IN_ORDER), from);
   }
 
   /** The queue's number, or 0 if unknown. */

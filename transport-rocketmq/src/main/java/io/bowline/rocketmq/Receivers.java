@@ -99,6 +99,11 @@ final class Receivers {
     return inbox.poll();
   }
 
+  /** Ends a wait for the next batch, by an empty one. */
+  void wake() {
+    inbox.add(new Batch(List.of(), System.nanoTime()));
+  }
+
   /** Returns permits for this many settled messages. */
   void leave(int settled) {
     room.release(settled);

@@ -267,6 +267,16 @@ final class RocketAdmin implements TopicAdmin {
     }
   }
 
+  /** The watch does not use {@link #ask}: a broker that does not answer it delays no other call. */
+  @Override
+  public void watch(RocketMember member, RocketMessages messages, GroupNews news) {
+    String topic = RocketNames.topic(member.topic().name());
+    String group = RocketNames.group(member.group());
+    RetryTopics topics =
+        ask("Watching group " + group, admin -> new RetryTopics(admin, topic, group));
+    new GroupWatch(topics, member, messages, news).start();
+  }
+
   @Override
   public Backlog backlog(String topic, String group) {
     String asked = RocketNames.topic(topic);
@@ -275,13 +285,14 @@ final class RocketAdmin implements TopicAdmin {
         ask(
             "Counting what is left of topic " + asked + " for group " + reader,
             admin -> {
-              Set<String> masters = Brokers.masters(Brokers.of(admin, asked));
-              if (masters.isEmpty()) {
+              Collection<BrokerData> brokers = Brokers.of(admin, asked);
+              if (brokers.isEmpty()) {
                 throw nowhere(asked);
               }
-              return new GroupBacklog(admin, asked, reader).count(masters);
+              return new GroupBacklog(admin, asked, reader).count(brokers);
             });
-    return new Backlog(topic, group, left.messages(), left.lanes(), left.quality(), left.age());
+    return new Backlog(
+        topic, group, left.messages(), left.lanes(), left.quality(), left.age(), left.heldBack());
   }
 
   @Override

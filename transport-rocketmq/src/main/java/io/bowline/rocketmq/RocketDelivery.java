@@ -25,6 +25,11 @@ record RocketDelivery(
     int attempt)
     implements Delivery {
 
+  /** The next delivery of the same message. */
+  RocketDelivery again() {
+    return new RocketDelivery(topic, lane, key, headers, body, properties, place, attempt + 1);
+  }
+
   @Override
   public RawMessage raw() {
     RawMessage text = Delivery.super.raw();

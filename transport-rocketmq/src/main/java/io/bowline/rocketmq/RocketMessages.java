@@ -13,6 +13,7 @@ import io.bowline.transport.Verdict;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -151,13 +152,40 @@ final class RocketMessages {
 
   /** Reads a received message, delivered for the {@code attempt}-th time. */
   RocketDelivery read(MessageView view, MessagePosition place, int attempt, SubscribedTopic topic) {
+    Content content =
+        new Content(
+            view.getTag().orElse(null),
+            view.getKeys(),
+            view.getProperties(),
+            view.getMessageGroup().orElse(null),
+            bytes(view.getBody()));
+    return read(content, place, attempt, topic);
+  }
+
+  /**
+   * What a producer set in a message.
+   *
+   * @param group the message group
+   */
+  @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
+  record Content(
+      @Nullable String tag,
+      Collection<String> keys,
+      Map<String, String> properties,
+      @Nullable String group,
+      byte[] body) {}
+
+  /** The same for a message that did not come from a proxy. */
+  RocketDelivery read(Content content, MessagePosition place, int attempt, SubscribedTopic topic) {
     Map<String, String> headers = new LinkedHashMap<>();
     Map<String, String> beside = new HashMap<>();
-    view.getTag().ifPresent(tag -> beside.put(TAG, tag));
-    if (!view.getKeys().isEmpty()) {
-      beside.put(KEYS, String.join(" ", view.getKeys()));
+    if (content.tag != null) {
+      beside.put(TAG, content.tag);
     }
-    Map<String, String> properties = view.getProperties();
+    if (!content.keys.isEmpty()) {
+      beside.put(KEYS, String.join(" ", content.keys));
+    }
+    Map<String, String> properties = content.properties;
     properties.forEach(
         (name, value) -> {
           if (!name.equals(KEY) && !name.equals(EMPTY_BODY) && !name.startsWith(BROKERS)) {
@@ -167,13 +195,13 @@ final class RocketMessages {
             }
           }
         });
-    String group = view.getMessageGroup().orElse(null);
+    String group = content.group;
     return new RocketDelivery(
         topic.name(),
         lane(group, place, topic.lanes()),
         key(properties.get(KEY), group),
         Collections.unmodifiableMap(headers),
-        properties.containsKey(EMPTY_BODY) ? NOTHING : bytes(view.getBody()),
+        properties.containsKey(EMPTY_BODY) ? NOTHING : content.body,
         beside,
         place,
         attempt);

@@ -5,10 +5,14 @@ import io.bowline.rocketmq.HeldMessages.Held;
 import io.bowline.rocketmq.HeldMessages.State;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -25,9 +29,11 @@ import org.slf4j.LoggerFactory;
  */
 final class RocketSubscription implements Subscription {
   private static final Logger log = LoggerFactory.getLogger(RocketSubscription.class);
+  private static final int REMEMBERED_LOSSES = 256;
 
   private final RocketMember member;
   private final Receivers receivers;
+  private final GroupNews news;
   private final LaneListener lanes;
   private final RocketMessages messages;
   private final HeldMessages heldMessages = new HeldMessages();
@@ -40,12 +46,23 @@ final class RocketSubscription implements Subscription {
    */
   private boolean ordered = true;
 
+  /** Whether a message of a retry topic was handed out, which does not wait for its lane's turn. */
+  private boolean retried;
+
+  /** The latest reported losses: the watch and each redelivery can show the same one. */
+  private final Deque<Loss> reported = new ArrayDeque<>();
+
   private boolean closed;
 
   RocketSubscription(
-      RocketMember member, Receivers receivers, RocketMessages messages, LaneListener lanes) {
+      RocketMember member,
+      Receivers receivers,
+      GroupNews news,
+      RocketMessages messages,
+      LaneListener lanes) {
     this.member = member;
     this.receivers = receivers;
+    this.news = news;
     this.messages = messages;
     this.lanes = lanes;
     leases = new InvisibleLeases<>(member.invisible());
@@ -102,7 +119,8 @@ final class RocketSubscription implements Subscription {
     if (left <= 0 || receivers.broken() != null || Thread.currentThread().isInterrupted()) {
       return false;
     }
-    long due = Math.min(heldMessages.untilReady(now), leases.untilDue(now));
+    long ready = Math.min(heldMessages.untilReady(now), news.retries().untilReady(now));
+    long due = Math.min(ready, leases.untilDue(now));
     try {
       long wait = Math.max(1, Math.min(left, Math.min(due, settlements.untilAgain(now))));
       Receivers.Batch batch = receivers.next(wait);
@@ -121,6 +139,7 @@ final class RocketSubscription implements Subscription {
    * before.
    */
   private void tend() {
+    reportLosses();
     uncount(settlements.answers());
     for (Receivers.Batch batch = receivers.next(); batch != null; batch = receivers.next()) {
       takeIn(batch);
@@ -141,13 +160,33 @@ final class RocketSubscription implements Subscription {
     settlements.again(now);
   }
 
+  private void reportLosses() {
+    for (Loss loss = news.nextLoss(); loss != null; loss = news.nextLoss()) {
+      report(loss);
+    }
+  }
+
+  private void report(Loss loss) {
+    if (!reported.contains(loss)) {
+      if (reported.size() == REMEMBERED_LOSSES) {
+        reported.removeFirst();
+      }
+      reported.add(loss);
+      lanes.missed(loss);
+    }
+  }
+
   private void takeIn(Receivers.Batch batch) {
     List<Held> accepted = new ArrayList<>();
+    Set<String> queues = new HashSet<>();
     for (MessageView view : batch.views()) {
       MessagePosition.Popped popped = MessagePosition.of(view);
       if (ordered && !popped.ordered()) {
         ordered = false;
         member.whenOutOfOrder().run();
+      }
+      if (queues.add(popped.place().queue())) {
+        checkSkipped(popped);
       }
       checkAcknowledged(popped.place(), batch.receivedAt());
       HeldMessages.Arrival arrival = heldMessages.arrived(popped, view);
@@ -166,6 +205,14 @@ final class RocketSubscription implements Subscription {
     forget(heldMessages.leftOut());
     uncount(accepted);
     accepted.forEach(settlements::accepted);
+  }
+
+  /** Reports a loss if the first message of a queue's batch is not at the group's position. */
+  private void checkSkipped(MessagePosition.Popped first) {
+    MessagePosition place = first.place();
+    if (first.from() < place.offset()) {
+      report(QueueLosses.retention(member.topic(), place.queue(), first.from(), place.offset()));
+    }
   }
 
   /** Decides about a message that is redelivered although it was acknowledged, and logs it. */
@@ -192,9 +239,10 @@ final class RocketSubscription implements Subscription {
   }
 
   private List<Delivery> handedOut(int max) {
-    List<Delivery> deliveries = new ArrayList<>();
     long now = System.nanoTime();
-    for (Held held : heldMessages.next(max, now)) {
+    List<Delivery> deliveries = new ArrayList<>(news.retries().next(max, now));
+    retried |= !deliveries.isEmpty();
+    for (Held held : heldMessages.next(max - deliveries.size(), now)) {
       held.delivery = messages.read(held.view, held.place, held.attempt, member.topic());
       deliveries.add(held.delivery);
     }
@@ -205,7 +253,7 @@ final class RocketSubscription implements Subscription {
   public boolean accept(Delivery delivery) {
     Held held = stillOurs(delivery);
     if (held == null) {
-      return false;
+      return news.retries().accept(delivery);
     }
     heldMessages.accept(held);
     uncount(List.of(held));
@@ -222,7 +270,7 @@ final class RocketSubscription implements Subscription {
   public boolean release(Delivery delivery, Duration delay) {
     Held held = stillOurs(delivery);
     if (held == null) {
-      return false;
+      return news.retries().release(delivery, System.nanoTime() + delay.toNanos());
     }
     heldMessages.release(held, System.nanoTime() + delay.toNanos());
     return true;
@@ -269,7 +317,7 @@ final class RocketSubscription implements Subscription {
    */
   @Override
   public boolean handsOutInTurns() {
-    return ordered;
+    return ordered && !retried;
   }
 
   /**
@@ -295,6 +343,7 @@ final class RocketSubscription implements Subscription {
     receivers.stop();
     boolean interrupted = Thread.interrupted();
     try {
+      news.close(member.closeWithin());
       if (!receivers.ended(member.closeWithin())) {
         log.warn("{}: a receive did not end in {}", member.who(), member.closeWithin());
       }
@@ -304,6 +353,7 @@ final class RocketSubscription implements Subscription {
     for (Receivers.Batch batch = receivers.next(); batch != null; batch = receivers.next()) {
       takeIn(batch);
     }
+    reportLosses();
     int handedBack = settlements.handBack();
     member.close();
     log.info("Left {}, returned {} messages", member.who(), handedBack);

@@ -135,7 +135,15 @@ final class RocketTransport implements Transport {
         new Receivers.Plan(
             member.who(), threads, batch, settings.invisible(), client.receiveWithin(), correction);
     Receivers receivers = new Receivers(consumer, plan, spec.maxUnsettled(), warnings, connection);
-    RocketSubscription subscription = new RocketSubscription(member, receivers, messages, listener);
+    GroupNews news = new GroupNews(receivers::wake);
+    try {
+      admin.watch(member, messages, news);
+    } catch (TransportException closedMeanwhile) {
+      member.close();
+      throw closedMeanwhile;
+    }
+    RocketSubscription subscription =
+        new RocketSubscription(member, receivers, news, messages, listener);
     subscription.start();
     return subscription;
   }

@@ -15,6 +15,9 @@ interface TopicAdmin extends BrokerAdmin, AutoCloseable {
   /** Ensures that a group exists, is ordered, and starts with the oldest message. */
   void prepare(String topic, String group);
 
+  /** Starts to look for a member's retries and losses at the brokers, until its news are closed. */
+  void watch(RocketMember member, RocketMessages messages, GroupNews news);
+
   @Override
   void close();
 

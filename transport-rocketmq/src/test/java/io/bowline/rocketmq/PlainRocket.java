@@ -81,13 +81,18 @@ final class PlainRocket implements PlainClient {
 
   /** The first message that the group was not handed yet; each call to the broker waits for 5 s. */
   MessageView receive(String topic, String group) {
+    return receiveFrom(RocketNames.topic(topic), group);
+  }
+
+  /** The same with the broker's name of the topic. */
+  MessageView receiveFrom(String topic, String group) {
     try (SimpleConsumer consumer =
         client
             .newSimpleConsumerBuilder()
             .setClientConfiguration(configuration)
             .setConsumerGroup(RocketNames.group(group))
             .setAwaitDuration(Duration.ofSeconds(5))
-            .setSubscriptionExpressions(Map.of(RocketNames.topic(topic), FilterExpression.SUB_ALL))
+            .setSubscriptionExpressions(Map.of(topic, FilterExpression.SUB_ALL))
             .build()) {
       List<MessageView> views = new ArrayList<>();
       while (views.isEmpty()) {

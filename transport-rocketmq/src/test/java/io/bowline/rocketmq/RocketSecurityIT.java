@@ -41,6 +41,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -238,6 +239,44 @@ final class RocketSecurityIT {
 
   @Test
   @Order(1)
+  void retriesAreDeliveredWithTheRightToReceiveAlone() throws Exception {
+    String onTopic = "Topic:" + RocketNames.topic(topic);
+    String user = "service" + UUID.randomUUID().toString().substring(0, 8);
+    allow(user, onTopic, "Group:switched");
+    Map<String, String> options = new HashMap<>(trusting(CERTIFICATES.trustStore()));
+    options.put("invisible", "5s");
+    DefaultMQAdminExt tools = bossTools();
+    ClassicRocket operator = new ClassicRocket(tools, server.broker());
+    SubscriptionSpec spec = new SubscriptionSpec(topic, "switched", 10);
+    operator.group("switched", false, 16);
+    try (Transport boss = secured.open();
+        Transport service = openAt(server.address(), user + ":" + PASSWORD + "@", options);
+        Transport counter = openWith(List.of("Get", "Sub"), onTopic, "Group:switched");
+        Transport watcher = openWith(List.of("Get"), onTopic, "Group:switched")) {
+      boss.admin().ensure(TopicSpec.of(topic));
+      boss.send(message(topic, "returned")).join();
+      try (Subscription first = boss.subscribe(spec, Reading.ANY_LANE)) {
+        Patience.until("it came", () -> !first.poll(1, Duration.ofMillis(200)).isEmpty());
+      }
+      operator.group("switched", true, GroupSetup.NEVER_TO_DLQ);
+      Patience.until(
+          "it is counted",
+          () -> counter.admin().backlog(topic, "switched").heldBack().contains("up to 1 wait"));
+      assertSays(watcher.admin().backlog(topic, "switched").heldBack(), "grant Get on group");
+
+      try (Subscription second = service.subscribe(spec, Reading.ANY_LANE)) {
+        assertEquals(
+            "returned", Reading.text(Reading.receive(second, got -> !got.isEmpty()).get(0)));
+      }
+      Patience.until(
+          "it is committed", () -> counter.admin().backlog(topic, "switched").messages() == 0);
+    } finally {
+      close(tools);
+    }
+  }
+
+  @Test
+  @Order(1)
   void ensureTheAuditAndTheBacklogNeedNoMoreThanTheManualSays() throws Exception {
     String onTopic = "Topic:" + RocketNames.topic(topic);
     ListAppender<ILoggingEvent> warnings = new ListAppender<>();
@@ -275,14 +314,23 @@ final class RocketSecurityIT {
 
   private static void allow(String user, List<String> actions, String... resources)
       throws Exception {
-    DefaultMQAdminExt tools =
-        new DefaultMQAdminExt(new AclClientRPCHook(new SessionCredentials(BOSS, PASSWORD)));
-    tools.setNamesrvAddr(BrokerAddress.parse(server.address()).query().get("namesrv"));
-    tools.setInstanceName(user + UUID.randomUUID()); // or it shares what the last one closes
-    tools.start();
+    DefaultMQAdminExt tools = bossTools();
     tools.createUser(server.broker(), user, PASSWORD, "Normal");
     tools.createAcl(
         server.broker(), "User:" + user, List.of(resources), actions, List.of(), "Allow");
+    close(tools);
+  }
+
+  private static DefaultMQAdminExt bossTools() throws Exception {
+    DefaultMQAdminExt tools =
+        new DefaultMQAdminExt(new AclClientRPCHook(new SessionCredentials(BOSS, PASSWORD)));
+    tools.setNamesrvAddr(BrokerAddress.parse(server.address()).query().get("namesrv"));
+    tools.setInstanceName("boss-" + UUID.randomUUID()); // or it shares what the last one closes
+    tools.start();
+    return tools;
+  }
+
+  private static void close(DefaultMQAdminExt tools) {
     Thread closing = new Thread(tools::shutdown, "closing-the-tools");
     closing.setDaemon(true);
     closing.start();

@@ -36,6 +36,10 @@ final class Views {
     return new Parts(id, handle, attempt).view(new byte[] {1}, "L0", Map.of());
   }
 
+  static MessageView withHandle(String handle) {
+    return new Parts(newId(), handle, 1).view(new byte[] {1}, "L0", Map.of());
+  }
+
   private record Parts(MessageId id, String handle, int attempt) {
     MessageView view(byte[] body, @Nullable String group, Map<String, String> properties) {
       return new MessageViewImpl(

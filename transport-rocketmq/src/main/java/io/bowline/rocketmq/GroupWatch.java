@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq;
+
+import java.time.Duration;
+import java.util.Map;
+import org.apache.rocketmq.client.exception.MQBrokerException;
+import org.apache.rocketmq.common.message.MessageQueue;
+import org.apache.rocketmq.remoting.protocol.ResponseCode;
+import org.apache.rocketmq.remoting.protocol.admin.TopicOffset;
+import org.apache.rocketmq.remoting.protocol.route.BrokerData;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread of a member that looks at the brokers for what proxies do not show: messages in retry
+ * topics, and losses. It looks for as long as the member runs, since a message can reach a retry
+ * topic hours after its consumer has left.
+ */
+final class GroupWatch {
+  private static final Logger log = LoggerFactory.getLogger(GroupWatch.class);
+
+  private static final Duration USUAL_PAUSE = Duration.ofSeconds(5);
+  private static final Duration SHORT_PAUSE = Duration.ofMillis(500);
+
+  /** How many looks in a row fail before a warning: receivers report a broker's restart. */
+  private static final int QUIET_FAILURES = 6;
+
+  private final RetryTopics topics;
+  private final RocketMember member;
+  private final GroupNews news;
+  private final RetryReader retries;
+  private final BrokerDeadLetters deadLetters;
+  private boolean mayReadDeadLetters = true;
+  private boolean soon;
+  private @Nullable Exception failure;
+
+  GroupWatch(RetryTopics topics, RocketMember member, RocketMessages messages, GroupNews news) {
+    this.topics = topics;
+    this.member = member;
+    this.news = news;
+    retries = new RetryReader(topics, member, messages, news);
+    deadLetters = new BrokerDeadLetters(topics, member, messages, news);
+  }
+
+  /** Call it before the member's first receive, which would correct a position without a trace. */
+  void start() {
+    attempt(this::checkRetention);
+    attempt(this::lookAtDeadLetters);
+    RocketClient.daemon("bowline-rocketmq-watch", this::run);
+  }
+
+  private void run() {
+    int failures = 0;
+    try {
+      while (!news.isClosed()) {
+        soon = false;
+        failure = null;
+        if (!news.hasLosses()) {
+          look();
+        }
+        failures = failure == null ? 0 : failures + 1;
+        if (failure != null && failures >= QUIET_FAILURES && !news.isClosed()) {
+          warn(failure);
+        }
+        news.pause(soon ? SHORT_PAUSE : USUAL_PAUSE);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void look() {
+    attempt(this::lookAtDeadLetters);
+    attempt(
+        () -> {
+          for (BrokerData broker : Brokers.of(topics.admin(), topics.topic())) {
+            attempt(() -> readPopRetries(broker));
+          }
+        });
+    attempt(
+        () -> {
+          for (GroupQueue queue : topics.classicQueues()) {
+            attempt(() -> soon |= retries.readClassic(queue));
+          }
+        });
+  }
+
+  private void readPopRetries(BrokerData broker) throws Exception {
+    for (GroupQueue queue : topics.popQueues(broker)) {
+      retries.readPop(queue);
+    }
+  }
+
+  private void lookAtDeadLetters() throws Exception {
+    try {
+      soon |= mayReadDeadLetters && deadLetters.look();
+    } catch (MQBrokerException e) {
+      if (e.getResponseCode() != ResponseCode.NO_PERMISSION) {
+        throw e;
+      }
+      mayReadDeadLetters = false;
+      log.warn(
+          "The broker has dead letters of its own for group {}, and new ones cannot be reported:"
+              + " {}. Grant Sub on topic %DLQ%{}, and restart this consumer",
+          member.group(), e.getErrorMessage(), topics.group());
+    }
+  }
+
+  /** Needs Get on the topic. Without that, the next delivery of a queue shows such a loss. */
+  private void checkRetention() throws Exception {
+    DefaultMQAdminExt admin = topics.admin();
+    for (String master : Brokers.mastersLeft(Brokers.of(admin, topics.topic()))) {
+      for (Map.Entry<MessageQueue, TopicOffset> each :
+          admin.examineTopicStats(master, topics.topic()).getOffsetTable().entrySet()) {
+        MessageQueue queue = each.getKey();
+        long oldest = each.getValue().getMinOffset();
+        if (oldest > 0) {
+          long position =
+              new GroupPositions(admin, master).of(topics.group(), queue).orElse(oldest);
+          if (position < oldest) {
+            String name = queue.getBrokerName() + "/" + queue.getQueueId();
+            news.missed(QueueLosses.retention(member.topic(), name, position, oldest));
+          }
+        }
+      }
+    }
+  }
+
+  private interface Step {
+    void run() throws Exception;
+  }
+
+  /** A failure of one broker or topic does not keep the others from being read. */
+  private void attempt(Step step) {
+    try {
+      if (!news.isClosed()) {
+        step.run();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (Exception e) {
+      log.debug("A look at the brokers of {} failed", member.who(), e);
+      failure = e;
+    }
+  }
+
+  private void warn(Exception cause) {
+    member
+        .warnings()
+        .about(
+            "watch",
+            "Cannot read the retry topics and the broker's dead letters of {}, retrying: {}."
+                + " Messages may wait there. Check that the name servers and the brokers' own ports"
+                + " can be reached",
+            member.who(),
+            RocketVerdicts.described(cause));
+  }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq;
+
+import io.bowline.transport.Delivery;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Consecutive messages of a retry topic, from their receipt to their acceptance. The polling thread
+ * hands them out and settles them; the {@link RetryReader} waits for that. Thread-safe.
+ */
+final class RetryBatch {
+  private enum State {
+    WAITING,
+    OUT,
+    ACCEPTED
+  }
+
+  private static final class Entry {
+    RocketDelivery delivery;
+    State state = State.WAITING;
+    long readyAt;
+
+    Entry(RocketDelivery delivery, long now) {
+      this.delivery = delivery;
+      readyAt = now;
+    }
+  }
+
+  private final List<Entry> entries;
+  private boolean abandoned;
+
+  RetryBatch(List<RocketDelivery> deliveries, long now) {
+    entries = deliveries.stream().map(each -> new Entry(each, now)).toList();
+  }
+
+  /** Returns the messages that are due, oldest first, and marks them as handed out. */
+  synchronized List<Delivery> next(int max, long now) {
+    List<Delivery> next = new ArrayList<>();
+    for (Entry entry : entries) {
+      if (next.size() < max && entry.state == State.WAITING && now - entry.readyAt >= 0) {
+        entry.state = State.OUT;
+        next.add(entry.delivery);
+      }
+    }
+    return next;
+  }
+
+  /** The time until a message is due, in nanoseconds; the largest number if none waits. */
+  synchronized long untilReady(long now) {
+    return entries.stream()
+        .filter(entry -> entry.state == State.WAITING)
+        .mapToLong(entry -> Math.max(0, entry.readyAt - now))
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /** False if this is not an unsettled delivery of this batch. */
+  synchronized boolean accept(Delivery delivery) {
+    for (Entry entry : entries) {
+      if (isOut(entry, delivery)) {
+        entry.state = State.ACCEPTED;
+        notifyAll();
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** False if this is not an unsettled delivery of this batch. */
+  synchronized boolean release(Delivery delivery, long readyAt) {
+    for (Entry entry : entries) {
+      if (isOut(entry, delivery)) {
+        entry.delivery = entry.delivery.again();
+        entry.state = State.WAITING;
+        entry.readyAt = readyAt;
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isOut(Entry entry, Delivery delivery) {
+    return !abandoned && entry.state == State.OUT && entry.delivery.equals(delivery);
+  }
+
+  /** The member leaves: nothing more is settled. */
+  synchronized void abandon() {
+    abandoned = true;
+    notifyAll();
+  }
+
+  /**
+   * Waits until more than {@code known} messages are accepted without a gap from the first on, the
+   * batch is abandoned, or the time is over.
+   *
+   * @return how many are accepted without a gap
+   */
+  synchronized int awaitAccepted(int known, Duration timeout) throws InterruptedException {
+    long end = System.nanoTime() + timeout.toNanos();
+    while (accepted() <= known && !abandoned && end - System.nanoTime() > 0) {
+      TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+    }
+    return accepted();
+  }
+
+  private int accepted() {
+    return (int) entries.stream().takeWhile(entry -> entry.state == State.ACCEPTED).count();
+  }
+}
