@@ -25,7 +25,7 @@ final class Jackson2Codec implements Codec<Object> {
   private final JavaType type;
 
   Jackson2Codec(ObjectMapper mapper, Type type) {
-    this.mapper = mapper;
+    this.mapper = Jackson2TimeUnitCheck.addedTo(mapper);
     this.type = mapper.constructType(type);
   }
 
@@ -80,7 +80,8 @@ final class Jackson2Codec implements Codec<Object> {
   /** Jackson's messages quote values. */
   private static String kind(JsonProcessingException failure) {
     JsonLocation at = failure.getLocation();
-    return failure.getClass().getSimpleName()
+    boolean ours = failure instanceof Jackson2TimeUnitCheck.WrongUnit;
+    return (ours ? failure.getOriginalMessage() : failure.getClass().getSimpleName())
         + (at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr());
   }
 

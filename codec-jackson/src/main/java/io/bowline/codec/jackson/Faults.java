@@ -78,8 +78,8 @@ final class Faults {
     if (failure instanceof ValueInstantiationException refused) {
       return "values that " + refused.getType().toCanonical() + " refuses";
     }
-    if (failure instanceof SecondsOnly.InMilliseconds) {
-      return "a time as a number of milliseconds, where ISO 8601 or seconds are expected,";
+    if (failure instanceof TimeUnitCheck.WrongUnit) {
+      return failure.getOriginalMessage();
     }
     if (failure instanceof MismatchedInputException mismatched) {
       Class<?> target = mismatched.getTargetType();

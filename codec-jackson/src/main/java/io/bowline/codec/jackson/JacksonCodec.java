@@ -41,7 +41,11 @@ public final class JacksonCodec<T> implements Codec<T> {
 
   private JacksonCodec(JavaType type, JsonMapper mapper) {
     JsonMapper silent =
-        mapper.rebuild().disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION).build();
+        mapper
+            .rebuild()
+            .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
+            .addModule(TimeUnitCheck.module())
+            .build();
     this.type = type;
     this.reader = silent.readerFor(type);
     this.writer = silent.writerFor(type);
@@ -68,8 +72,9 @@ public final class JacksonCodec<T> implements Codec<T> {
   }
 
   /**
-   * A codec for a class with your own mapper, which then decides what is accepted and written. Only
-   * its setting for the source in error locations is changed, to off.
+   * A codec for a class with your own mapper, which then decides what is accepted and written. Two
+   * things are changed in a copy of it: error locations have no source, and a time is refused if
+   * its number was read in a wrong unit, such as milliseconds as seconds.
    *
    * @throws IllegalArgumentException if Jackson does not support the class
    */

@@ -62,7 +62,7 @@ final class SafeMapper {
   /** ISO 8601, keeping the offset that was sent. */
   private static JsonMapper.Builder times(JsonMapper.Builder mapper) {
     return mapper
-        .addModule(SecondsOnly.module())
+        .addModule(TimeUnitCheck.module())
         .disable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)
         .disable(DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
         .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
