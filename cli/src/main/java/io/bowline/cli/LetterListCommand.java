@@ -36,6 +36,7 @@ final class LetterListCommand implements Callable<Integer> {
   public Integer call() {
     Letters.Found found = letters.find(limit, letter -> true);
     boolean done = letters.isDone(found.report());
+    boolean intact = letters.isIntact(found.report());
     if (output.isJson()) {
       output.document(
           Output.fields(
@@ -45,12 +46,14 @@ final class LetterListCommand implements Callable<Integer> {
               letters.group(),
               "complete",
               done && found.letters().size() < limit,
+              "losses",
+              Letters.losses(found.report()),
               "letters",
               found.letters().stream().map(LetterListCommand::json).toList()));
     } else {
       print(found.letters());
     }
-    return Exit.of(done);
+    return Exit.of(done && intact);
   }
 
   private void print(List<Received> found) {

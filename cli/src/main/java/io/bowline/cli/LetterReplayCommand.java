@@ -87,22 +87,24 @@ final class LetterReplayCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (Bowline bowline = letters.connect()) {
+    try (Stop stop = Stop.interrupting(Thread.currentThread(), letters.within());
+        Bowline bowline = letters.connect()) {
       ReplayBuilder replay = choice.in(letters.replay(bowline).maxReplays(maxReplays));
       if (dryRun) {
         replay = replay.dryRun();
       }
-      ReplayReport report =
-          letters.isEmpty(bowline)
-              ? Letters.nothing(dryRun)
-              : replay.limit(limit).run(letters.within());
+      ReplayReport report = replay.limit(limit).run(letters.within());
+      if (stop.isAsked()) {
+        var unused = Thread.interrupted(); // it has had its effect, and would disturb the close
+      }
+      boolean intact = letters.isIntact(report);
       boolean done = letters.isDone(report) && isFine(report);
       if (output.isJson()) {
         output.document(json(report));
       } else {
         print(report);
       }
-      return Exit.of(done);
+      return Exit.of(done && intact);
     }
   }
 
@@ -148,6 +150,10 @@ final class LetterReplayCommand implements Callable<Integer> {
         Letters.counts(report),
         "comesAgain",
         report.comesAgain(),
+        "outOfOrder",
+        report.outOfOrder(),
+        "losses",
+        Letters.losses(report),
         "trouble",
         output.failure(report.trouble()),
         "letters",

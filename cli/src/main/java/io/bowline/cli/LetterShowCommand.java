@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
     description = "Shows one dead letter with its headers and body. Changes nothing.",
     footer = {
       "",
-      "Exit status 1 if there is none with this id.",
+      "Exit status 1 if there is none with this id, or if dead letters were lost.",
       "",
       "  bowline dead-letters show kafka://localhost:9092 beans.dead bean-service 019a…"
     })
@@ -39,6 +39,7 @@ final class LetterShowCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Letters.Found found = letters.find(1, letter -> letter.id().equals(id));
+    boolean intact = letters.isIntact(found.report());
     if (found.letters().isEmpty()) {
       letters.isDone(found.report());
       output.remark(
@@ -52,6 +53,6 @@ final class LetterShowCommand implements Callable<Integer> {
     } else {
       output.verbatim(view.page());
     }
-    return Exit.FINE;
+    return Exit.of(intact);
   }
 }

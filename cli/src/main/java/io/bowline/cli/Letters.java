@@ -5,8 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.message.Received;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
-import io.bowline.transport.Backlog;
-import io.bowline.transport.Backlog.Quality;
+import io.bowline.transport.Loss;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
@@ -73,7 +72,9 @@ final class Letters {
     return access.connect();
   }
 
+  /** It also reads a topic without a backlog: only a member learns that letters were deleted. */
   ReplayBuilder replay(Bowline bowline) {
+    demandReader(bowline);
     return bowline.replay(topic, group).quiet(quiet);
   }
 
@@ -81,9 +82,6 @@ final class Letters {
   Found find(int most, Predicate<Received> which) {
     try (Bowline bowline = connect()) {
       List<Received> found = new CopyOnWriteArrayList<>();
-      if (isEmpty(bowline)) {
-        return new Found(found, nothing(true));
-      }
       ReplayReport report =
           replay(bowline)
               .maxReplays(Integer.MAX_VALUE)
@@ -96,31 +94,55 @@ final class Letters {
   }
 
   /**
-   * Some brokers know the number of the others only after a while.
+   * Checks that the group that reads exists.
    *
-   * @throws TransportException REFUSED if the group that reads does not exist, so that the result
-   *     would mean nothing
+   * @throws TransportException REFUSED if it does not, so that the result would mean nothing
    */
-  boolean isEmpty(Bowline bowline) {
+  private void demandReader(Bowline bowline) {
     String reader = ReplayBuilder.reader(group);
     try {
-      Backlog left = bowline.admin().backlog(topic, reader);
-      boolean sure = left.quality() == Quality.EXACT || left.quality() == Quality.AT_MOST;
-      return sure && left.messages() == 0;
+      var unused = bowline.admin().backlog(topic, reader);
     } catch (TransportException refused) {
-      if (join || refused.verdict() != Verdict.REFUSED) {
-        return false;
+      if (!join && refused.verdict() == Verdict.REFUSED) {
+        throw new TransportException(
+            Verdict.REFUSED,
+            "Dead letters are read as group %s, which was not found: %s. Create it with bowline ensure --group, or use --join"
+                .formatted(reader, refused.getMessage()),
+            refused);
       }
-      throw new TransportException(
-          Verdict.REFUSED,
-          "Dead letters are read as group %s, which was not found: %s. Create it with bowline ensure --group, or use --join"
-              .formatted(reader, refused.getMessage()),
-          refused);
     }
   }
 
-  static ReplayReport nothing(boolean dryRun) {
-    return new ReplayReport(dryRun, Map.of(), List.of(), 0, ReplayReport.End.DONE, null);
+  /** Whether no dead letter is known to be lost or out of order; otherwise that is printed. */
+  boolean isIntact(ReplayReport report) {
+    for (Loss loss : report.losses()) {
+      output.remark(
+          "LOST: %s dead letters in lane %d, by %s: %s"
+              .formatted(
+                  loss.messages() == 0 ? "an unknown number of" : "up to " + loss.messages(),
+                  loss.lane(),
+                  loss.cause(),
+                  loss.detail()));
+    }
+    if (report.outOfOrder() > 0) {
+      output.remark(
+          "%d dead letters came after newer ones of their keys: check the state of these keys"
+              .formatted(report.outOfOrder()));
+    }
+    return report.losses().isEmpty() && report.outOfOrder() == 0;
+  }
+
+  /** The losses as JSON. */
+  static List<Map<String, @Nullable Object>> losses(ReplayReport report) {
+    return report.losses().stream()
+        .map(
+            loss ->
+                Output.fields(
+                    "lane", loss.lane(),
+                    "cause", loss.cause().name(),
+                    "messages", loss.messages() == 0 ? null : Long.valueOf(loss.messages()),
+                    "detail", loss.detail()))
+        .toList();
   }
 
   /** Whether everything was replayed; otherwise the reason is printed. */

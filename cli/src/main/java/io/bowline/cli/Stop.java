@@ -16,19 +16,33 @@ final class Stop implements AutoCloseable {
   private final CountDownLatch asked = new CountDownLatch(1);
   private final CountDownLatch ended = new CountDownLatch(1);
   private final Thread atExit = new Thread(this::endOrderly, "bowline-stop");
+  private final Runnable signal;
+  private final Duration patience;
 
-  private Stop() {}
+  private Stop(Runnable signal, Duration patience) {
+    this.signal = signal;
+    this.patience = patience;
+  }
 
   static Stop atInterrupt() {
-    Stop stop = new Stop();
-    Runtime.getRuntime().addShutdownHook(stop.atExit);
-    return stop;
+    return new Stop(() -> {}, LAST_WORDS).registered();
+  }
+
+  /** For a command that ends by an interrupt of its thread, and may need this long for it. */
+  static Stop interrupting(Thread command, Duration longest) {
+    return new Stop(command::interrupt, LAST_WORDS.plus(longest)).registered();
+  }
+
+  private Stop registered() {
+    Runtime.getRuntime().addShutdownHook(atExit);
+    return this;
   }
 
   private void endOrderly() {
     ask();
+    signal.run();
     try {
-      ended.await(LAST_WORDS.toMillis(), TimeUnit.MILLISECONDS);
+      ended.await(patience.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -37,6 +51,11 @@ final class Stop implements AutoCloseable {
   /** Asks the command to end. */
   void ask() {
     asked.countDown();
+  }
+
+  /** Whether the command must end. */
+  boolean isAsked() {
+    return asked.getCount() == 0;
   }
 
   /** Waits at most this long; returns true if the command must end. */

@@ -90,7 +90,11 @@ final class TailCommand implements Callable<Integer> {
         Stop stop = Stop.atInterrupt()) {
       lastMessage = System.nanoTime();
       ReliableConsumer consumer =
-          bowline.consumer(topic, reader).concurrency(1).start(message -> take(message, stop));
+          bowline
+              .consumer(topic, reader)
+              .concurrency(1)
+              .onGap(gap -> output.remark("LOST: " + Output.harmless(gap.toString())))
+              .start(message -> take(message, stop));
       boolean enough = await(stop);
       consumer.close();
       output.remark(leftBehind(reader));

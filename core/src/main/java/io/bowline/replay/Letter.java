@@ -19,9 +19,16 @@ final class Letter {
   /** Whether its lane was lost, so that it can no longer be acknowledged. */
   boolean lost;
 
+  /** Whether it goes back to the dead letters without a result, because the run has ended. */
+  boolean kept;
+
   Letter(Delivery delivery, Received received, Fate fate) {
     this.delivery = delivery;
     this.received = received;
     this.fate = fate;
+  }
+
+  boolean goesToOrigin() {
+    return fate == Fate.REPLAYED && !kept;
   }
 }

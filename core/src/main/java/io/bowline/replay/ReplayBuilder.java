@@ -129,7 +129,12 @@ public final class ReplayBuilder {
   /**
    * Replays on the calling thread, and returns when all dead letters were seen or this time is
    * over; sends in flight then have 5 s more. An interrupt ends it in the same way. Dead letters
-   * that were not reached stay unchanged, so a replay can be repeated at any time.
+   * that were not reached stay, so a replay can be repeated at any time.
+   *
+   * <p>A replay that has written dead letters back and ends early also writes back the rest of
+   * their lanes, so that each key keeps its order. That may exceed the timeout. It is given up,
+   * with {@link ReplayReport.End#TROUBLE}, at a second interrupt, or after 30 s or the quiet time
+   * without progress, whichever is longer.
    *
    * @throws IllegalStateException if nothing was chosen
    * @throws TransportException if the dead-letter topic does not exist or cannot be read

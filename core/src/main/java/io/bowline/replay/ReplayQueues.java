@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The dead letters in the memory of a replay. Of each key only one is sent at a time, in the order
@@ -90,7 +91,19 @@ final class ReplayQueues {
     return all().stream().filter(letter -> lanes.contains(letter.delivery.lane())).toList();
   }
 
-  private List<Letter> all() {
+  /** The lanes of which letters are held. */
+  Set<Integer> lanes() {
+    return all().stream().map(letter -> letter.delivery.lane()).collect(Collectors.toSet());
+  }
+
+  /** The letters that wait for no other one. */
+  List<Letter> heads() {
+    List<Letter> heads = new ArrayList<>(unkeyed);
+    keyed.values().forEach(line -> heads.add(line.getFirst()));
+    return heads;
+  }
+
+  List<Letter> all() {
     List<Letter> all = new ArrayList<>(unkeyed);
     keyed.values().forEach(all::addAll);
     return all;

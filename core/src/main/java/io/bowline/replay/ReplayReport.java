@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay;
 
+import io.bowline.transport.Loss;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +18,11 @@ import org.jspecify.annotations.Nullable;
  *     lost: the next replay sees them again
  * @param end why it ended
  * @param trouble the failure that ended it; null if there was none
+ * @param losses dead letters that the broker removed before a replay had processed them, for
+ *     example by its retention; the first {@value #MOST_ENTRIES} incidents. They may include
+ *     letters of other groups that share the topic, and a later replay may not report them again
+ * @param outOfOrder how many were processed after a newer dead letter of their key, because an
+ *     earlier replay had left them behind it and too far away to be read ahead
  */
 public record ReplayReport(
     boolean dryRun,
@@ -24,7 +30,9 @@ public record ReplayReport(
     List<Entry> entries,
     long comesAgain,
     End end,
-    @Nullable String trouble) {
+    @Nullable String trouble,
+    List<Loss> losses,
+    long outOfOrder) {
   /** The most dead letters that a report names: 1,000. */
   public static final int MOST_ENTRIES = 1_000;
 
@@ -32,6 +40,18 @@ public record ReplayReport(
   public ReplayReport {
     counts = Map.copyOf(counts);
     entries = List.copyOf(entries);
+    losses = List.copyOf(losses);
+  }
+
+  /** A report without losses, and with all dead letters in order. */
+  public ReplayReport(
+      boolean dryRun,
+      Map<Fate, Long> counts,
+      List<Entry> entries,
+      long comesAgain,
+      End end,
+      @Nullable String trouble) {
+    this(dryRun, counts, entries, comesAgain, end, trouble, List.of(), 0);
   }
 
   /**
@@ -63,10 +83,7 @@ public record ReplayReport(
     LIMIT,
     /** Its time was over. */
     TIMEOUT,
-    /**
-     * A failure: see {@link ReplayReport#trouble}. Dead letters that were not reached are
-     * unchanged.
-     */
+    /** A failure: see {@link ReplayReport#trouble}. Dead letters that were not reached stay. */
     TROUBLE
   }
 

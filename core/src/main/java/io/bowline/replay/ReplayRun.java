@@ -3,20 +3,22 @@ package io.bowline.replay;
 
 import io.bowline.machine.Machine;
 import io.bowline.message.Message;
-import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.replay.UnreadLetters.Unread;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
+import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -29,16 +31,24 @@ import org.slf4j.LoggerFactory;
  * One pass over the dead letters. Each one is sent to its topic or back to the end of the dead
  * letters, and accepted when that is confirmed. So the accepted letters of a lane have no gaps, and
  * later passes do not see what this one replayed. The end of a lane is reached when a letter
- * arrives that this pass has sent itself. Confined to one thread, except for the completion of
- * sends.
+ * arrives that this pass has sent itself.
+ *
+ * <p>Two steps keep the order of a key. A pass that ends early completes its {@link Rotation}.
+ * Since a crash prevents that, a pass first reads ahead and sorts its {@link UnreadLetters}.
+ *
+ * <p>Confined to one thread, except for the completion of sends.
  */
 final class ReplayRun implements LaneListener {
   private static final Logger log = LoggerFactory.getLogger(ReplayRun.class);
 
-  /** The most letters held, which is also how many may be replayed twice after a crash. */
+  /** The most letters being sent, which is also how many may be replayed twice after a crash. */
   static final int WINDOW = 100;
 
   private static final long WINDOW_BYTES = 16L << 20;
+  private static final long READ_AHEAD_BYTES = 32L << 20;
+
+  /** After this silence the broker is assumed to deliver no more without acknowledgements. */
+  private static final Duration READ_AHEAD_PAUSE = Duration.ofSeconds(3);
 
   private static final Duration IDLE_WAIT = Duration.ofMillis(100);
   private static final Duration BUSY_WAIT = Duration.ofMillis(10);
@@ -50,106 +60,189 @@ final class ReplayRun implements LaneListener {
   private final Machine machine;
   private final SteadyClock clock;
   private final BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
+  private final UnreadLetters unread;
   private final ReplayQueues lines = new ReplayQueues();
   private final ReplayTally tally = new ReplayTally();
-  private final Set<Integer> finishedLanes = new HashSet<>();
+  private final Rotation rotation = new Rotation();
   private final int lanes;
+  private final int readAhead;
   private final Subscription subscription;
   private long lastProgress;
   private boolean heard;
+  private boolean completing;
+  private boolean givenUp;
+  private boolean interrupted;
   private boolean closing;
   private int chosen;
   private int looked;
   private @Nullable End end;
   private @Nullable String trouble;
 
-  /** The result of a send. */
-  private record Sent(Letter letter, @Nullable Throwable failure) {}
+  /** The result of a send: a receipt or a failure. */
+  private record Sent(
+      Letter letter, boolean toOrigin, @Nullable Receipt receipt, @Nullable Throwable failure) {}
 
   ReplayRun(Connected broker, ReplayLimits orders, Selection selection, ReliableProducer producer) {
     Transport transport = broker.transport();
     this.machine = broker.machine();
     this.clock = machine.clock();
-    this.lastProgress = clock.nanos();
     this.orders = orders;
     this.selection = selection;
     this.producer = producer;
+    this.unread = new UnreadLetters(selection);
     this.lanes = transport.lanes(selection.topic());
-    int unsettled = orders.dryRun() ? orders.mostLooked() : WINDOW;
     String reader = ReplayBuilder.reader(selection.group());
+    long backlog = orders.dryRun() ? 0 : backlog(transport, selection.topic(), reader);
+    this.readAhead = backlog > orders.mostLooked() ? 0 : (int) backlog;
+    this.lastProgress = clock.nanos();
+    // The copies that arrive at the end of a lane stay unsettled, and must leave room for others.
+    int unsettled =
+        orders.dryRun() ? orders.mostLooked() : Math.max(readAhead, WINDOW * (1 + lanes));
     this.subscription =
         transport.subscribe(new SubscriptionSpec(selection.topic(), reader, unsettled), this);
+  }
+
+  private static long backlog(Transport transport, String topic, String reader) {
+    try {
+      return transport.admin().backlog(topic, reader).messages();
+    } catch (TransportException uncounted) {
+      log.info(
+          "The dead letters of {} cannot be counted, so none are read ahead", topic, uncounted);
+      return 0;
+    }
   }
 
   ReplayReport run(Duration timeout) {
     long deadline = clock.nanos() + SteadyClock.nanos(timeout);
     try {
+      readAhead(deadline - SteadyClock.nanos(timeout) / 2);
       while (end == null) {
         turn();
         end = end == null ? over(deadline) : end;
       }
       drain(deadline);
+      completeRotation();
     } catch (RuntimeException broken) {
       stop("the run broke: " + broken, broken);
+      reportIncomplete();
     } finally {
       close();
     }
     return tally.report(orders.dryRun(), end == null ? End.TROUBLE : end, trouble);
   }
 
+  /** Reads the whole backlog without acknowledging, if the broker allows it, and sorts it. */
+  private void readAhead(long until) {
+    while (unread.size() < readAhead
+        && unread.bytes() < READ_AHEAD_BYTES
+        && !(unread.isEmpty() ? isQuiet() : isSilentFor(READ_AHEAD_PAUSE))
+        && mayWait(until)
+        && end == null) {
+      int before = unread.size();
+      poll(Math.min(WINDOW, readAhead - before), IDLE_WAIT);
+      if (unread.size() > before) {
+        progressed();
+      }
+    }
+    rotation.begin(unread.sort());
+  }
+
   private void turn() {
     settle(sent.poll());
-    int room = lines.bytes() < WINDOW_BYTES ? WINDOW - lines.size() : 0;
-    if (room == 0) {
+    if (room() == 0) {
       settle(await(IDLE_WAIT));
     }
-    Duration wait = room == 0 ? Duration.ZERO : lines.size() > 0 ? BUSY_WAIT : IDLE_WAIT;
-    for (Delivery delivery : subscription.poll(room, wait)) {
-      if (end == null) {
-        take(delivery);
-      }
+    int wanted = unread.isEmpty() ? room() : 0;
+    poll(wanted, wanted == 0 ? Duration.ZERO : lines.size() > 0 ? BUSY_WAIT : IDLE_WAIT);
+    noteInterrupt();
+    while (!unread.isEmpty() && room() > 0 && (end == null || completing)) {
+      takeFirst();
+    }
+  }
+
+  private int room() {
+    return lines.bytes() < WINDOW_BYTES ? WINDOW - lines.size() : 0;
+  }
+
+  private void poll(int most, Duration wait) {
+    for (Delivery delivery : subscription.poll(most, wait)) {
+      unread.add(delivery);
     }
   }
 
   private @Nullable End over(long deadline) {
-    long now = clock.nanos();
-    if (Thread.currentThread().isInterrupted()) {
-      stop("the thread that replays was interrupted", null);
-      return end;
-    }
-    if (now - deadline >= 0) {
+    if (clock.nanos() - deadline >= 0) {
       return End.TIMEOUT;
     }
-    if (lines.size() > 0) {
+    if (lines.size() > 0 || !unread.isEmpty()) {
       return null;
     }
-    Duration patience = heard ? orders.quiet() : orders.firstSign();
-    boolean quiet = now - lastProgress >= SteadyClock.nanos(patience);
-    return quiet || finishedLanes.size() >= lanes ? End.DONE : null;
+    return isQuiet() || rotation.lanesAtEnd() >= lanes ? End.DONE : null;
   }
 
-  private void take(Delivery delivery) {
-    Received received = delivery.asReceived();
-    if (selection.isOfThisRun(received)) {
-      finishedLanes.add(delivery.lane());
+  private boolean isQuiet() {
+    return isSilentFor(heard && !awaitsOwnCopy() ? orders.quiet() : orders.firstSign());
+  }
+
+  private boolean awaitsOwnCopy() {
+    return rotation.awaitsOwnCopy(subscription.handsOutAfterSettling());
+  }
+
+  private boolean isSilentFor(Duration span) {
+    return clock.nanos() - lastProgress >= SteadyClock.nanos(span);
+  }
+
+  private void takeFirst() {
+    Unread first = unread.first();
+    int lane = first.delivery().lane();
+    if (selection.isOfThisRun(first.received())) {
+      rotation.reachedEnd(lane);
     }
-    if (finishedLanes.contains(delivery.lane())) {
-      return; // left as it is, for a later run
+    boolean needless = completing && !rotation.isBegun(lane) && subscription.holdsLanesAlone();
+    if (rotation.isAtEnd(lane) || needless) {
+      unread.removeFirst(); // left as it is, for a later run
+      return;
     }
     progressed();
-    Fate fate = selection.fate(received);
+    Fate fate;
+    try {
+      fate = completing ? Fate.NOT_SELECTED : selection.fate(first.received());
+    } catch (RuntimeException ofUser) {
+      stop("the selection failed: " + ofUser, ofUser);
+      return;
+    }
+    unread.removeFirst();
+    take(first, fate);
+    if (end == null && isLast(fate)) {
+      end = End.LIMIT;
+    }
+  }
+
+  private void take(Unread next, Fate fate) {
+    Letter letter = new Letter(next.delivery(), next.received(), fate);
+    letter.kept = completing;
     if (orders.dryRun()) {
-      tally.add(received, fate);
-    } else if (fate == Fate.OTHER_GROUP) {
-      accepted(new Letter(delivery, received, fate));
+      tally.add(letter.received, fate);
+    } else if (selection.isOfOtherGroup(letter.received)) {
+      accepted(letter);
     } else {
-      Letter letter = new Letter(delivery, received, fate);
+      checkOrder(next);
       if (lines.add(letter)) {
         begin(letter);
       }
     }
-    if (end == null && isLast(fate)) {
-      end = End.LIMIT;
+  }
+
+  private void checkOrder(Unread letter) {
+    if (unread.wasOvertaken(letter) && tally.outOfOrder()) {
+      log.warn(
+          "Dead letter {} of {} for {} in lane {} follows a newer one of its key: an earlier replay"
+              + " wrote it back and did not complete, or ran while the key failed. Check the state"
+              + " of that key. The report counts further such letters",
+          letter.received().id(),
+          selection.topic(),
+          selection.group(),
+          letter.delivery().lane());
     }
   }
 
@@ -171,38 +264,51 @@ final class ReplayRun implements LaneListener {
       next(letter);
       return;
     }
-    if (end == End.TIMEOUT || end == End.TROUBLE) {
+    noteInterrupt();
+    if (completing ? givenUp : end == End.TIMEOUT || end == End.TROUBLE) {
       return;
     }
-    if (letter.fate == Fate.REPLAYED && lines.isBlocked(letter)) {
+    if (letter.goesToOrigin() && lines.isBlocked(letter)) {
       letter.fate = Fate.KEY_WAITS;
     }
     letter.begun = true;
+    boolean toOrigin = letter.goesToOrigin();
     Message message =
-        letter.fate == Fate.REPLAYED
-            ? selection.toOrigin(letter.received)
-            : selection.toTheEnd(letter.received);
+        toOrigin ? selection.toOrigin(letter.received) : selection.toTheEnd(letter.received);
     var unused =
         producer
             .send(message)
-            .whenComplete((receipt, failure) -> sent.add(new Sent(letter, failure)));
+            .whenComplete(
+                (receipt, failure) -> sent.add(new Sent(letter, toOrigin, receipt, failure)));
   }
 
   private void settle(@Nullable Sent first) {
     for (Sent next = first; next != null; next = sent.poll()) {
+      if (next.toOrigin && next.letter.kept) {
+        continue; // too late: it is being written back
+      }
       next.letter.begun = false;
       progressed();
-      if (next.failure == null) {
-        accepted(next.letter);
-        next(next.letter);
-      } else {
+      if (next.receipt == null) {
         failed(next.letter, next.failure);
+      } else {
+        confirmed(next.letter, next.receipt);
       }
     }
   }
 
+  private void confirmed(Letter letter, Receipt receipt) {
+    if (!letter.goesToOrigin() && letter.delivery.key() != null) {
+      rotation.wroteBack(letter.delivery.lane(), receipt.lane());
+    }
+    accepted(letter);
+    next(letter);
+  }
+
   private void accepted(Letter letter) {
-    tally.add(letter.received, letter.fate);
+    if (!letter.kept) {
+      tally.add(letter.received, letter.fate);
+    }
     if (letter.lost || !subscription.accept(letter.delivery)) {
       tally.comesAgain();
     }
@@ -216,10 +322,11 @@ final class ReplayRun implements LaneListener {
    * A letter that its topic refuses permanently is sent back; after any other failure the run
    * stops.
    */
-  private void failed(Letter letter, Throwable failure) {
+  private void failed(Letter letter, @Nullable Throwable failure) {
     boolean refused = failure instanceof SendException send && send.isRefused();
-    if (letter.fate != Fate.REPLAYED || !refused || !lines.block(letter)) {
+    if (!letter.goesToOrigin() || !refused || !lines.block(letter)) {
       stop("message " + letter.received.id() + " was not confirmed: " + failure, failure);
+      givenUp |= completing;
       return;
     }
     letter.fate = Fate.REFUSED;
@@ -231,27 +338,84 @@ final class ReplayRun implements LaneListener {
       end = End.TROUBLE;
       trouble = why;
       log.warn(
-          "The replay of {} for {} stops; remaining dead letters are unchanged",
+          "The replay of {} for {} stops; the remaining dead letters stay",
           selection.topic(),
           selection.group(),
           cause);
     }
   }
 
-  /** Waits for sends in flight and, after a limit was reached, for the letters before it. */
-  private void drain(long deadline) {
-    long until = clock.nanos() + LAST_WORDS.toNanos();
-    if (end == End.LIMIT) {
-      until = Math.max(until, deadline);
-    }
-    while (left() > 0 && mayWait(until)) {
-      settle(await(BUSY_WAIT));
-      subscription.poll(0, Duration.ZERO).forEach(this::take);
+  /** Clears the flag until the end, since sends and acknowledgements must still be completed. */
+  private void noteInterrupt() {
+    if (Thread.interrupted()) {
+      givenUp |= interrupted;
+      interrupted = true;
+      stop("the thread that replays was interrupted", null);
     }
   }
 
+  /** Waits for sends in flight and, after a limit was reached, for the letters before it. */
+  private void drain(long deadline) {
+    long until = clock.nanos() + LAST_WORDS.toNanos();
+    while (left() > 0 && mayWait(end == End.LIMIT ? Math.max(until, deadline) : until)) {
+      settle(await(BUSY_WAIT));
+      poll(0, Duration.ZERO);
+    }
+  }
+
+  /** Writes back the rest of each lane that was begun, however long that takes with progress. */
+  private void completeRotation() {
+    if (end == End.DONE || rotation.incomplete(lines.lanes()).isEmpty()) {
+      if (awaitsOwnCopy()) {
+        reportIncomplete();
+      }
+      return;
+    }
+    log.info("The replay of {} writes back the rest, to keep the order of keys", selection.topic());
+    completing = true;
+    progressed();
+    keepHeldLetters();
+    while (!givenUp && !isRotated() && !isSilentFor(orders.firstSign())) {
+      turn();
+    }
+    if (!isRotated() || awaitsOwnCopy()) {
+      reportIncomplete();
+    }
+  }
+
+  /** A send to the original topic may never end, so it is no longer waited for. */
+  private void keepHeldLetters() {
+    rotation.begin(lines.lanes());
+    List<Letter> idle =
+        lines.heads().stream().filter(head -> !head.begun || head.goesToOrigin()).toList();
+    lines.all().forEach(letter -> letter.kept = letter.goesToOrigin());
+    idle.forEach(letter -> letter.begun = false);
+    idle.forEach(this::begin);
+  }
+
+  private boolean isRotated() {
+    return lines.size() == 0
+        && (rotation.incomplete(Set.of()).isEmpty() || (unread.isEmpty() && isQuiet()));
+  }
+
+  private void reportIncomplete() {
+    Set<Integer> incomplete = rotation.incomplete(lines.lanes());
+    if (incomplete.isEmpty()) {
+      return;
+    }
+    String split =
+        ("lanes %s were written back only in part, so older dead letters of a key may follow newer"
+                + " ones. The next replay restores their order as far as it can read ahead, and"
+                + " counts the others as out of order")
+            .formatted(incomplete);
+    log.warn("The replay of {} for {} ended, but {}", selection.topic(), selection.group(), split);
+    trouble = trouble == null ? split : trouble + "; " + split;
+    end = End.TROUBLE;
+  }
+
   private boolean mayWait(long until) {
-    return clock.nanos() < until && !Thread.currentThread().isInterrupted();
+    noteInterrupt();
+    return clock.nanos() - until < 0 && !givenUp;
   }
 
   private int left() {
@@ -261,7 +425,7 @@ final class ReplayRun implements LaneListener {
   private @Nullable Sent await(Duration longest) {
     try {
       return machine.poll(sent, longest);
-    } catch (InterruptedException interrupted) {
+    } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return sent.poll();
     }
@@ -273,6 +437,9 @@ final class ReplayRun implements LaneListener {
       subscription.close();
     } finally {
       producer.close(Duration.ZERO);
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 
@@ -295,6 +462,21 @@ final class ReplayRun implements LaneListener {
   @Override
   public void lost(Set<Integer> gone) {
     lines.of(gone).forEach(letter -> letter.lost = true);
-    finishedLanes.removeAll(gone);
+    unread.drop(gone);
+    rotation.lost(gone);
+  }
+
+  @Override
+  public void missed(Loss loss) {
+    if (tally.missed(loss)) {
+      log.warn(
+          "Dead letters of {} for {} are lost in lane {} ({}, {}): {}",
+          selection.topic(),
+          selection.group(),
+          loss.lane(),
+          loss.cause(),
+          loss.messages() == 0 ? "their number is unknown" : "at most " + loss.messages(),
+          loss.detail());
+    }
   }
 }

@@ -8,6 +8,7 @@ import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
 import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.transport.TopicSpec;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -32,11 +33,23 @@ record Selection(
     return run.equals(letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
   }
 
+  /** The earlier run of this group that wrote the letter back; empty if a consumer wrote it. */
+  Optional<String> writtenBackBy(Received letter) {
+    return letter
+        .stamp()
+        .filter(stamp -> stamp.source().equals(TopicSpec.replayGroup(group)))
+        .map(stamp -> letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
+  }
+
+  /** Whether it names another group, whose replay reads the topic from a position of its own. */
+  boolean isOfOtherGroup(Received letter) {
+    return !letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group).equals(group);
+  }
+
   /** The decision for a letter that this run did not send. */
   Fate fate(Received letter) {
     Map<String, String> headers = letter.headers();
-    String theirs = headers.get(DeadLetterHeaders.GROUP);
-    if (theirs != null && !theirs.equals(group)) {
+    if (isOfOtherGroup(letter)) {
       return Fate.OTHER_GROUP;
     }
     String origin = headers.get(DeadLetterHeaders.TOPIC);

@@ -4,9 +4,13 @@ package io.bowline.replay;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.gap.Gap;
+import io.bowline.message.Stamp;
+import io.bowline.message.StampCodec;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Await;
+import io.bowline.transport.Loss;
 import io.bowline.transport.ManualMachine;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport;
@@ -14,6 +18,7 @@ import io.bowline.transport.ScriptedTransport.Sent;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +44,110 @@ final class ReplayRunTest {
   private static void turns(ScriptedSubscription member, int turns) {
     int until = member.polls() + turns;
     Await.until("the run turned", () -> member.polls() >= until);
+  }
+
+  /** The copy comes round, which ends lane 0. */
+  private static void arrives(ScriptedSubscription member, Sent copy) {
+    member.deliver(0, copy.message().key(), copy.text(), copy.message().headers());
+  }
+
+  private Sent writtenBack(String text) throws InterruptedException {
+    Sent back = broker.nextSend();
+    assertEquals(List.of("dead", text), List.of(back.message().topic(), back.text()));
+    return back;
+  }
+
+  @Test
+  void afterItsDeadlineARunStillWritesBackTheRestOfALane() throws InterruptedException {
+    ManualMachine machine = new ManualMachine();
+    ReplayBuilder onTime =
+        new ReplayBuilder(broker.connected().machine(machine), "dead", "billing")
+            .where(letter -> letter.text().equals("a2"))
+            .quiet(Duration.ofDays(1));
+    var report = run(onTime, Duration.ofSeconds(1));
+    ScriptedSubscription member = broker.nextSubscription();
+    member.deliver(0, "a", "a1", OF_ORDERS);
+    Sent first = writtenBack("a1");
+    first.confirm();
+    Await.until("it is accepted", () -> member.accepted().equals(List.of("a1")));
+    machine.advance(Duration.ofSeconds(2));
+    turns(member, 2);
+    member.deliver(0, "a", "a2", OF_ORDERS);
+    writtenBack("a2").confirm();
+    arrives(member, first);
+    assertEquals(End.TIMEOUT, report.join().end());
+    assertEquals(List.of("a1", "a2"), member.accepted());
+    assertEquals(Map.of(Fate.NOT_SELECTED, 1L), report.join().counts());
+  }
+
+  @Test
+  void afterAFailedSendTheRestOfALaneIsWrittenBack() throws InterruptedException {
+    ManualMachine machine = new ManualMachine();
+    ReplayBuilder onTime =
+        new ReplayBuilder(broker.connected().machine(machine), "dead", "billing")
+            .where(letter -> letter.text().equals("a2"))
+            .quiet(Duration.ofDays(1));
+    var report = run(onTime, Duration.ofDays(1));
+    ScriptedSubscription member = broker.nextSubscription();
+    member.deliver(0, "a", "a1", OF_ORDERS);
+    member.deliver(0, "a", "a2", OF_ORDERS);
+    member.deliver(0, "a", "a3", OF_ORDERS);
+    Sent first = writtenBack("a1");
+    first.confirm();
+    Sent unanswered = broker.nextSend();
+    assertEquals("orders", unanswered.message().topic());
+    machine.advance(Duration.ofHours(1));
+    unanswered.fail(Verdict.UNKNOWN);
+    writtenBack("a2").confirm();
+    writtenBack("a3").confirm();
+    arrives(member, first);
+    assertEquals(End.TROUBLE, report.join().end());
+    assertEquals(List.of("a1", "a2", "a3"), member.accepted());
+  }
+
+  @Test
+  void aLaneThatCannotBeWrittenBackToItsEndIsReported() throws InterruptedException {
+    var report = run(replay().key("b").limit(1), LONG);
+    ScriptedSubscription member = broker.nextSubscription();
+    member.deliver(0, "a", "a1", OF_ORDERS);
+    writtenBack("a1").confirm();
+    member.deliver(0, "b", "b1", OF_ORDERS);
+    broker.nextSend().confirm();
+    member.deliver(0, "a", "a2", OF_ORDERS);
+    writtenBack("a2").fail(Verdict.REFUSED);
+    assertEquals(End.TROUBLE, report.join().end());
+    String trouble = String.valueOf(report.join().trouble());
+    assertTrue(trouble.contains("lanes [0] were written back only in part"), trouble);
+    assertEquals(List.of("a1", "b1"), member.accepted());
+  }
+
+  /** This broker does not count its backlog, so nothing is read ahead. */
+  @Test
+  void aLetterThatWasOvertakenIsReplayedAndCounted() throws InterruptedException {
+    var report = run(replay().limit(3), LONG);
+    ScriptedSubscription member = broker.nextSubscription();
+    Map<String, String> copy = new HashMap<>(OF_ORDERS);
+    copy.put("bowline-replay-run", "crashed");
+    copy.put("bowline-stamp", StampCodec.write(new Stamp("id", "billing.replay", 1, null)));
+    member.deliver(0, "a", "a2", OF_ORDERS);
+    member.deliver(0, "a", "a1", copy);
+    member.deliver(0, "b", "b1", copy);
+    for (int i = 0; i < 3; i++) {
+      broker.nextSend().confirm();
+    }
+    assertEquals(3, report.join().replayed());
+    assertEquals(1, report.join().outOfOrder());
+  }
+
+  @Test
+  void aLossOfDeadLettersIsInTheReportOnce() throws InterruptedException {
+    Loss loss = new Loss(1, Gap.Cause.RETENTION, 7, 50, "deleted by the test");
+    var report = run(replay().dryRun().limit(1), LONG);
+    ScriptedSubscription member = broker.nextSubscription();
+    member.inPoll(() -> member.listener().missed(loss)).join();
+    member.inPoll(() -> member.listener().missed(loss)).join();
+    member.deliver(0, "k", "a", OF_ORDERS);
+    assertEquals(List.of(loss), report.join().losses());
   }
 
   @Test
@@ -73,6 +182,7 @@ final class ReplayRunTest {
     Await.until("it is accepted", () -> member.accepted().equals(List.of("a")));
     member.deliver(0, "k", "b", OF_ORDERS);
     broker.nextSend().confirm();
+    arrives(member, back);
     assertEquals(Map.of(Fate.NOT_SELECTED, 1L, Fate.REPLAYED, 1L), report.join().counts());
   }
 

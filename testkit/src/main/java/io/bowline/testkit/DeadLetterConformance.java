@@ -9,24 +9,33 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
+import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.transport.Backlog;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -46,6 +55,9 @@ public abstract class DeadLetterConformance extends Conformance {
   private static final int LANES = 4;
   private static final int KEYS = 6;
   private static final int OF_A_KEY = 5;
+  private static final int IN_SHORT_LANE = 40;
+  private static final int MIDWAY = LANES * IN_SHORT_LANE;
+  private static final int UNEVEN = MIDWAY + 200;
 
   /** For subclasses. */
   protected DeadLetterConformance() {}
@@ -120,7 +132,11 @@ public abstract class DeadLetterConformance extends Conformance {
   }
 
   private static void send(Stage stage, List<Message> messages) {
-    try (ReliableProducer producer = new ProducerBuilder(stage.broker, "shop").open()) {
+    send(stage, "shop", messages);
+  }
+
+  private static void send(Stage stage, String source, List<Message> messages) {
+    try (ReliableProducer producer = new ProducerBuilder(stage.broker, source).open()) {
       assertTrue(producer.sendAll(messages).join().allConfirmed());
     }
   }
@@ -173,6 +189,133 @@ public abstract class DeadLetterConformance extends Conformance {
     List<String> texts = handled(stage, KEYS * OF_A_KEY);
     assertInOrder(texts);
     assertEquals(KEYS * OF_A_KEY, texts.stream().distinct().count());
+  }
+
+  @Test
+  final void aReplayThatEndsAtItsLimitKeepsTheOrderOfKeys() {
+    Stage stage = stage();
+    String key = keyOf(0, "a");
+    String other = keyOf(0, "b");
+    send(stage, List.of(deadLetter(stage, key, 1)));
+    send(stage, List.of(deadLetter(stage, other, 0)));
+    send(stage, List.of(deadLetter(stage, key, 2)));
+    assertEquals(End.LIMIT, run(replay(stage).key(other).limit(1)).end());
+    // A dry run shows the order in the broker, which a replay would correct by reading ahead.
+    List<String> left = new ArrayList<>();
+    run(replay(stage).where(letter -> left.add(letter.text())).limit(2).dryRun());
+    assertEquals(List.of("1", "2"), left);
+  }
+
+  @Test
+  @Tag("long")
+  final void aReplayThatEndsAtItsLimitAmongManyLettersKeepsTheOrderOfKeys() {
+    assertOrderSurvives(
+        End.LIMIT, replay -> replay.where(DeadLetterConformance::isMidway).limit(1));
+  }
+
+  @Test
+  @Tag("long")
+  final void aReplayWhoseSelectionThrowsKeepsTheOrderOfKeys() {
+    assertOrderSurvives(
+        End.TROUBLE,
+        replay ->
+            replay.where(
+                letter -> {
+                  if (isMidway(letter)) {
+                    throw new IllegalStateException("thrown by the test");
+                  }
+                  return false;
+                }));
+  }
+
+  @Test
+  @Tag("long")
+  final void anInterruptedReplayKeepsTheOrderOfKeys() {
+    assertOrderSurvives(
+        End.TROUBLE,
+        replay ->
+            replay.where(
+                letter -> {
+                  if (isMidway(letter)) {
+                    Thread.currentThread().interrupt();
+                  }
+                  return false;
+                }));
+  }
+
+  private static boolean isMidway(Received letter) {
+    return letter.text().equals(Integer.toString(MIDWAY));
+  }
+
+  /**
+   * Each lane has more letters than a broker may deliver in one batch. The last has more than a
+   * replay sends at once, and is far from its end when the others have reached theirs.
+   */
+  private void assertOrderSurvives(End expected, UnaryOperator<ReplayBuilder> endingEarly) {
+    Stage stage = stage();
+    List<Message> letters = new ArrayList<>();
+    for (int i = 0; i < UNEVEN; i++) {
+      int lane = Math.min(i / IN_SHORT_LANE, LANES - 1);
+      letters.add(deadLetter(stage, keyOf(lane, "k" + i % KEYS), i));
+    }
+    send(stage, letters);
+    ReplayReport early = run(endingEarly.apply(replay(stage)));
+    var unused = Thread.interrupted();
+    assertEquals(expected, early.end(), early::toString);
+
+    Map<String, Integer> oldest = new HashMap<>();
+    run(
+        replay(stage)
+            .dryRun()
+            .where(
+                letter -> {
+                  oldest.putIfAbsent(letter.key().orElseThrow(), Integer.valueOf(letter.text()));
+                  return false;
+                }));
+    assertTrue(
+        oldest.values().stream().allMatch(i -> i % IN_SHORT_LANE < KEYS && i < MIDWAY),
+        () -> "The first dead letter of a key is not its oldest: " + oldest);
+
+    ReplayReport rest = run(replay(stage).all());
+    assertEquals(UNEVEN, early.replayed() + rest.replayed(), rest::toString);
+    assertEquals(0, rest.outOfOrder(), rest::toString);
+    Map<String, List<Integer>> ofKeys = new HashMap<>();
+    for (String text : handled(stage, UNEVEN)) {
+      int i = Integer.parseInt(text);
+      if (i != MIDWAY) {
+        String key = letters.get(i).key().orElseThrow();
+        ofKeys.computeIfAbsent(key, first -> new ArrayList<>()).add(i);
+      }
+    }
+    ofKeys.forEach((key, all) -> assertEquals(all.stream().sorted().toList(), all, key));
+  }
+
+  /**
+   * A replay wrote back the first two letters of a key, and its process ended before the others.
+   */
+  @Test
+  final void aReplayRestoresTheOrderThatACrashedOneLeft() {
+    Stage stage = stage();
+    send(stage, List.of(deadLetter(stage, "k", 3), deadLetter(stage, "k", 4)));
+    send(
+        stage,
+        ReplayBuilder.reader(stage.group),
+        Stream.of(deadLetter(stage, "k", 1), deadLetter(stage, "k", 2))
+            .map(copy -> copy.header(DeadLetterHeaders.REPLAY_RUN, "crashed"))
+            .toList());
+    BrokerAdmin admin = stage.broker.transport().admin();
+    Supplier<Backlog> backlog = () -> admin.backlog(stage.dead, ReplayBuilder.reader(stage.group));
+    scene().await("4 dead letters", () -> backlog.get().messages() >= 4, backlog);
+    ReplayReport report = run(replay(stage).all().limit(4));
+    assertEquals(List.of("1", "2", "3", "4"), handled(stage, 4), report::toString);
+  }
+
+  private static Message deadLetter(Stage stage, String key, int number) {
+    return Message.to(stage.dead)
+        .key(key)
+        .text(Integer.toString(number))
+        .header(DeadLetterHeaders.TOPIC, stage.topic)
+        .header(DeadLetterHeaders.GROUP, stage.group);
   }
 
   @Test

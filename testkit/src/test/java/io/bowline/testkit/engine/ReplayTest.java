@@ -11,14 +11,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Message;
+import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Entry;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Verdict;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -112,6 +116,75 @@ class ReplayTest {
     }
     assertEquals(7, byKey.size());
     byKey.forEach((key, ids) -> assertEquals(ids.stream().sorted().toList(), ids, key));
+  }
+
+  /** More than a replay reads ahead, so only the first run can keep their order. */
+  @Test
+  void theOrderOfAKeySurvivesALimitAmongVeryManyLetters() {
+    int count = ReplayBuilder.MOST_LOOKED + 500;
+    stage.send(
+        IntStream.range(0, count)
+            .mapToObj(i -> dead("" + i, "k" + i % 200))
+            .toArray(Message[]::new));
+    assertEquals(End.LIMIT, stage.replay().ids(Set.of("1000")).limit(1).run(LONG).end());
+    ReplayReport rest = stage.replay().all().run(LONG);
+    assertEquals(Map.of(Fate.REPLAYED, count - 1L), rest.counts());
+    Map<String, Integer> last = new HashMap<>();
+    for (Outgoing message : stage.broker.stored("orders")) {
+      int number = Integer.parseInt(message.messageId());
+      if (number != 1000) {
+        assertTrue(last.getOrDefault(message.key(), -1) < number, message::messageId);
+        last.put(message.key(), number);
+      }
+    }
+  }
+
+  @Test
+  void theOrderOfAKeyIsRestoredAfterALetterCouldNotBeWrittenBack() {
+    stage.send(dead("a1", "a"), dead("a2", "a").body(new byte[5_000]), dead("a3", "a"));
+    stage.broker.limitMessages(4_000);
+    assertEquals(End.TROUBLE, stage.replay().key("b").run(LONG).end());
+    stage.broker.limitMessages(InMemoryBroker.MESSAGE_LIMIT);
+    assertEquals(1, stage.replay().all().limit(1).run(LONG).replayed());
+    assertEquals(2, stage.replay().all().run(LONG).replayed());
+    assertEquals(List.of("a1", "a2", "a3"), stage.ids("orders"));
+  }
+
+  /** It is stored between the copies of the older ones. */
+  @Test
+  void aLetterThatArrivesDuringAReplayStaysBehindTheOlderOnes() {
+    stage.send(dead("a1", "a"), dead("a2", "a"));
+    stage
+        .replay()
+        .where(
+            letter -> {
+              if (letter.id().equals("a2")) {
+                Patience.until("a1 is written back", () -> stage.ids("dead").size() == 3);
+                stage.send(dead("a3", "a"));
+              }
+              return false;
+            })
+        .run(LONG);
+    assertEquals(List.of("a1", "a2", "a1", "a3", "a2"), stage.ids("dead"));
+    stage.replay().all().run(LONG);
+    assertEquals(List.of("a1", "a2", "a3"), stage.ids("orders"));
+  }
+
+  @Test
+  void differentLettersWithOneIdAreAllReplayed() {
+    stage.send(
+        dead("same", "k").text("1"),
+        dead("same", "k").text("other group").header("bowline-dead-group", "shipping"),
+        dead("same", "k").text("2"),
+        dead("same", "other").text("3"));
+    assertEquals(3, stage.replay().key("none").run(LONG).count(Fate.NOT_SELECTED));
+    assertEquals(3, stage.replay().ids(Set.of("same")).run(LONG).replayed());
+    assertEquals(
+        List.of("1", "2", "3"),
+        stage.broker.stored("orders").stream()
+            .map(message -> new String(message.body(), UTF_8))
+            .sorted()
+            .toList());
   }
 
   @Test
