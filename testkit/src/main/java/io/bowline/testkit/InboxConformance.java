@@ -372,6 +372,45 @@ public abstract class InboxConformance {
     }
   }
 
+  /** PostgreSQL aborts the transaction, and its driver reports the commit as a success. */
+  @Test
+  final void aHandlerThatCatchesAnSqlErrorFailsOrTakesEffect() throws Exception {
+    Handler careless =
+        billing(
+            (message, connection) -> {
+              deduct(message, connection);
+              play(InboxConformance::violateConstraint, connection);
+            });
+    boolean returned = returned(careless, message("m"));
+    assertEquals(returned ? 1 : 0, effects(message("m")));
+    handle(billing(this::deduct), message("m"));
+    assertEquals(1, effects(message("m")));
+  }
+
+  private static void violateConstraint(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.executeUpdate("insert into bowline_kit_effect (effect) values (null)");
+    }
+  }
+
+  /** The statements after a deadlock run in a new transaction. */
+  @Test
+  final void aHandlerThatCatchesADeadlockCommitsNoPart() throws Exception {
+    FragileDatabase fragile = new FragileDatabase(database());
+    Effect careless =
+        (message, connection) -> {
+          deduct(message, connection);
+          if (calls.get() == 1) {
+            fragile.breakAt(1, Fault.LOSES);
+            play(InboxConformance::violateConstraint, connection);
+          }
+          deduct(message("second part"), connection);
+        };
+    handle(handler(fragile.source(), "billing", careless), message("m"));
+    assertEquals(1, effects(message("m")));
+    assertEquals(1, effects(message("second part")));
+  }
+
   private static boolean returned(Handler handler, Received message) {
     try {
       handler.handle(message);

@@ -4,6 +4,8 @@ package io.bowline.testkit;
 import io.bowline.consumer.Handler;
 import io.bowline.message.Received;
 import io.bowline.testkit.BrokenKit.CaughtBy;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -12,6 +14,7 @@ import java.sql.Statement;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 
@@ -84,6 +87,36 @@ final class BrokenInboxes {
 
   @CaughtBy("aHandlerCannotEndTheTransaction")
   static final class LendsWhatTheHandlerCanCommit extends Simple {}
+
+  @CaughtBy("aHandlerThatCatchesADeadlockCommitsNoPart")
+  static final class CommitsWhatFollowsADeadlock extends Simple {}
+
+  /** As on PostgreSQL, where the commit of an aborted transaction rolls it back. */
+  @CaughtBy("aHandlerThatCatchesAnSqlErrorFailsOrTakesEffect")
+  static final class TrustsTheCommitOfAnAbortedTransaction extends Simple {
+    @Override
+    void handle(DataSource source, String group, Received message, Effect effect) throws Exception {
+      super.handle(
+          source,
+          group,
+          message,
+          (same, connection) -> {
+            AtomicInteger statements = new AtomicInteger();
+            InvocationHandler counting =
+                (proxy, method, arguments) -> {
+                  statements.incrementAndGet();
+                  return method.invoke(connection, arguments);
+                };
+            Class<?>[] types = {Connection.class};
+            effect.apply(
+                same,
+                (Connection) Proxy.newProxyInstance(getClass().getClassLoader(), types, counting));
+            if (statements.get() > 1) { // the second one is that which fails
+              connection.rollback();
+            }
+          });
+    }
+  }
 
   @CaughtBy("theConnectionIsTheHandlersUntilItReturnsAndNoLonger")
   static final class LendsAConnectionForGood extends Simple {
