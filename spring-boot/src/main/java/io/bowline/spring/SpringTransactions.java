@@ -70,7 +70,7 @@ public final class SpringTransactions implements ManagedTransactions {
     try {
       Connection connection = SpringConnections.current(database);
       try {
-        if (definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
+        if (isOfInbox()) {
           TransactionSynchronizationManager.registerSynchronization(
               new InboxTransaction(connection, Math.toIntExact(silence.toMillis())));
         }
@@ -82,7 +82,73 @@ public final class SpringTransactions implements ManagedTransactions {
       rollBack(status, failure);
       throw failure;
     }
-    manager.commit(status);
+    try {
+      manager.commit(status);
+    } catch (CheckFailed failed) {
+      throw failed.failure;
+    }
+  }
+
+  private boolean isOfInbox() {
+    return definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+  }
+
+  /** Whether the current transaction is that of an inbox, which is checked before its commit. */
+  static boolean isInInbox() {
+    return TransactionSynchronizationManager.getSynchronizations().stream()
+        .anyMatch(InboxTransaction.class::isInstance);
+  }
+
+  /**
+   * For an inbox the check runs after the handler's own callbacks, such as event listeners of phase
+   * {@code BEFORE_COMMIT}. A transaction that may be the caller's is checked at once.
+   */
+  @Override
+  public void beforeCommit(Connection connection, Work check) throws Exception {
+    if (!isOfInbox()) {
+      check.in(connection);
+      return;
+    }
+    TransactionSynchronizationManager.registerSynchronization(
+        new TransactionSynchronization() {
+          @Override
+          public void beforeCommit(boolean readOnly) {
+            try {
+              check.in(connection);
+            } catch (Exception failure) {
+              throw new CheckFailed(failure);
+            }
+          }
+        });
+  }
+
+  /** Carries a checked exception through Spring's commit. */
+  private static final class CheckFailed extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private final Exception failure;
+
+    CheckFailed(Exception failure) {
+      super(failure);
+      this.failure = failure;
+    }
+  }
+
+  /**
+   * Does nothing in a transaction that the caller declared read-only: its server may well write.
+   */
+  @Override
+  public void afterRollback(Runnable step) {
+    if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+      return;
+    }
+    TransactionSynchronizationManager.registerSynchronization(
+        new TransactionSynchronization() {
+          @Override
+          public void afterCompletion(int status) {
+            step.run();
+          }
+        });
   }
 
   /**

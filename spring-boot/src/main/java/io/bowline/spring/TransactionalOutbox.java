@@ -8,11 +8,7 @@ import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;
 import org.springframework.dao.DataAccessException;
-import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
-import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
-import org.springframework.jdbc.support.SQLExceptionTranslator;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -27,12 +23,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * }
  * }</pre>
  *
- * <p>Works with {@code JdbcTemplate} and JPA. Thread-safe.
+ * <p>If an append fails, or the database aborts the transaction after one, the commit fails too,
+ * even if the exception was caught. Works with {@code JdbcTemplate} and JPA. Thread-safe.
  */
 public final class TransactionalOutbox {
   private final JdbcOutbox outbox;
   private final DataSource database;
-  private final SQLExceptionTranslator translator = new SQLExceptionSubclassTranslator();
 
   /**
    * Appends to this outbox.
@@ -68,18 +64,16 @@ public final class TransactionalOutbox {
       throw refused("the transaction is read-only. Call it in one that is not");
     }
     Connection connection = SpringConnections.current(database);
+    AppendedMessages appended = AppendedMessages.current(outbox, connection);
     try {
       List<String> ids = outbox.append(connection, messages);
-      TransactionSynchronizationManager.registerSynchronization(
-          new TransactionSynchronization() {
-            @Override
-            public void afterCommit() {
-              outbox.wake();
-            }
-          });
+      if (!ids.isEmpty()) {
+        appended.add(messages.get(0), ids.get(0));
+      }
       return ids;
     } catch (SQLException failure) {
-      throw translated(failure);
+      appended.failed(failure);
+      throw AppendedMessages.translated("Appending to outbox " + outbox.name(), failure);
     } finally {
       DataSourceUtils.releaseConnection(connection, database);
     }
@@ -88,11 +82,5 @@ public final class TransactionalOutbox {
   private IllegalStateException refused(String why) {
     return new IllegalStateException(
         "Nothing was appended to outbox " + outbox.name() + ", since " + why);
-  }
-
-  private DataAccessException translated(SQLException failure) {
-    String task = "Appending to outbox " + outbox.name();
-    DataAccessException known = translator.translate(task, null, failure);
-    return known == null ? new UncategorizedSQLException(task, null, failure) : known;
   }
 }

@@ -22,30 +22,33 @@ final class BorrowedConnection {
   private int isolation = NOT_SET;
   private int timeout = NOT_SET;
 
-  /** Does not change the connection. */
   private BorrowedConnection(Connection connection, Dialect dialect) throws SQLException {
     this.connection = connection;
     this.dialect = dialect;
     this.autoCommit = connection.getAutoCommit();
-    if (!autoCommit) {
-      CallersTransaction.refuse(connection, dialect);
-    }
+  }
+
+  /** Reads what is needed to begin a transaction. */
+  interface Preparation {
+    /** The default isolation level of connections; asking each one would cost a round trip. */
+    int isolation() throws SQLException;
   }
 
   /**
    * Prepares a connection for a transaction at READ COMMITTED.
    *
-   * @param kind the database, with the default isolation level of its connections, since asking for
-   *     it costs a round trip
-   * @param networkMillis how long the network may be silent
+   * @param networkMillis how long the network may be silent, from the first statement on
+   * @param preparation runs outside a transaction of the caller, and leaves none open
    * @throws IllegalStateException if a transaction of the caller is open on it
    */
-  static BorrowedConnection of(Connection connection, Transactions.Kind kind, int networkMillis)
+  static BorrowedConnection of(
+      Connection connection, Dialect dialect, int networkMillis, Preparation preparation)
       throws SQLException {
-    BorrowedConnection borrowed = new BorrowedConnection(connection, kind.dialect());
+    BorrowedConnection borrowed = new BorrowedConnection(connection, dialect);
     try {
       borrowed.limit(networkMillis);
-      borrowed.begin(kind.isolation());
+      borrowed.refuseCallersTransaction();
+      borrowed.begin(preparation.isolation());
       return borrowed;
     } catch (Throwable failure) {
       borrowed.restore();
@@ -56,10 +59,17 @@ final class BorrowedConnection {
   /** Prepares a connection for a transaction at its present isolation level. */
   static BorrowedConnection asItIs(Connection connection, Dialect dialect) throws SQLException {
     BorrowedConnection borrowed = new BorrowedConnection(connection, dialect);
+    borrowed.refuseCallersTransaction();
     if (borrowed.autoCommit) {
       connection.setAutoCommit(false);
     }
     return borrowed;
+  }
+
+  private void refuseCallersTransaction() throws SQLException {
+    if (!autoCommit) {
+      CallersTransaction.refuse(connection, dialect);
+    }
   }
 
   private void begin(int usual) throws SQLException {

@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -92,6 +93,15 @@ abstract class Dialect {
     return Optional.empty();
   }
 
+  /**
+   * How to cancel a statement, where the driver's own time limit must not be used: see {@link
+   * TimedStatement}.
+   */
+  Optional<TimedStatement.Cancel> cancel(Connection connection, Statement statement)
+      throws SQLException {
+    return Optional.empty();
+  }
+
   // Transactions
 
   /** Whether a transaction is open on a connection without auto-commit. Changes nothing on it. */
@@ -141,6 +151,14 @@ abstract class Dialect {
    */
   abstract TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException;
 
+  /**
+   * Whether a row that this transaction inserted into a table may be missing because of a rollback
+   * to a savepoint. If not, the whole transaction was rolled back.
+   */
+  boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {
+    return true;
+  }
+
   /** Whether a batch may continue after a failure, and report only that first one. */
   boolean hidesFailuresInBatch() {
     return false;
@@ -161,6 +179,14 @@ abstract class Dialect {
   final boolean again(SQLException failure) {
     return lost(failure)
         || state(failure).startsWith("23"); // another one inserted the row, which is there now
+  }
+
+  /**
+   * Whether the connection is of no more use, though another one may be: it is broken, or its
+   * server can only read.
+   */
+  final boolean needsNewConnection(SQLException failure) {
+    return state(failure).startsWith("08") || isBroken(failure) || isReadOnly(failure);
   }
 
   /** Whether a transaction lost against another: serialization failure, deadlock, lock timeout. */
@@ -188,13 +214,20 @@ abstract class Dialect {
     return String.valueOf(failure.getSQLState());
   }
 
+  /** A class of a driver; empty if that driver is not on the class path. */
+  static Optional<Class<?>> driverClass(String name) {
+    try {
+      return Optional.of(Class.forName(name));
+    } catch (ClassNotFoundException otherDriver) {
+      return Optional.empty();
+    }
+  }
+
   /** The answer to a question of one boolean. */
-  static boolean ask(Connection connection, String question) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      statement.setQueryTimeout(Transactions.QUERY_SECONDS);
-      try (ResultSet row = statement.executeQuery(question)) {
-        return row.next() && row.getBoolean(1);
-      }
+  final boolean ask(Connection connection, String question) throws SQLException {
+    try (PreparedStatement statement = new Transaction(connection, this).prepare(question);
+        ResultSet row = statement.executeQuery()) {
+      return row.next() && row.getBoolean(1);
     }
   }
 

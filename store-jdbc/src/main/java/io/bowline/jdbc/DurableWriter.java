@@ -17,6 +17,7 @@ import java.util.concurrent.LinkedBlockingQueue;
  */
 final class DurableWriter implements AutoCloseable {
   private final H2File file;
+  private final Transactions transactions;
   private final JdbcOutbox outbox;
   private final boolean forced;
   private final LinkedBlockingQueue<Storing> waiting = new LinkedBlockingQueue<>();
@@ -33,6 +34,7 @@ final class DurableWriter implements AutoCloseable {
 
   DurableWriter(H2File file, JdbcOutbox outbox, boolean forced) {
     this.file = file;
+    this.transactions = new Transactions(file);
     this.outbox = outbox;
     this.forced = forced;
     Thread thread = new Thread(writing, "bowline-durable-writer");
@@ -101,7 +103,7 @@ final class DurableWriter implements AutoCloseable {
 
   private List<String> committed(List<Message> messages) {
     try {
-      return OutboxTransaction.run(file, connection -> outbox.append(connection, messages));
+      return OutboxTransaction.run(transactions, connection -> outbox.append(connection, messages));
     } catch (SQLException failure) {
       throw failed(messages, failure, false);
     } catch (RuntimeException failure) {

@@ -58,6 +58,17 @@ final class GuardedConnection {
     return new GuardedConnection(connection, dialect, check, false).guarded;
   }
 
+  /**
+   * The connection behind a guarded one; any other itself. Unwrapping that one raises no doubt
+   * about the transaction, so it is only for calls that run no statement.
+   */
+  static Connection behind(Connection lent) {
+    return Proxy.isProxyClass(lent.getClass())
+            && Proxy.getInvocationHandler(lent) instanceof Guard guard
+        ? (Connection) guard.target
+        : lent;
+  }
+
   /** For the handler. */
   Connection guarded() {
     return guarded;

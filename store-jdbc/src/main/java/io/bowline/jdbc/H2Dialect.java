@@ -94,6 +94,15 @@ final class H2Dialect extends Dialect {
     return () -> id.equals(text(connection, TRANSACTION_ID));
   }
 
+  /** The lock on the table outlives a rollback to a savepoint. */
+  @Override
+  boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {
+    return ask(
+        connection,
+        "select count(*) > 0 from information_schema.locks where session_id = session_id()"
+            + " and lower(table_name) = '%s'".formatted(table));
+  }
+
   @Override
   boolean commitsImplicitly(String first, String second) {
     return DEFINES.contains(first);

@@ -19,6 +19,9 @@ public interface InboxHandler {
    * service, are not part of the transaction and may happen twice. If the transaction is aborted in
    * favour of another one, this method is called again within the same attempt.
    *
+   * <p>If it catches a failure that aborted the transaction, the attempt fails all the same. On
+   * PostgreSQL every failed statement does that, unless it is rolled back to a savepoint.
+   *
    * @param connection valid until this method returns; READ COMMITTED. It cannot be committed,
    *     rolled back or closed, but savepoints can be used
    * @throws Unprocessable if retrying cannot help: the message is dead-lettered at once

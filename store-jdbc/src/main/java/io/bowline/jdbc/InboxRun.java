@@ -166,9 +166,13 @@ final class InboxRun {
     } catch (SQLException | RuntimeException failure) {
       return failed(Stage.BEFORE, failure, kind);
     }
-    Failure failure = fresh.isEmpty() ? null : handled(connection, kind, fresh, task);
-    if (failure != null) {
-      return failure;
+    if (!fresh.isEmpty()) {
+      Call call = new Call(connection, kind, fresh, task);
+      Failure failure = call.handle();
+      failure = failure == null ? call.verify() : failure;
+      if (failure != null) {
+        return failure;
+      }
     }
     try {
       connection.commit();
@@ -181,7 +185,7 @@ final class InboxRun {
   }
 
   private @Nullable Failure managed(ManagedTransactions by, Task task) {
-    Managed work = new Managed(task);
+    Managed work = new Managed(by, task);
     try {
       by.run(Duration.ofMillis(networkMillis), work);
       duplicates.add((long) task.messages.size() - work.fresh.size());
@@ -193,12 +197,14 @@ final class InboxRun {
 
   /** One attempt in a transaction of a manager. For one thread. */
   private final class Managed implements ManagedTransactions.Work {
+    private final ManagedTransactions by;
     private final Task task;
     private Stage stage = Stage.CONNECT;
     private List<Received> fresh = List.of();
     private @Nullable Failure failure;
 
-    Managed(Task task) {
+    Managed(ManagedTransactions by, Task task) {
+      this.by = by;
       this.task = task;
     }
 
@@ -206,15 +212,26 @@ final class InboxRun {
     public void in(Connection connection) throws Exception {
       stage = Stage.BEFORE;
       Kind kind = known.kind(connection);
-      fresh = task.claim.take(new Transaction(connection, kind.dialect()), task.messages);
-      if (!fresh.isEmpty()) {
-        stage = Stage.HANDLER;
-        failure = handled(connection, kind, fresh, task);
-      }
-      if (failure != null) {
-        raise(failure.thrown);
+      try {
+        fresh = task.claim.take(new Transaction(connection, kind.dialect()), task.messages);
+        if (!fresh.isEmpty()) {
+          stage = Stage.HANDLER;
+          Call call = new Call(connection, kind, fresh, task);
+          endIfFailed(call.handle());
+          by.beforeCommit(connection, same -> endIfFailed(call.verify()));
+        }
+      } catch (Throwable thrown) {
+        known.undo(by, connection, kind.dialect(), thrown);
+        throw thrown;
       }
       stage = Stage.COMMIT;
+    }
+
+    private void endIfFailed(@Nullable Failure found) throws Exception {
+      if (found != null) {
+        failure = found;
+        raise(found.thrown);
+      }
     }
 
     /** The meaning of an exception that the manager threw. */
@@ -233,50 +250,72 @@ final class InboxRun {
     }
   }
 
-  private @Nullable Failure handled(
-      Connection connection, Kind kind, List<Received> fresh, Task task) {
-    Dialect dialect = kind.dialect();
-    Optional<Evidence> row = task.claim.evidence(new Transaction(connection, dialect), fresh);
-    TransactionCheck check =
-        row.map(evidence -> TransactionCheck.byRow(connection, dialect, evidence))
-            .orElseGet(() -> TransactionCheck.byMark(connection, dialect, "bowline_inbox"));
-    GuardedConnection lent = GuardedConnection.ofHandler(connection, dialect, check);
-    try {
-      if (manager != null) {
-        check.unobserved();
-      }
-      task.work.in(fresh, lent.guarded());
-    } catch (Throwable thrown) { // nothing may be committed, whatever it is
-      return threw(lent, check, thrown, kind);
-    } finally {
-      lent.end();
-    }
-    try {
-      check.verify();
-      return null;
-    } catch (TransactionCheck.Ended ended) {
-      // Without a row it may have ended by a commit, which a repetition would not notice.
-      SqlFailure said = row.isPresent() ? SqlFailure.LOST : SqlFailure.OTHER;
-      return new Failure(Stage.HANDLER, said, ended, kind);
-    } catch (SQLException | RuntimeException failure) {
-      return failed(Stage.HANDLER, failure, kind);
-    }
-  }
+  /** One call of the handler. Its methods return null unless the attempt has failed. */
+  private final class Call {
+    private final Kind kind;
+    private final List<Received> fresh;
+    private final Work work;
+    private final boolean recorded;
+    private final TransactionCheck check;
+    private final GuardedConnection lent;
 
-  /**
-   * The failure of a handler. An exception of another database says nothing about this transaction.
-   * With a manager it is unknown which database threw it, so it is attributed to this one.
-   */
-  private Failure threw(
-      GuardedConnection lent, TransactionCheck check, Throwable thrown, Kind kind) {
-    SQLException fatal = check.fatal();
-    if (fatal != null) {
-      return new Failure(Stage.HANDLER, SqlFailure.of(kind.dialect(), fatal), thrown, kind);
+    Call(Connection connection, Kind kind, List<Received> fresh, Task task) {
+      Dialect dialect = kind.dialect();
+      Optional<Evidence> row = task.claim.evidence(new Transaction(connection, dialect), fresh);
+      this.kind = kind;
+      this.fresh = fresh;
+      this.work = task.work;
+      this.recorded = row.isPresent();
+      this.check =
+          row.map(evidence -> TransactionCheck.byRow(connection, dialect, evidence))
+              .orElseGet(() -> TransactionCheck.byMark(connection, dialect, "bowline_inbox"));
+      this.lent = GuardedConnection.ofHandler(connection, dialect, check);
     }
-    boolean ours = manager != null || SqlFailure.in(thrown).filter(lent::threw).isPresent();
-    return ours
-        ? failed(Stage.HANDLER, thrown, kind)
-        : new Failure(Stage.HANDLER, SqlFailure.OTHER, thrown, kind);
+
+    @Nullable Failure handle() {
+      try {
+        if (manager != null) {
+          check.unobserved();
+        }
+        work.in(fresh, lent.guarded());
+        if (manager != null) {
+          check.verifyNotAborted(); // the manager may refuse the commit without saying why
+        }
+        return null;
+      } catch (Throwable thrown) { // nothing may be committed, whatever it is
+        return threw(thrown);
+      } finally {
+        lent.end();
+      }
+    }
+
+    /**
+     * An exception of another database says nothing about this transaction. With a manager it is
+     * unknown which database threw it, so it is attributed to this one.
+     */
+    private Failure threw(Throwable thrown) {
+      SQLException fatal = check.fatal();
+      if (fatal != null) {
+        return new Failure(Stage.HANDLER, SqlFailure.of(kind.dialect(), fatal), thrown, kind);
+      }
+      boolean ours = manager != null || SqlFailure.in(thrown).filter(lent::threw).isPresent();
+      return ours
+          ? failed(Stage.HANDLER, thrown, kind)
+          : new Failure(Stage.HANDLER, SqlFailure.OTHER, thrown, kind);
+    }
+
+    @Nullable Failure verify() {
+      try {
+        check.verify();
+        return null;
+      } catch (TransactionCheck.Ended ended) {
+        // Without a row it may have ended by a commit, which a repetition would not notice.
+        SqlFailure said = recorded ? SqlFailure.LOST : SqlFailure.OTHER;
+        return new Failure(Stage.HANDLER, said, ended, kind);
+      } catch (SQLException | RuntimeException failure) {
+        return failed(Stage.HANDLER, failure, kind);
+      }
+    }
   }
 
   private static Failure failed(Stage stage, Throwable failure, @Nullable Kind kind) {

@@ -53,7 +53,8 @@ public final class JdbcFence {
 
   /**
    * Checks that no higher token was used for this name. Call it before the effect, and roll back if
-   * it throws.
+   * it throws. A deadlock undoes the check together with the rest of the transaction: code that
+   * catches SQL exceptions in a transaction of its own calls it again before the commit.
    *
    * @param business the connection of the writing transaction, not in auto-commit mode
    * @throws FencedOff if a higher token was used
@@ -92,9 +93,8 @@ public final class JdbcFence {
     return raised(business, key, lock.token());
   }
 
-  private static boolean raised(Connection business, byte[] key, long token) throws SQLException {
-    try (PreparedStatement pass = business.prepareStatement(PASS)) {
-      pass.setQueryTimeout(Transactions.QUERY_SECONDS);
+  private boolean raised(Connection business, byte[] key, long token) throws SQLException {
+    try (PreparedStatement pass = prepare(business, PASS)) {
       pass.setLong(1, token);
       pass.setBytes(2, key);
       pass.setLong(3, token);
@@ -116,13 +116,16 @@ public final class JdbcFence {
 
   private void insert(Connection business, String sql, byte[] key, HeldLock lock)
       throws SQLException {
-    try (PreparedStatement insert = business.prepareStatement(sql)) {
-      insert.setQueryTimeout(Transactions.QUERY_SECONDS);
+    try (PreparedStatement insert = prepare(business, sql)) {
       insert.setBytes(1, key);
       insert.setString(2, RowKey.shown(realm + ": " + lock.name()));
       insert.setLong(3, lock.token());
       insert.executeUpdate();
     }
+  }
+
+  private PreparedStatement prepare(Connection business, String sql) throws SQLException {
+    return new Transaction(business, dialect(business)).prepare(sql);
   }
 
   private Dialect dialect(Connection business) throws SQLException {
@@ -134,9 +137,8 @@ public final class JdbcFence {
     return known;
   }
 
-  private static String seen(Connection business, String question, byte[] key) throws SQLException {
-    try (PreparedStatement select = business.prepareStatement(question)) {
-      select.setQueryTimeout(Transactions.QUERY_SECONDS);
+  private String seen(Connection business, String question, byte[] key) throws SQLException {
+    try (PreparedStatement select = prepare(business, question)) {
       select.setBytes(1, key);
       try (ResultSet row = select.executeQuery()) {
         return row.next() ? Long.toString(row.getLong(1)) : "a higher one";

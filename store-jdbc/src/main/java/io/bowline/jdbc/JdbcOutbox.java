@@ -151,7 +151,8 @@ public final class JdbcOutbox implements OutboxStore {
   /**
    * Appends a message in the open transaction of this connection, which the caller commits. If that
    * fails or is rolled back, the message never existed. After the commit, {@link #wake} notifies a
-   * relay in this process; otherwise it finds the message by its next query.
+   * relay in this process; otherwise it finds the message by its next query. If the caller may
+   * catch an SQL exception before its commit, it should {@link #verify} the transaction.
    *
    * @return the id of the message, a new one if it has none
    * @throws SQLException if the database fails: roll back. After a {@link
@@ -185,6 +186,21 @@ public final class JdbcOutbox implements OutboxStore {
     return named.stream().map(message -> message.id().orElseThrow()).toList();
   }
 
+  /**
+   * Checks that a commit of this connection would commit a message that was appended on it. Call it
+   * just before the commit of a transaction of your own in which an SQL exception may have been
+   * caught: the commit may then return normally, although the database has rolled back all or part
+   * of the transaction. {@link #inTransaction} and handlers of an inbox do not need it. It costs
+   * one query, and none on PostgreSQL.
+   *
+   * @param message the first one that was appended in the transaction
+   * @param id what {@link #append(Connection, Message)} returned for it
+   * @throws SQLException if the transaction was aborted or rolled back: roll back
+   */
+  public void verify(Connection connection, Message message, String id) throws SQLException {
+    OutboxTransaction.verify(connection, appends.dialect(connection), name, message.id(id));
+  }
+
   private static Message named(Message message) {
     return message.id().isPresent() ? message : message.id(IDS.next(ID_WITHIN));
   }
@@ -192,18 +208,19 @@ public final class JdbcOutbox implements OutboxStore {
   /**
    * Runs work in a transaction, commits it, and notifies a relay in this process; if the work
    * throws, everything is rolled back. If the database aborts the transaction in favour of another
-   * one, the work is called again, at most 5 times in total, so it should change nothing but the
-   * database.
+   * one, or the connection fails before the commit, the work is called again, at most 5 times in
+   * total, so it should change nothing but the database.
    *
-   * @throws Exception what the work throws, or a {@link SQLException} of the commit: after a
-   *     connection failure it may have been committed
+   * @throws Exception what the work throws; a {@link SQLException} if the work caught a failure
+   *     that aborted the transaction; or one of the commit: after a connection failure it may have
+   *     been committed
    */
   public <T> T inTransaction(OutboxWork<T> work) throws Exception {
     ManagedTransactions manager = settings.manager();
     T result =
         manager == null
-            ? OutboxTransaction.run(database, work)
-            : OutboxTransaction.run(manager, work);
+            ? OutboxTransaction.run(appends, work)
+            : OutboxTransaction.run(appends, manager, work);
     wake();
     return result;
   }

@@ -31,4 +31,25 @@ public interface ManagedTransactions {
    *     its {@link java.sql.SQLException} is the exception or one of its causes
    */
   void run(Duration silence, Work work) throws Exception;
+
+  /**
+   * Called by work, with a check that the transaction is still intact. A manager that runs
+   * callbacks before its commit should run the check after them, and roll back if it throws. By
+   * default it is run at once.
+   *
+   * @param connection that of the transaction
+   * @throws Exception what the check threw, if it is run at once
+   */
+  default void beforeCommit(Connection connection, Work check) throws Exception {
+    check.in(connection);
+  }
+
+  /**
+   * Called by work that is about to throw, with a step that aborts the connection because its
+   * server can only read. A manager should run it after the rollback and before it releases the
+   * connection. By default it is run at once, so that the rollback fails.
+   */
+  default void afterRollback(Runnable step) {
+    step.run();
+  }
 }

@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Collections;
@@ -11,6 +12,9 @@ import java.util.Set;
 
 /** MariaDB and MySQL. Their drivers report most failures by codes, under one general state. */
 final class MysqlDialect extends Dialect {
+  private static final Optional<Class<?>> MYSQL_STATEMENT =
+      driverClass("com.mysql.cj.jdbc.JdbcStatement");
+
   private static final int DUPLICATE_ENTRY = 1062;
   private static final int NO_SUCH_SAVEPOINT = 1305;
 
@@ -75,6 +79,14 @@ final class MysqlDialect extends Dialect {
             + " else touched_at end, token = greatest(token, values(token))");
   }
 
+  /** MariaDB's driver leaves the time limit to the server. */
+  @Override
+  Optional<TimedStatement.Cancel> cancel(Connection connection, Statement statement)
+      throws SQLException {
+    boolean ofMysql = MYSQL_STATEMENT.isPresent() && statement.isWrapperFor(MYSQL_STATEMENT.get());
+    return ofMysql ? Optional.of(statement::cancel) : Optional.empty();
+  }
+
   /** While a transaction is open, the next one cannot be set; read write is the default. */
   @Override
   boolean isInTransaction(Connection connection) throws SQLException {
@@ -109,6 +121,16 @@ final class MysqlDialect extends Dialect {
         throw failure;
       }
     };
+  }
+
+  /** The server counts rollbacks to savepoints only for the whole session. */
+  @Override
+  boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet row =
+            statement.executeQuery("show session status like 'Com_rollback_to_savepoint'")) {
+      return row.next() && row.getLong(2) > 0;
+    }
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.sequence.SequenceKey;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -16,6 +17,11 @@ final class OutboxAppend {
   private static final String INSERT =
       "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name, message_id,"
           + " message, appended_at) values (?, ?, ?, ?, ?, ?, ?, ?, %s)";
+
+  /** The newest rows first: only one that is missing makes the database read the whole lane. */
+  private static final String FIND =
+      "select id from bowline_outbox where outbox = ? and lane = ? and message_id = ?"
+          + " order by outbox desc, lane desc, id desc";
 
   /**
    * How many rows are sent to the database in one batch, each within the time limit of a statement.
@@ -58,6 +64,22 @@ final class OutboxAppend {
     }
   }
 
+  /** Whether this message, which has an id, is in the outbox. */
+  boolean exists(Message message) throws SQLException {
+    try (PreparedStatement find = transaction.prepare(transaction.dialect().limit(FIND, "1"))) {
+      find.setString(1, outbox);
+      find.setInt(2, lane(message));
+      find.setString(3, RowKey.shown(message.id().orElseThrow()));
+      try (ResultSet row = find.executeQuery()) {
+        return row.next();
+      }
+    }
+  }
+
+  private static int lane(Message message) {
+    return Lanes.of(message.key().or(message::id).orElseThrow(), OutboxTables.LANES);
+  }
+
   private List<Long> numbers(List<Message> messages, @Nullable String source) throws SQLException {
     List<SequenceKey> keys = new ArrayList<>();
     if (source != null) {
@@ -89,7 +111,7 @@ final class OutboxAppend {
   private void set(PreparedStatement row, Message message, long number) throws SQLException {
     String id = message.id().orElseThrow();
     row.setString(1, outbox);
-    row.setInt(2, Lanes.of(message.key().orElse(id), OutboxTables.LANES));
+    row.setInt(2, lane(message));
     row.setBytes(3, OutboxTables.line(message));
     row.setLong(4, number);
     row.setString(5, RowKey.shown(message.topic()));

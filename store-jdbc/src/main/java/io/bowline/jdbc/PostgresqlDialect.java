@@ -41,7 +41,10 @@ final class PostgresqlDialect extends Dialect {
   private static final String BEGUN = "select extract(epoch from transaction_timestamp())";
 
   /** The driver's record of the state that the server sends after each statement. */
-  private static final @Nullable Method TRANSACTION_STATE = transactionState();
+  private static final @Nullable Method TRANSACTION_STATE = ofDriver("getTransactionState");
+
+  /** Unlike a statement's {@code cancel}, it does not make the statement wait for its answer. */
+  private static final @Nullable Method CANCEL = ofDriver("cancelQuery");
 
   private static final String ABORTED = "25P02";
   private static final String READ_ONLY_TRANSACTION = "25006";
@@ -50,9 +53,9 @@ final class PostgresqlDialect extends Dialect {
   /** The class of insufficient resources: disk full, out of memory, too many connections. */
   private static final String RESOURCES = "53";
 
-  private static @Nullable Method transactionState() {
+  private static @Nullable Method ofDriver(String method) {
     try {
-      return Class.forName("org.postgresql.core.BaseConnection").getMethod("getTransactionState");
+      return Class.forName("org.postgresql.core.BaseConnection").getMethod(method);
     } catch (ReflectiveOperationException otherDriver) {
       return null;
     }
@@ -117,6 +120,23 @@ final class PostgresqlDialect extends Dialect {
     return insert + " on conflict do nothing";
   }
 
+  @Override
+  Optional<TimedStatement.Cancel> cancel(Connection connection, Statement statement) {
+    Method cancel = CANCEL;
+    return cancel == null
+        ? Optional.empty()
+        : driver(connection, cancel).map(driver -> () -> cancel.invoke(driver));
+  }
+
+  /** The driver's own connection, unless a wrapper hides it. */
+  private static Optional<Object> driver(Connection connection, Method wanted) {
+    try {
+      return Optional.of(GuardedConnection.behind(connection).unwrap(wanted.getDeclaringClass()));
+    } catch (SQLException | RuntimeException hidden) {
+      return Optional.empty();
+    }
+  }
+
   /** The driver knows without asking the server whether a transaction is open. */
   @Override
   boolean isInTransaction(Connection connection) throws SQLException {
@@ -135,7 +155,7 @@ final class PostgresqlDialect extends Dialect {
     return false;
   }
 
-  private static boolean holds(Connection connection) throws SQLException {
+  private boolean holds(Connection connection) throws SQLException {
     try {
       return ask(connection, HOLDS);
     } catch (SQLException failure) {
@@ -180,13 +200,13 @@ final class PostgresqlDialect extends Dialect {
   }
 
   private static Optional<String> stateInDriver(Connection connection) {
-    if (TRANSACTION_STATE == null) {
-      return Optional.empty();
-    }
+    Method state = TRANSACTION_STATE;
+    Object driver = state == null ? null : driver(connection, state).orElse(null);
     try {
-      Object driver = connection.unwrap(TRANSACTION_STATE.getDeclaringClass());
-      return Optional.of(TRANSACTION_STATE.invoke(driver).toString());
-    } catch (SQLException | ReflectiveOperationException | RuntimeException hidden) {
+      return state == null || driver == null
+          ? Optional.empty()
+          : Optional.of(state.invoke(driver).toString());
+    } catch (ReflectiveOperationException changed) {
       return Optional.empty();
     }
   }

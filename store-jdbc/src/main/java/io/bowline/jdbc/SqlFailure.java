@@ -37,10 +37,11 @@ enum SqlFailure {
     return dialect.isUnable(failure) ? UNABLE : OTHER;
   }
 
+  /** MariaDB's driver throws a transient connection exception for each state it does not know. */
   private static boolean isOfConnection(SQLException failure) {
     return Dialect.state(failure).startsWith("08")
         || failure instanceof SQLRecoverableException
-        || failure instanceof SQLTransientConnectionException
+        || (failure instanceof SQLTransientConnectionException && failure.getErrorCode() == 0)
         || failure instanceof SQLNonTransientConnectionException;
   }
 

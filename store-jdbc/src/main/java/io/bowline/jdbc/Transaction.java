@@ -77,8 +77,7 @@ final class Transaction {
 
   private PreparedStatement limited(PreparedStatement statement) throws SQLException {
     try {
-      statement.setQueryTimeout(seconds);
-      return statement;
+      return TimedStatement.of(connection, dialect, statement, seconds);
     } catch (SQLException e) {
       statement.close();
       throw e;

@@ -138,14 +138,19 @@ final class TransactionCheck {
    * @throws SQLException with the state of the caught failure, if a repetition may avoid that
    */
   void verify() throws SQLException {
+    verifyNotAborted();
+    if (inDoubt && evidence != null && !evidence.exists()) {
+      throw new Ended(failure);
+    }
+  }
+
+  /** The part of {@link #verify} that asks for no evidence, and so may be repeated. */
+  void verifyNotAborted() throws SQLException {
     if (fatal != null) {
       throw aborted(fatal);
     }
     if (dialect.isAborted(connection)) {
       throw aborted(failure);
-    }
-    if (inDoubt && evidence != null && !evidence.exists()) {
-      throw new Ended(failure);
     }
   }
 

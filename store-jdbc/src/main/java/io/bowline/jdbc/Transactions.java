@@ -38,7 +38,7 @@ final class Transactions {
   static final int ATTEMPTS = 5;
 
   /** How long after the first attempt another one may begin: 5 s. */
-  private static final Duration AGAIN_WITHIN = Duration.ofSeconds(5);
+  static final Duration AGAIN_WITHIN = Duration.ofSeconds(5);
 
   /**
    * The shortest time between discarding two connections, so that a pool is not emptied at once.
@@ -128,9 +128,9 @@ final class Transactions {
 
   /** A pool may return connections that broke while they were idle; nothing is committed yet. */
   private static boolean mayGoWell(SQLException failure, @Nullable Kind known) {
-    boolean broken = String.valueOf(failure.getSQLState()).startsWith("08");
-    return broken
-        || (known != null && (known.dialect.again(failure) || known.dialect.isReadOnly(failure)));
+    return known == null
+        ? Dialects.all().stream().anyMatch(dialect -> dialect.needsNewConnection(failure))
+        : known.dialect.again(failure) || known.dialect.needsNewConnection(failure);
   }
 
   private static String place(@Nullable Kind known) {
@@ -180,19 +180,34 @@ final class Transactions {
    */
   void undo(BorrowedConnection borrowed, Throwable failure) {
     rollBack(borrowed.connection(), failure);
-    boolean readOnly = SqlFailure.in(failure).filter(borrowed.dialect()::isReadOnly).isPresent();
-    long now = System.nanoTime();
-    long at = discardAt.get();
-    if (readOnly && now - at >= 0 && discardAt.compareAndSet(at, now + DISCARDED_APART)) {
+    if (isReadOnly(borrowed.dialect(), failure) && mayDiscard()) {
       discard(borrowed.connection(), failure);
     }
+  }
+
+  /** The same for a transaction that a manager is about to roll back. */
+  void undo(
+      ManagedTransactions manager, Connection connection, Dialect dialect, Throwable failure) {
+    if (isReadOnly(dialect, failure) && mayDiscard()) {
+      manager.afterRollback(() -> abort(connection));
+    }
+  }
+
+  private static boolean isReadOnly(Dialect dialect, Throwable failure) {
+    return SqlFailure.in(failure).filter(dialect::isReadOnly).isPresent();
+  }
+
+  private boolean mayDiscard() {
+    long now = System.nanoTime();
+    long at = discardAt.get();
+    return now - at >= 0 && discardAt.compareAndSet(at, now + DISCARDED_APART);
   }
 
   /**
    * Rolls back. If that fails, the connection is discarded, because restoring its settings might
    * commit the open transaction.
    */
-  static void rollBack(Connection connection, Throwable failure) {
+  private static void rollBack(Connection connection, Throwable failure) {
     try {
       connection.rollback();
     } catch (SQLException | RuntimeException alsoFailed) {
@@ -203,6 +218,11 @@ final class Transactions {
 
   /** Aborts the connection, and closes it, since not all drivers support aborting. */
   private static void discard(Connection connection, Throwable failure) {
+    abort(connection);
+    close(connection, failure);
+  }
+
+  private static void abort(Connection connection) {
     try {
       connection.abort(Runnable::run);
       // The failure of a statement makes a pool discard the connection.
@@ -212,7 +232,6 @@ final class Transactions {
     } catch (SQLException | RuntimeException gone) {
       log.debug("A connection was discarded", gone);
     }
-    close(connection, failure);
   }
 
   static void close(Connection connection, Throwable failure) {
@@ -247,8 +266,13 @@ final class Transactions {
   BorrowedConnection lend(Connection connection, int networkMillis) throws SQLException {
     try {
       Kind known = kind;
-      return BorrowedConnection.of(
-          connection, known == null ? learned(connection) : known, networkMillis);
+      return known == null
+          ? BorrowedConnection.of(
+              connection,
+              Dialects.of(connection.getMetaData()),
+              networkMillis,
+              () -> learned(connection).isolation)
+          : BorrowedConnection.of(connection, known.dialect, networkMillis, known::isolation);
     } catch (Throwable failure) {
       close(connection, failure);
       throw failure;
@@ -258,9 +282,6 @@ final class Transactions {
   /** Reads the properties of the database and checks the tables. */
   private Kind learned(Connection connection) throws SQLException {
     boolean autoCommit = connection.getAutoCommit();
-    if (!autoCommit) {
-      CallersTransaction.refuse(connection, Dialects.of(connection.getMetaData()));
-    }
     Dialect dialect = dialect(connection);
     Kind known =
         new Kind(dialect, connection.getTransactionIsolation(), RedactedAddress.of(connection));

@@ -199,6 +199,15 @@ final class CaughtFailuresIT {
     assertEquals(1, calls.get());
   }
 
+  /** MariaDB's driver reports it by an exception class for connections. */
+  @Test
+  void aCaughtSignalUndoesOnlyItsStatement() throws Exception {
+    if (kind == TestDatabases.MARIADB) {
+      between(c -> assertThrows(SQLException.class, () -> execute(c, "signal sqlstate '45000'")));
+      assertAppliedOnce();
+    }
+  }
+
   /** On H2 a transaction without changes cannot be told from the next one. */
   @Test
   void workThatHasChangedNothingYetIsCheckedToo() throws Exception {
@@ -253,15 +262,52 @@ final class CaughtFailuresIT {
     assertAppliedOnce();
   }
 
-  @Test
-  void aDeadlockOnAnUnwrappedConnectionCommitsNoPart() throws Exception {
-    try (Deadlock deadlock = deadlock()) {
-      between(once(connection -> deadlock.defeat(unwrapped(connection))));
+  /** Whether the code is repeated at once or fails, the next run completes it. */
+  private void assertNoPartIsCommitted(Code losing) throws Exception {
+    try {
+      between(once(losing));
     } catch (SQLException notRepeated) {
       assertEquals(0, stage.paid("user-8"), notRepeated::toString);
       between(connection -> {});
     }
     assertAppliedOnce();
+  }
+
+  @Test
+  void aDeadlockOnAnUnwrappedConnectionCommitsNoPart() throws Exception {
+    try (Deadlock deadlock = deadlock()) {
+      assertNoPartIsCommitted(connection -> deadlock.defeat(unwrapped(connection)));
+    }
+  }
+
+  @Test
+  void aDeadlockBehindAnotherFailureOfABatchCommitsNoPart() throws Exception {
+    if (kind != TestDatabases.POSTGRESQL) {
+      try (Deadlock deadlock = deadlock()) {
+        assertNoPartIsCommitted(deadlock::defeatInBatch);
+      }
+    }
+  }
+
+  @Test
+  void aCallerCanVerifyItsOwnTransaction() throws Exception {
+    if (place != Place.OUTBOX) {
+      return;
+    }
+    JdbcOutbox outbox = JdbcOutbox.in(stage.database, name);
+    Message one = Message.to(stage.topic).text("100");
+    try (Deadlock deadlock = deadlock();
+        Connection own =
+            kind == TestDatabases.H2
+                ? stage.database.getConnection()
+                : kind.source().getConnection()) { // a session that never used a savepoint
+      own.setAutoCommit(false);
+      String id = outbox.append(own, one);
+      outbox.verify(own, one, id);
+      deadlock.defeat(own);
+      assertThrows(SQLException.class, () -> outbox.verify(own, one, id));
+      own.rollback();
+    }
   }
 
   private void catchLockTimeout(Connection connection) throws SQLException {

@@ -12,6 +12,7 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.function.Executable;
 
 /**
  * A transaction that wins a real deadlock against one that begins later. H2 aborts the younger
@@ -47,6 +48,20 @@ final class Deadlock implements AutoCloseable {
 
   /** Makes the transaction of this connection lose, and catches the failure. */
   void defeat(Connection victim) throws Exception {
+    SQLException lost = defeat(victim, () -> execute(victim, update(2)));
+    assertTrue(Dialect.state(lost).startsWith("40"), lost::toString);
+  }
+
+  /** The same in a batch that has failed before, by a duplicate key. Not for PostgreSQL. */
+  void defeatInBatch(Connection victim) throws Exception {
+    try (Statement batch = victim.createStatement()) {
+      batch.addBatch("insert into " + table + " values (1, 0)");
+      batch.addBatch(update(2));
+      defeat(victim, batch::executeBatch);
+    }
+  }
+
+  private SQLException defeat(Connection victim, Executable closingTheCycle) throws Exception {
     execute(victim, update(1));
     FutureTask<Boolean> crossing = new FutureTask<>(() -> execute(winner, update(1)));
     Thread thread = new Thread(crossing, "deadlock");
@@ -55,16 +70,16 @@ final class Deadlock implements AutoCloseable {
     if (kind == TestDatabases.POSTGRESQL) {
       execute(victim, "set local deadlock_timeout = '1ms'");
     }
-    SQLException lost = assertThrows(SQLException.class, () -> execute(victim, update(2)));
-    assertTrue(Dialect.state(lost).startsWith("40"), lost::toString);
+    SQLException lost = assertThrows(SQLException.class, closingTheCycle);
     crossing.get();
     winner.rollback();
+    return lost;
   }
 
   private boolean waits(Thread thread, Connection victim) throws SQLException {
     return switch (kind) {
       case POSTGRESQL ->
-          Dialect.ask(
+          Dialects.POSTGRESQL.ask(
               victim,
               "select count(*) > 0 from pg_locks where not granted"
                   + " and pg_backend_pid() = any (pg_blocking_pids(pid))");

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.Patience;
@@ -116,6 +117,23 @@ final class ReplacedServerIT {
     }
     assertEquals(1, stage.effects("m1"));
     assertTrue(calls.get() >= 1);
+  }
+
+  @Test
+  void workOfAnOutboxIsCommittedAgainToo() {
+    database.readOnly = false;
+    JdbcOutbox outbox = JdbcOutbox.in(pool, source);
+    OutboxWork<String> append = c -> outbox.append(c, Message.to("orders").text("100"));
+    Patience.until(
+        "the message is appended",
+        () -> {
+          try {
+            return !outbox.inTransaction(append).isEmpty();
+          } catch (Exception notYet) {
+            return false;
+          }
+        });
+    assertEquals(1, JdbcOutbox.in(kind.source(), source).pending().rows());
   }
 
   /** As when a firewall forgets connections: neither side notices. */
