@@ -29,10 +29,11 @@ record ApiChange(String what, String effect, String remedy) {
 
   /** Those of a class; a removed class is one change, whatever it had. */
   static Stream<ApiChange> of(JApiClass type) {
-    if (!wasOpen(type)) {
+    String name = type.getFullyQualifiedName();
+    // Packages named engine, and those below them, are no API.
+    if (!wasOpen(type) || name.contains(".engine.")) {
       return Stream.empty();
     }
-    String name = type.getFullyQualifiedName();
     Stream<ApiChange> own = of(name, type);
     if (type.getChangeStatus() == JApiChangeStatus.REMOVED) {
       return own;
