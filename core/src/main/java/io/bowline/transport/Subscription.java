@@ -3,6 +3,7 @@ package io.bowline.transport;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A member of a group, reading one topic. Confined to one thread: every method, {@link #close}
@@ -100,6 +101,39 @@ public interface Subscription extends AutoCloseable {
    */
   default boolean handsOutAfterSettling() {
     return false;
+  }
+
+  /**
+   * Whether the broker sends messages ahead of the polls, and may drop one that is returned too
+   * often. Then the consumer reports its {@link #demand}, and finishes what was sent ahead before
+   * it gives up a lane: see {@link #pollPrefetched}. Never changes.
+   */
+  default boolean prefetches() {
+    return false;
+  }
+
+  /**
+   * Reports what the handlers need, so that the prefetch can follow them. If this {@link
+   * #prefetches}, it is called before a {@link #poll}, several times a second.
+   *
+   * @param idle whether some handlers have no work; holds until the next call
+   * @param starved the lanes that should deliver more although nothing of them is settled, for
+   *     example because their messages wait for a retry; holds for the next poll only
+   */
+  default void demand(boolean idle, Set<Integer> starved) {}
+
+  /**
+   * Returns deliveries that the broker has sent ahead, and asks for no more: settlements may wait
+   * until the next {@link #poll}, or until the lanes are given up. Inside {@link
+   * LaneListener#revoking} these are the deliveries of the revoked lanes; otherwise those of all
+   * lanes, before {@link #close}. It waits only for deliveries that are on their way, and calls the
+   * listener as a poll does.
+   *
+   * @param max the most deliveries to return; 0 returns none
+   * @return deliveries, those of a lane in order; empty if none is left
+   */
+  default List<Delivery> pollPrefetched(int max) {
+    return List.of();
   }
 
   /**

@@ -129,8 +129,13 @@ public final class HeldMessages {
    * full consumer requests batches, not single messages.
    */
   public int room() {
+    return room(fairShare());
+  }
+
+  /** The same, if this many free places are worth a request. */
+  int room(int fewest) {
     int free = maxMessages - messages;
-    boolean crowded = free < fairShare() || bytes >= maxBytes;
+    boolean crowded = free < fewest || bytes >= maxBytes;
     if (crowded && messages > 0) {
       return 0;
     }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +25,9 @@ final class LaneAssignments implements LaneListener {
 
   /** Acknowledges what handlers finished. */
   interface Settler {
+    /** Processes what the broker has sent ahead for these lanes; returns the time that is left. */
+    Duration finishPrefetched(IntPredicate lanes, Duration longest);
+
     /** Acknowledges finished messages until no handler of these lanes runs, or the time is over. */
     void settleUntilIdle(List<LaneMessages> lanes, Duration longest);
 
@@ -56,9 +60,10 @@ final class LaneAssignments implements LaneListener {
 
   @Override
   public void revoking(Set<Integer> lanes) {
+    Duration rest = settler.finishPrefetched(lanes::contains, settings.leaveWithin());
     owned.removeAll(lanes);
     List<LaneMessages> leaving = held.remove(lanes);
-    settler.settleUntilIdle(leaving, settings.leaveWithin());
+    settler.settleUntilIdle(leaving, rest);
     gaps.forget(lanes);
     settler.meters().lanesRevoked(lanes.size());
     log.info("Group {} of {}: lanes {} revoked", settings.group(), settings.topic(), lanes);

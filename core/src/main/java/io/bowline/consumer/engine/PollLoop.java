@@ -26,9 +26,11 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +47,12 @@ public final class PollLoop implements LaneAssignments.Settler {
    * membership.
    */
   private static final Duration FULL_WAIT = Duration.ofMillis(100);
+
+  /** How often a subscription that prefetches learns what the handlers need. */
+  private static final Duration DEMAND_INTERVAL = Duration.ofMillis(50);
+
+  /** How long finishing waits for retries, once nothing else is left. */
+  private static final Duration RETRY_GRACE = Duration.ofSeconds(1);
 
   private final ConsumerSettings settings;
   private final HeldMessages held;
@@ -68,6 +76,10 @@ public final class PollLoop implements LaneAssignments.Settler {
   private final boolean seesGaps;
   private final @Nullable WatermarkLog sent;
   private final OncePerMinute warnings = new OncePerMinute();
+  private final RunnableMessages runnable;
+  private Instant nextDemand = Instant.MIN;
+  private boolean starved;
+  private boolean closed;
   private long settled;
 
   /** Watermarks, which are not counted as messages. */
@@ -97,6 +109,7 @@ public final class PollLoop implements LaneAssignments.Settler {
         new HeldMessages(settings.subscription().maxUnsettled(), settings.maxBytes(), crew.earlier);
     this.gaps = new GapTracker(settings, crew, lost, held);
     this.lanes = new LaneAssignments(settings, held, gaps, this);
+    this.runnable = new RunnableMessages(settings.concurrency());
     this.worker = crew.worker;
     this.gate = crew.gate;
     this.monitor = crew.monitor;
@@ -130,6 +143,9 @@ public final class PollLoop implements LaneAssignments.Settler {
       settle(finished.await(machine, held.untilRoom(), FULL_WAIT));
       room = room();
     }
+    if (subscription.prefetches()) {
+      reportDemand();
+    }
     List<Delivery> deliveries = subscription.poll(room, pollWait.next(room, held.messages()));
     if (room > 0 && deliveries.isEmpty()) {
       gaps.caughtUp();
@@ -143,7 +159,55 @@ public final class PollLoop implements LaneAssignments.Settler {
   }
 
   private int room() {
-    return gate.isPaused() ? 0 : held.room();
+    if (gate.isPaused()) {
+      return 0;
+    }
+    return starved ? held.room(1) : held.room();
+  }
+
+  private void reportDemand() {
+    Instant now = clock.instant();
+    if (now.isBefore(nextDemand)) {
+      return;
+    }
+    nextDemand = now.plus(DEMAND_INTERVAL);
+    boolean wanted = held.room(1) > 0 && !isHalted();
+    Set<Integer> starvedLanes = wanted ? runnable.starved(held.all(), now) : Set.of();
+    starved = !starvedLanes.isEmpty();
+    subscription.demand(wanted && running(held.all()) < settings.concurrency(), starvedLanes);
+  }
+
+  private boolean isHalted() {
+    return gate.isPaused() || gate.state().broken() != null;
+  }
+
+  /**
+   * Half of the time is left for the handlers that are running at the end. Other lanes are not
+   * polled meanwhile.
+   */
+  @Override
+  public Duration finishPrefetched(IntPredicate leaving, Duration longest) {
+    if (closed || !subscription.prefetches()) {
+      return longest;
+    }
+    Instant start = clock.instant();
+    Instant deadline = in(longest.dividedBy(2));
+    Instant graceEnds = in(RETRY_GRACE);
+    while (!isHalted() && clock.instant().isBefore(deadline)) {
+      int room = held.room(1);
+      take(subscription.pollPrefetched(room));
+      List<LaneMessages> left =
+          held.all().stream().filter(lane -> leaving.test(lane.lane) && lane.messages > 0).toList();
+      if (left.stream().anyMatch(lane -> RunnableMessages.in(lane) > 0)) {
+        graceEnds = in(RETRY_GRACE);
+      } else if ((left.isEmpty() && room > 0) || !clock.instant().isBefore(graceEnds)) {
+        break;
+      }
+      int share = Math.max(1, left.stream().mapToInt(lane -> lane.messages).sum() / 2);
+      settle(finished.await(machine, share, PollWait.BUSY));
+    }
+    Duration rest = longest.minus(Duration.between(start, clock.instant()));
+    return rest.isNegative() ? Duration.ZERO : rest;
   }
 
   private void take(List<Delivery> deliveries) {
@@ -258,35 +322,24 @@ public final class PollLoop implements LaneAssignments.Settler {
     return then.isBefore(leaveBy) ? then : leaveBy;
   }
 
-  private static int running(List<LaneMessages> lanes) {
+  private static int running(Collection<LaneMessages> lanes) {
     return lanes.stream().mapToInt(LaneMessages::running).sum();
   }
 
   /**
-   * Starts no more handlers, acknowledges what finishes in time and leaves the group; reports what
-   * was not finished.
+   * Finishes what the broker has sent ahead, if it does that. Then starts no more handlers,
+   * acknowledges what finishes in time and leaves the group; reports what was not finished.
    *
    * @param settledEarlier how many messages earlier loops acknowledged
    */
   DrainReport drain(Duration longest, long settledEarlier) {
+    leaveBy = in(longest);
+    whileClosing(() -> finishPrefetched(lane -> true, longest));
+    closed = true;
     int before = held.messages();
     long settledBefore = settled + skipped;
-    leaveBy = in(longest);
     List<LaneMessages> leaving = held.close();
-    try {
-      while (running(leaving) > 0 && clock.instant().isBefore(leaveBy)) {
-        settle(finished.await(machine, 1, PollWait.BUSY));
-        subscription.poll(0, Duration.ZERO);
-      }
-      settle(finished.takeAll());
-    } catch (RuntimeException | Error broken) {
-      log.warn(
-          "The subscription of group {} to {} failed while it was closing; unacknowledged messages"
-              + " will be redelivered",
-          settings.group(),
-          settings.topic(),
-          broken);
-    }
+    whileClosing(() -> awaitRunning(leaving));
     int stillRunning = running(leaving);
     UnfinishedMessages left = new UnfinishedMessages(held);
     held.remove(held.lanes());
@@ -296,8 +349,32 @@ public final class PollLoop implements LaneAssignments.Settler {
         settledEarlier + settled, returned, stillRunning, left.byLane(), left.named());
   }
 
+  private void awaitRunning(List<LaneMessages> leaving) {
+    while (running(leaving) > 0 && clock.instant().isBefore(leaveBy)) {
+      settle(finished.await(machine, 1, PollWait.BUSY));
+      if (held.messages() > 0 || !subscription.prefetches()) { // or it would fetch more to return
+        subscription.poll(0, Duration.ZERO);
+      }
+    }
+    settle(finished.takeAll());
+  }
+
+  private void whileClosing(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException | Error broken) {
+      log.warn(
+          "The subscription of group {} to {} failed while it was closing; unacknowledged messages"
+              + " will be redelivered",
+          settings.group(),
+          settings.topic(),
+          broken);
+    }
+  }
+
   /** Abandons the subscription after this failure. */
   void abandon(Throwable broken) {
+    closed = true;
     lanes.lost(Set.copyOf(held.lanes()));
     monitor.broke(broken, held);
     meters.seen(held);
