@@ -3,23 +3,29 @@ package io.bowline.rabbitmq;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.AlreadyClosedException;
-import com.rabbitmq.client.CancelCallback;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConsumerShutdownSignalCallback;
-import com.rabbitmq.client.DeliverCallback;
 import com.rabbitmq.client.Delivery;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.rabbitmq.DeliveryLimits.Returned;
+import io.bowline.rabbitmq.KnownBug.Version;
+import io.bowline.rabbitmq.LaneConsumer.Source;
+import io.bowline.rabbitmq.QueueKind.Replacement;
 import io.bowline.rabbitmq.RabbitDelivery.Content;
 import java.io.IOException;
-import java.util.ArrayDeque;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,26 +33,53 @@ import org.jspecify.annotations.Nullable;
  * client's threads add messages; everything else is done by the polling thread.
  */
 final class ConsumeChannel {
+  /** Not seeded by the clock: the name is part of the id of messages that have none. */
+  private static final SecureRandom NAMES = new SecureRandom();
+
   private final ConsumeTarget target;
   private final Channel channel;
   private final PollSignal signal;
   private final PrefetchLimit limit;
-  private final int prefetch;
-  private final String name = Long.toString(ThreadLocalRandom.current().nextLong() >>> 1, 36);
+  private final Version server;
+  private final String name = Long.toString(NAMES.nextLong() >>> 1, 36);
   private final DeliveryTags tags = new DeliveryTags();
+  private final Map<Integer, LaneConsumer> consumers = new TreeMap<>();
   private final TreeSet<Integer> acknowledged = new TreeSet<>();
+  private final Set<Integer> deleted = ConcurrentHashMap.newKeySet();
   private final ReentrantLock lock = new ReentrantLock();
 
   /** Limited by the prefetch of the queues. */
-  private final Deque<RabbitDelivery> arrived = new ArrayDeque<>();
+  private List<RabbitDelivery> arrived = new ArrayList<>();
+
+  /** The bodies that have arrived and were not taken. */
+  private long waitingBytes;
+
+  /** The prefetch of lanes that cannot change it, or 0. */
+  private int fixedPrefetch;
+
+  /** Whether no lane has had a prefetch above 1, so that a new channel would not hold less. */
+  private volatile boolean minimal = true;
 
   private boolean first = true;
   private @Nullable String end;
 
-  /** The consumed queues, and how many unsettled messages each may have. */
-  record ConsumeTarget(String topic, String group, int lanes, int prefetch) {
+  /** The consumed queues by lane, and how many unsettled messages each may have. */
+  record ConsumeTarget(String topic, String group, List<QueueKind> queues, int prefetch) {
+    int lanes() {
+      return queues.size();
+    }
+
     String queue(int lane) {
       return RabbitNames.queue(topic, group, lane);
+    }
+
+    String members() {
+      return RabbitNames.members(topic, group);
+    }
+
+    /** Whether each lane has one consumer at a time. */
+    boolean exclusive() {
+      return queues.stream().allMatch(QueueKind::single);
     }
   }
 
@@ -56,7 +89,8 @@ final class ConsumeChannel {
     this.channel = channel;
     this.signal = signal;
     this.limit = limit;
-    this.prefetch = limit.perLane();
+    Object version = channel.getConnection().getServerProperties().get("version");
+    this.server = Version.parse(String.valueOf(version)).orElse(new Version(0, 0, 0));
   }
 
   /** Opens a channel and starts consuming; closes it if a queue refuses. */
@@ -71,7 +105,6 @@ final class ConsumeChannel {
     ConsumeChannel opened = new ConsumeChannel(target, channel, signal, limit);
     channel.addShutdownListener(reason -> opened.end(RabbitVerdicts.describe(reason)));
     try {
-      channel.basicQos(opened.prefetch, false);
       for (int lane : lanes) {
         opened.consume(lane);
       }
@@ -84,18 +117,41 @@ final class ConsumeChannel {
 
   private void consume(int lane) throws IOException {
     String queue = target.queue(lane);
-    first &= channel.queueDeclarePassive(queue).getConsumerCount() == 0;
-    DeliverCallback deliver = (consumer, message) -> arrive(lane, message);
-    // After this the queue delivers nothing more, although the channel stays open.
-    CancelCallback cancelled = consumer -> end("queue " + queue + " cancelled its consumer");
-    ConsumerShutdownSignalCallback shutdown =
-        (consumer, reason) -> end(RabbitVerdicts.describe(reason));
-    channel.basicConsume(queue, false, deliver, cancelled, shutdown);
+    QueueKind kind = target.queues.get(lane);
+    AMQP.Queue.DeclareOk before = channel.queueDeclarePassive(queue);
+    first &= before.getConsumerCount() == 0;
+    String counter = kind.counts() ? QueueKind.countHeader(server) : null;
+    Source source =
+        new Source(
+            channel,
+            queue,
+            "bowline-" + name + "-" + lane,
+            target.members(),
+            (consumer, message) -> arrive(lane, message, counter),
+            consumer -> cancelled(lane));
+    Replacement replacement = kind.replacement(server);
+    if (replacement == Replacement.IF_ALONE && !(target.exclusive() && source.isAlone())) {
+      replacement = Replacement.NEVER;
+    }
+    int prefetch = replacement == Replacement.NEVER ? limit.perLane() : limit.first();
+    fixedPrefetch = replacement == Replacement.NEVER ? prefetch : fixedPrefetch;
+    minimal = minimal && prefetch == 1;
+    boolean sorts = kind.single() && kind.counts();
+    LaneConsumer started = new LaneConsumer(source, replacement, prefetch, sorts);
+    started.announce(before.getConsumerCount() == 0 ? before.getMessageCount() : 0);
+    consumers.put(lane, started);
   }
 
-  private void arrive(int lane, Delivery message) {
+  /** After this the queue delivers nothing more, although the channel stays open. */
+  private void cancelled(int lane) {
+    if (target.queues.get(lane).cancelsOnlyIfDeleted(server)) {
+      deleted.add(lane);
+    }
+    end("queue " + target.queue(lane) + " cancelled its consumer");
+  }
+
+  private void arrive(int lane, Delivery message, @Nullable String counter) {
     AMQP.BasicProperties properties = message.getProperties();
-    String id = properties.getMessageId();
     Content content =
         new Content(
             target.topic,
@@ -103,17 +159,18 @@ final class ConsumeChannel {
             RabbitMessages.key(properties),
             RabbitMessages.headers(properties),
             message.getBody(),
-            id == null || id.isBlank() ? null : id,
+            RabbitMessages.id(properties),
             () -> RabbitMessages.raw(target.topic, lane, message));
-    int attempt = RabbitMessages.attempt(properties, message.getEnvelope().isRedeliver());
+    int returns = RabbitMessages.returns(properties, message.getEnvelope().isRedeliver(), counter);
     RabbitDelivery delivery =
-        new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, attempt);
+        new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
     boolean fits = true;
     lock.lock();
     try {
       if (end == null) {
-        arrived.addLast(delivery);
-        fits = limit.arrived(delivery.body().length) || prefetch == 1;
+        arrived.add(delivery);
+        waitingBytes += delivery.body().length;
+        fits = limit.arrived(delivery.body().length) || minimal;
       }
     } finally {
       lock.unlock();
@@ -124,9 +181,124 @@ final class ConsumeChannel {
     signal.ring();
   }
 
-  /** Whether the prefetch could be much larger than when the channel was opened. */
+  /** Passes what has arrived to the lanes. */
+  private void distribute(long now) {
+    List<RabbitDelivery> fresh;
+    lock.lock();
+    try {
+      if (arrived.isEmpty()) {
+        return;
+      }
+      fresh = arrived;
+      arrived = new ArrayList<>();
+    } finally {
+      lock.unlock();
+    }
+    for (RabbitDelivery delivery : fresh) {
+      tags.handedOut(delivery.tag());
+      consumer(delivery.lane()).arrived(delivery, now);
+    }
+  }
+
+  private LaneConsumer consumer(int lane) {
+    return Objects.requireNonNull(consumers.get(lane));
+  }
+
+  /**
+   * Adapts the prefetch of each lane, and acknowledges the accepted messages unless a change waits.
+   *
+   * @param idle whether some handlers have no work
+   * @param starved whether the unsettled messages of a lane leave the handlers without work
+   * @return false if the broker did not answer
+   */
+  boolean adapt(boolean idle, IntPredicate starved) {
+    boolean answered =
+        forEachLane(
+            (lane, consumer, now) -> {
+              consumer.collect(limit.perLane(), now);
+              consumer.adapt(limit.perLane(), idle, starved.test(lane), now);
+            });
+    if (!isFilling()) {
+      flush();
+    }
+    return answered;
+  }
+
+  /** Completes the redeliveries, and acknowledges nothing; false if the broker did not answer. */
+  boolean collect() {
+    return forEachLane((lane, consumer, now) -> consumer.collect(limit.perLane(), now));
+  }
+
+  private interface LaneStep {
+    void take(int lane, LaneConsumer consumer, long now) throws IOException;
+  }
+
+  private boolean forEachLane(LaneStep step) {
+    try {
+      for (Map.Entry<Integer, LaneConsumer> lane : consumers.entrySet()) {
+        long now = System.nanoTime();
+        distribute(now);
+        step.take(lane.getKey(), lane.getValue(), now);
+        if (minimal && lane.getValue().window().prefetch() > 1) {
+          minimal = false;
+        }
+      }
+      return true;
+    } catch (IOException | ShutdownSignalException e) {
+      end("changing the prefetch failed: " + RabbitVerdicts.describe(e));
+      return RabbitVerdicts.code(e).isPresent();
+    }
+  }
+
+  /** Whether acknowledgements wait for a change of the prefetch. */
+  boolean isFilling() {
+    for (LaneConsumer consumer : consumers.values()) {
+      if (consumer.isFilling()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether one of these lanes may receive more without another acknowledgement. */
+  boolean expectsMore(IntPredicate lanes) {
+    long now = System.nanoTime();
+    return consumers.entrySet().stream()
+        .anyMatch(lane -> lanes.test(lane.getKey()) && lane.getValue().expectsMore(now));
+  }
+
+  /** Whether a fixed prefetch could be much larger than when the channel was opened. */
   boolean isNarrow() {
-    return limit.perLane() >= 4L * prefetch;
+    return fixedPrefetch > 0 && limit.perLane() >= 4L * fixedPrefetch;
+  }
+
+  /** Whether a lane needs a larger prefetch, which only a new channel can give it. */
+  boolean isOutgrown() {
+    for (LaneConsumer consumer : consumers.values()) {
+      if (consumer.isOutgrown()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** The lanes whose queues are known to have been deleted. */
+  Set<Integer> deleted() {
+    return deleted;
+  }
+
+  /** The unsettled messages, which the end of the channel returns to queues that count that. */
+  List<Returned> returned() {
+    distribute(System.nanoTime());
+    List<Returned> all = new ArrayList<>();
+    consumers.forEach(
+        (lane, consumer) -> {
+          QueueKind kind = target.queues.get(lane);
+          if (consumer.window().unsettled() > 0 && kind.counts() && !deleted.contains(lane)) {
+            all.add(new Returned(lane, consumer.window().unsettledByReturns(), kind.limit(server)));
+          }
+        });
+    return all;
   }
 
   /** A unique name. */
@@ -149,21 +321,29 @@ final class ConsumeChannel {
     }
   }
 
-  /** Removes and returns up to this many received messages. */
-  List<RabbitDelivery> take(int max) {
-    List<RabbitDelivery> taken = new ArrayList<>();
+  /** Moves received messages of these lanes to a list, until it has this size. */
+  void take(int max, IntPredicate lanes, List<RabbitDelivery> taken) {
+    int before = taken.size();
+    distribute(System.nanoTime());
+    consumers.forEach(
+        (lane, consumer) -> {
+          if (lanes.test(lane)) {
+            consumer.window().take(max, taken);
+          }
+        });
+    long bytes = 0;
+    for (int i = before; i < taken.size(); i++) {
+      bytes += taken.get(i).body().length;
+    }
     lock.lock();
     try {
-      while (end == null && taken.size() < max && !arrived.isEmpty()) {
-        RabbitDelivery next = arrived.removeFirst();
-        limit.gone(next.body().length);
-        tags.handedOut(next.tag());
-        taken.add(next);
+      if (end == null) {
+        waitingBytes -= bytes;
+        limit.gone(bytes);
       }
     } finally {
       lock.unlock();
     }
-    return taken;
   }
 
   /** Marks a delivery as accepted; false if it can no longer be acknowledged. */
@@ -172,16 +352,19 @@ final class ConsumeChannel {
       return false;
     }
     acknowledged.add(delivery.lane());
+    consumer(delivery.lane()).accepted(delivery);
     return true;
   }
 
   /** Acknowledges all accepted messages. */
-  void flush() {
+  private void flush() {
     if (ended() != null) {
       return;
     }
     try {
       tags.flush(channel::basicAck);
+      long now = System.nanoTime();
+      consumers.values().forEach(consumer -> consumer.acknowledged(now));
     } catch (IOException | AlreadyClosedException e) {
       end("acknowledging failed: " + RabbitVerdicts.describe(e));
     }
@@ -194,9 +377,10 @@ final class ConsumeChannel {
    *
    * @return false if the broker did not answer
    */
-  boolean leave() {
-    flush();
+  boolean leave(DeliveryLimits limits) {
     try {
+      cancelFinished();
+      flush();
       // The broker's channel holds back acknowledgements while 32 commands to a queue are
       // unanswered. The first barrier is answered after those, which releases the others; the
       // second one after them.
@@ -204,12 +388,33 @@ final class ConsumeChannel {
         barrier(target.queue(lane));
         barrier(target.queue(lane));
       }
+      ReturnCheck check = ReturnCheck.before(channel, target, returned());
       end("left");
       channel.close();
+      limits.returned(returned(), check.missingAfterClose());
       return true;
     } catch (IOException | TimeoutException | RuntimeException e) {
       giveUp("leaving failed: " + RabbitVerdicts.describe(e));
+      limits.returned(returned(), Map.of());
       return false;
+    }
+  }
+
+  /**
+   * If everything is finished, cancels the consumers that have no credit. Otherwise the last
+   * acknowledgement would fetch messages only to return them, which counts as a delivery. They need
+   * no barrier, which would fetch some too: their earlier acknowledgements have taken effect, and
+   * one more is not held back.
+   */
+  private void cancelFinished() throws IOException {
+    distribute(System.nanoTime());
+    if (tags.areSettled()) {
+      for (Map.Entry<Integer, LaneConsumer> lane : consumers.entrySet()) {
+        if (lane.getValue().window().isFull()) {
+          lane.getValue().cancel();
+          acknowledged.remove(lane.getKey());
+        }
+      }
     }
   }
 
@@ -243,8 +448,7 @@ final class ConsumeChannel {
     try {
       if (end == null) {
         end = why;
-        arrived.forEach(delivery -> limit.gone(delivery.body().length));
-        arrived.clear();
+        limit.gone(waitingBytes);
       }
     } finally {
       lock.unlock();

@@ -37,6 +37,11 @@ final class DeliveryTags {
     return ours;
   }
 
+  /** Whether every tag was accepted. */
+  boolean areSettled() {
+    return unsettled.isEmpty();
+  }
+
   /** Acknowledges all accepted tags. */
   void flush(Acks acks) throws IOException {
     if (accepted.isEmpty()) {

@@ -72,15 +72,22 @@ final class ExistingQueue {
   }
 
   private static @Nullable Object value(Matcher difference) {
-    String flag = difference.group(2);
+    String untyped = difference.group(2); // a flag, or a value of the type that was declared
     String text = difference.group(3);
     if (text == null) {
-      return flag == null ? null : Boolean.valueOf(flag);
+      if (untyped == null) {
+        return null;
+      }
+      return untyped.matches("true|false") ? Boolean.valueOf(untyped) : numberOrText(untyped);
     }
     return switch (difference.group(4)) {
       case "bool" -> Boolean.valueOf(text);
       case "longstr" -> text;
-      default -> text.matches("-?\\d{1,18}") ? Long.valueOf(text) : text;
+      default -> numberOrText(text);
     };
+  }
+
+  private static Object numberOrText(String text) {
+    return text.matches("-?\\d{1,18}") ? Long.valueOf(text) : text;
   }
 }

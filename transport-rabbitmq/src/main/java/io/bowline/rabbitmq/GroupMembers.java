@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
  * Counts the members of a group. A queue with a single active consumer does not report how many
  * others wait. So each member also consumes a queue that never contains a message, and the number
  * of its consumers is the number of members, including recently crashed ones. Confined to the
- * polling thread; never waits for an answer.
+ * polling thread; its updates never wait for an answer.
  */
 final class GroupMembers {
   private static final long PAUSE = Duration.ofSeconds(1).toNanos();
+  private static final int MOST_TRIES = 4;
 
   private final String queue;
   private final QueueProbe probe;
@@ -29,6 +30,19 @@ final class GroupMembers {
   GroupMembers(String queue, SupervisedConnection consuming, PollSignal signal) {
     this.queue = queue;
     this.probe = new QueueProbe(consuming, List.of(queue), signal::ring);
+  }
+
+  /**
+   * Whether a member that has joined this queue is the only one; waits for the answer. Each member
+   * joins before it waits for a lane.
+   */
+  static boolean isAlone(Channel asking, String queue) throws IOException {
+    long members = 0;
+    // A quorum queue that answers late is reported without consumers.
+    for (int tries = 0; members == 0 && tries < MOST_TRIES; tries++) {
+      members = asking.consumerCount(queue);
+    }
+    return members == 1;
   }
 
   /** Whether it has not joined, and may do so now. */

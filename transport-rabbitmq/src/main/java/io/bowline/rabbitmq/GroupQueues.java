@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.audit.Fact;
 import io.bowline.rabbitmq.RabbitTopics.Topic;
 import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Provisioning.Mode;
@@ -19,9 +20,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,20 +73,45 @@ final class GroupQueues {
   /**
    * The queues of a member.
    *
-   * @param exclusive whether each lane has one consumer at a time
+   * @param missing returns the lanes whose queues do not exist
    * @param renew creates missing queues again
+   * @param facts asks the management API for the queues of the topic
    */
-  record Membership(boolean exclusive, Runnable renew) {}
+  record Membership(
+      Supplier<Set<Integer>> missing, Runnable renew, Supplier<Fact<List<QueueFacts>>> facts) {}
 
   /**
    * The queues of a group.
    *
-   * @param exclusive whether each lane has one consumer at a time
+   * @param kinds the kind of each lane's queue
    */
-  record Provided(List<Part> parts, boolean exclusive) {}
+  record Provided(List<Part> parts, List<QueueKind> kinds) {}
 
-  /** Creates missing queues, and returns whether each lane has one consumer at a time. */
-  boolean ensure(String topic, String group, Topic kind) {
+  /** The lanes whose queues do not exist. A queue on a stopped node exists. */
+  Set<Integer> missing(String topic, String group, int lanes) {
+    return topics.ask(
+        "look for the queues of group " + group,
+        channels -> {
+          Set<Integer> missing = new TreeSet<>();
+          for (int lane = 0; lane < lanes; lane++) {
+            String queue = RabbitNames.queue(topic, group, lane);
+            try {
+              channels.attempt(channel -> channel.queueDeclarePassive(queue));
+            } catch (IOException | ShutdownSignalException e) {
+              if (RabbitVerdicts.code(e).orElse(0) != AMQP.NOT_FOUND) {
+                throw RabbitVerdicts.asking("look for queue " + queue, e);
+              }
+              if (RabbitVerdicts.describe(e).contains("no queue '")) {
+                missing.add(lane);
+              }
+            }
+          }
+          return missing;
+        });
+  }
+
+  /** Creates missing queues, and returns the kind of each lane's queue. */
+  List<QueueKind> ensure(String topic, String group, Topic kind) {
     Provided provided = provide(topic, group, kind, Mode.MAKE);
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
       log.info(
@@ -91,7 +120,7 @@ final class GroupQueues {
           group,
           topic);
     }
-    return provided.exclusive();
+    return provided.kinds();
   }
 
   /** The queues of a group that exist or are being created. */
@@ -102,17 +131,17 @@ final class GroupQueues {
             (mode == Mode.MAKE ? "create" : "look for") + " the queues of group " + group,
             channels -> {
               List<Part> parts = new ArrayList<>();
-              boolean exclusive = true;
+              List<QueueKind> kinds = new ArrayList<>();
               for (int lane = 0; lane < kind.lanes(); lane++) {
                 Declared queue = provide(channels, new Place(topic, group, lane), kind, mode);
                 parts.add(queue.part());
-                exclusive &= queue.exclusive();
+                kinds.add(queue.kind());
               }
-              if (exclusive) {
+              if (kinds.stream().allMatch(QueueKind::single)) {
                 String members = RabbitNames.members(topic, group);
                 parts.add(declare(channels, members, MEMBERS, kind, mode).part());
               }
-              return new Provided(parts, exclusive);
+              return new Provided(parts, kinds);
             });
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
       awaitSettled();
@@ -170,12 +199,8 @@ final class GroupQueues {
     return all;
   }
 
-  /**
-   * A queue that was declared.
-   *
-   * @param exclusive whether it has a single active consumer
-   */
-  private record Declared(Part part, boolean exclusive) {}
+  /** A queue that was declared. */
+  private record Declared(Part part, QueueKind kind) {}
 
   private Declared declare(
       Channels channels, String queue, Map<String, Object> kind, Topic topic, Mode mode) {
@@ -185,22 +210,22 @@ final class GroupQueues {
     boolean old =
         channels.exists("look for queue " + queue, channel -> channel.queueDeclarePassive(queue));
     if (!old && mode == Mode.LOOK) {
-      return new Declared(Part.absent(mode, what, wanted), true);
+      return new Declared(Part.absent(mode, what, wanted), QueueKind.of(kind));
     }
     if (!topic.ours() && kind.equals(LANE)) {
       requireKnownBindings(queue, old);
     }
     try {
       Map<String, Object> found = ExistingQueue.declared(channels, queue, arguments);
-      boolean exclusive = Boolean.TRUE.equals(found.get(SINGLE));
+      QueueKind actual = QueueKind.of(found);
       if (!old) {
-        return new Declared(Part.absent(mode, what, wanted), exclusive);
+        return new Declared(Part.absent(mode, what, wanted), actual);
       }
       Part part = Part.compared(what, wanted, new TreeMap<>(found).toString());
       if (mode == Mode.MAKE && part.state() == State.DIFFERENT) {
-        warnOfDifference(part, exclusive || kind.equals(MEMBERS));
+        warnOfDifference(part, actual.single() || kind.equals(MEMBERS));
       }
-      return new Declared(part, exclusive);
+      return new Declared(part, actual);
     } catch (IOException | ShutdownSignalException e) {
       int code = RabbitVerdicts.code(e).orElse(0);
       if (!old || (code != AMQP.PRECONDITION_FAILED && code != AMQP.ACCESS_REFUSED)) {
@@ -214,7 +239,7 @@ final class GroupQueues {
       if (mode == Mode.MAKE) {
         warnOfDifference(part, false);
       }
-      return new Declared(part, false);
+      return new Declared(part, QueueKind.UNKNOWN);
     }
   }
 
@@ -227,7 +252,9 @@ final class GroupQueues {
           what,
           answer);
     }
-    return new Declared(new Part(what, State.UNREAD, wanted, answer), topic.ours());
+    return new Declared(
+        new Part(what, State.UNREAD, wanted, answer),
+        topic.ours() ? QueueKind.of(LANE) : QueueKind.UNKNOWN);
   }
 
   private void warnOfDifference(Part part, boolean exclusive) {

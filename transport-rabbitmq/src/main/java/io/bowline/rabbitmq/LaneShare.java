@@ -6,6 +6,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.rabbitmq.ConsumeChannel.ConsumeTarget;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,7 @@ final class LaneShare {
   private final List<Integer> lanes;
   private final PollSignal signal;
   private final PrefetchLimit limit;
+  private final DeliveryLimits deliveryLimits;
   private final QueueProbe probe;
   private final Set<Integer> assigned = new TreeSet<>();
   private @Nullable ConsumeChannel channel;
@@ -28,7 +30,9 @@ final class LaneShare {
       List<Integer> lanes,
       SupervisedConnection consuming,
       PollSignal signal,
-      PrefetchLimit limit) {
+      PrefetchLimit limit,
+      DeliveryLimits deliveryLimits) {
+    this.deliveryLimits = deliveryLimits;
     this.target = target;
     this.lanes = lanes;
     this.signal = signal;
@@ -63,11 +67,17 @@ final class LaneShare {
     return channel == null ? null : channel.ended();
   }
 
+  /** The lanes whose queues the channel knows to have been deleted. */
+  Set<Integer> deleted() {
+    return channel == null ? Set.of() : channel.deleted();
+  }
+
   /** Drops an ended channel, and returns its lanes that belonged to this member. */
   Set<Integer> drop(String why) {
     ConsumeChannel last = channel;
     if (last != null) {
       last.giveUp(why);
+      deliveryLimits.returned(last.returned(), Map.of());
     }
     return forget();
   }
@@ -76,8 +86,12 @@ final class LaneShare {
   boolean leave() {
     probe.close();
     ConsumeChannel current = channel();
+    if (current == null) {
+      drop("left");
+      return true;
+    }
     forget();
-    return current == null || current.leave();
+    return current.leave(deliveryLimits);
   }
 
   private Set<Integer> forget() {

@@ -10,6 +10,8 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /** All lanes of a subscription, distributed over channels. Confined to the polling thread. */
@@ -20,7 +22,11 @@ final class LaneShares {
   private final List<LaneShare> shares = new ArrayList<>();
   private int turn;
 
-  LaneShares(ConsumeTarget target, SupervisedConnection consuming, PollSignal signal) {
+  LaneShares(
+      ConsumeTarget target,
+      SupervisedConnection consuming,
+      PollSignal signal,
+      DeliveryLimits deliveryLimits) {
     int count = Math.min(MOST, target.lanes());
     PrefetchLimit limit = new PrefetchLimit(target.prefetch(), target.lanes());
     for (int share = 0; share < count; share++) {
@@ -28,7 +34,7 @@ final class LaneShares {
           IntStream.iterate(share, lane -> lane < target.lanes(), lane -> lane + count)
               .boxed()
               .toList();
-      shares.add(new LaneShare(target, lanes, consuming, signal, limit));
+      shares.add(new LaneShare(target, lanes, consuming, signal, limit, deliveryLimits));
     }
   }
 
@@ -66,23 +72,29 @@ final class LaneShares {
     }
   }
 
-  void flush() {
+  /** Applies a step to the open channels, until one returns false; whether none did. */
+  boolean allChannels(Predicate<ConsumeChannel> step) {
     for (LaneShare share : shares) {
       ConsumeChannel channel = share.channel();
-      if (channel != null) {
-        channel.flush();
+      if (channel != null && !step.test(channel)) {
+        return false;
       }
     }
+    return true;
   }
 
-  /** Returns up to this many received messages, starting with another channel each time. */
-  List<RabbitDelivery> take(int max) {
+  boolean anyChannel(Predicate<ConsumeChannel> condition) {
+    return !allChannels(condition.negate());
+  }
+
+  /** Returns up to this many messages of these lanes, starting with another channel each time. */
+  List<RabbitDelivery> take(int max, IntPredicate lanes) {
     List<RabbitDelivery> taken = new ArrayList<>();
     turn = (turn + 1) % shares.size();
     for (int i = 0; i < shares.size() && taken.size() < max; i++) {
       ConsumeChannel channel = shares.get((turn + i) % shares.size()).channel();
       if (channel != null) {
-        taken.addAll(channel.take(max - taken.size()));
+        channel.take(max, lanes, taken);
       }
     }
     return taken;
@@ -112,16 +124,13 @@ final class LaneShares {
     return held.subList(Math.min(fair, held.size()), held.size());
   }
 
-  /**
-   * The lanes with a small prefetch, because earlier messages were large, that can have a larger
-   * one now.
-   */
-  List<LaneShare> narrow() {
+  /** The lanes whose channels are open and meet a condition. */
+  List<LaneShare> where(Predicate<ConsumeChannel> condition) {
     return shares.stream()
         .filter(
             share -> {
               ConsumeChannel channel = share.channel();
-              return channel != null && channel.isNarrow();
+              return channel != null && condition.test(channel);
             })
         .toList();
   }

@@ -2,13 +2,16 @@
 package io.bowline.rabbitmq;
 
 /**
- * Sets how many messages the broker may send ahead for each lane. AMQP only counts messages, so the
- * number depends on the observed sizes: received messages that wait for a poll stay within {@value
- * #MOST_BYTES} bytes, or one message for each lane if that is more. Thread-safe.
+ * Limits how many messages the broker may send ahead for each lane. AMQP only counts messages, so
+ * the number depends on the observed sizes: received messages that wait for a poll stay within
+ * {@value #MOST_BYTES} bytes, or one message for each lane if that is more. Thread-safe.
  */
 final class PrefetchLimit {
   /** 32 MiB. */
   static final long MOST_BYTES = 32L << 20;
+
+  /** Shared by all lanes: a message for each handler of a consumer with default settings. */
+  private static final int FIRST = 16;
 
   private final int most;
   private final int lanes;
@@ -29,6 +32,11 @@ final class PrefetchLimit {
   synchronized int perLane() {
     long fit = MOST_BYTES / Math.max(1, largest * lanes);
     return (int) Math.max(1, Math.min(most, fit));
+  }
+
+  /** The first prefetch of a lane that can change it. */
+  int first() {
+    return Math.min(perLane(), Math.max(2, FIRST / lanes));
   }
 
   /** Adds a message; returns whether all waiting ones are within the limit. */

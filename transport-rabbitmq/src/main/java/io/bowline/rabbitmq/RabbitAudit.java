@@ -40,6 +40,11 @@ final class RabbitAudit {
         topic, durability, queues.then(all -> Fact.of(QueueFindings.kept(all))), findings);
   }
 
+  /** The queues to which a topic routes. */
+  Fact<List<QueueFacts>> queues(String topic) {
+    return api().then(one -> one.queues(topic));
+  }
+
   /** The existing topics. */
   Fact<List<String>> topics() {
     return api().then(ManagementApi::topics);

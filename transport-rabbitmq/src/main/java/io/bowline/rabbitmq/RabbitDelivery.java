@@ -15,6 +15,7 @@ final class RabbitDelivery implements Delivery {
   private final String channel;
   private final long tag;
   private final Content content;
+  private final int returns;
   private final int attempt;
   private boolean settled;
 
@@ -28,7 +29,15 @@ final class RabbitDelivery implements Delivery {
       @Nullable String messageId,
       Supplier<RawMessage> raw) {}
 
-  RabbitDelivery(String channel, long tag, Content content, int attempt) {
+  /**
+   * @param returns how often the message was returned to its queue, as far as the broker counts
+   */
+  RabbitDelivery(String channel, long tag, Content content, int returns) {
+    this(channel, tag, content, returns, returns + 1);
+  }
+
+  private RabbitDelivery(String channel, long tag, Content content, int returns, int attempt) {
+    this.returns = returns;
     this.channel = channel;
     this.tag = tag;
     this.content = content;
@@ -42,7 +51,7 @@ final class RabbitDelivery implements Delivery {
 
   /** The same delivery with another attempt number. */
   RabbitDelivery attempt(int counted) {
-    return new RabbitDelivery(channel, tag, content, counted);
+    return new RabbitDelivery(channel, tag, content, returns, counted);
   }
 
   /** Settles it; returns false if it was settled before. */
@@ -63,6 +72,10 @@ final class RabbitDelivery implements Delivery {
 
   long tag() {
     return tag;
+  }
+
+  int returns() {
+    return returns;
   }
 
   /** Lane and id, which identify a message after a reconnect; null if it has no id. */

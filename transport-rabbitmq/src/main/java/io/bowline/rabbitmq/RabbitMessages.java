@@ -31,15 +31,19 @@ final class RabbitMessages {
   static final String KEY = "bowline-key";
 
   /** How often the broker delivered a message before, on quorum queues. */
-  private static final String DELIVERIES = "x-delivery-count";
+  static final String DELIVERIES = "x-delivery-count";
+
+  /** The same from RabbitMQ 4.3 on, where the other one counts only failed deliveries. */
+  static final String ACQUIRED = "x-acquired-count";
 
   /** Headers that the broker adds to a delivery. */
-  private static final Set<String> BROKERS = Set.of(DELIVERIES, "x-acquired-count");
+  private static final Set<String> BROKERS = Set.of(DELIVERIES, ACQUIRED);
 
   /**
-   * RabbitMQ routes copies by these headers, and closes the channel if their values are not lists.
+   * RabbitMQ routes copies by the first two, and closes the channel if their values are not lists.
+   * RabbitMQ 3 takes the third for its own record, and drops a message that it shows in a cycle.
    */
-  private static final List<String> ROUTING = List.of("CC", "BCC");
+  private static final List<String> ESCAPED = List.of("CC", "BCC", "x-death");
 
   /** The name under which a header is stored that the broker would act on. */
   private static final String ESCAPED_NAME = "bowline-header:";
@@ -48,6 +52,7 @@ final class RabbitMessages {
   private static final String CARRIED = "bowline-property:";
 
   private static final int PERSISTENT = 2;
+  private static final int REPLACEMENT = 0xfffd;
 
   /** The AMQP names of properties. */
   private static final String CONTENT_TYPE = "content-type";
@@ -94,7 +99,7 @@ final class RabbitMessages {
     } else {
       headers = new LinkedHashMap<>(message.headers());
     }
-    for (String name : ROUTING) {
+    for (String name : ESCAPED) {
       if (headers.containsKey(name)) {
         headers.put(ESCAPED_NAME + name, headers.remove(name));
       }
@@ -166,9 +171,9 @@ final class RabbitMessages {
     all(from)
         .forEach(
             (name, value) -> {
-              if (name.startsWith(CARRIED)) {
+              if (isCarried(name)) {
                 properties.put(name.substring(CARRIED.length()), shown(value));
-              } else if (isProducers(name)) {
+              } else if (isProducers(name, from)) {
                 headers.add(new RawMessage.Header(plain(name), Optional.ofNullable(value)));
               }
             });
@@ -183,12 +188,32 @@ final class RabbitMessages {
     }
   }
 
-  private static boolean isProducers(String header) {
-    return !header.equals(KEY) && !BROKERS.contains(header) && !header.startsWith(CARRIED);
+  private static boolean isCarried(String header) {
+    return header.startsWith(CARRIED) && ACTED_ON.contains(header.substring(CARRIED.length()));
+  }
+
+  /** An escaped header gives way to one that the broker has since written under its name. */
+  private static boolean isProducers(String header, AMQP.BasicProperties of) {
+    boolean replaced = isEscaped(header) && all(of).containsKey(plain(header));
+    return !header.equals(KEY) && !BROKERS.contains(header) && !isCarried(header) && !replaced;
+  }
+
+  private static boolean isEscaped(String header) {
+    return header.startsWith(ESCAPED_NAME)
+        && ESCAPED.contains(header.substring(ESCAPED_NAME.length()));
   }
 
   private static String plain(String header) {
-    return header.startsWith(ESCAPED_NAME) ? header.substring(ESCAPED_NAME.length()) : header;
+    return isEscaped(header) ? header.substring(ESCAPED_NAME.length()) : header;
+  }
+
+  /**
+   * The id of a message, or null if it has none that identifies it. The client replaces bytes that
+   * are no UTF-8, after which different ids can be equal.
+   */
+  static @Nullable String id(AMQP.BasicProperties properties) {
+    String id = properties.getMessageId();
+    return id == null || id.isBlank() || id.indexOf(REPLACEMENT) >= 0 ? null : id;
   }
 
   /** The key that this transport wrote, or null. */
@@ -203,18 +228,27 @@ final class RabbitMessages {
     all(properties)
         .forEach(
             (name, value) -> {
-              if (isProducers(name)) {
+              if (isProducers(name, properties)) {
                 shown.put(plain(name), shown(value));
               }
             });
     return Collections.unmodifiableMap(shown);
   }
 
-  /** The delivery count, if the broker reports one. */
-  static int attempt(AMQP.BasicProperties properties, boolean redelivered) {
-    Object before = all(properties).get(DELIVERIES);
-    int counted = before instanceof Number count ? count.intValue() + 1 : 1;
-    return Math.max(counted, redelivered ? 2 : 1);
+  /**
+   * How often a message was returned to its queue. A count is the broker's only in a redelivery;
+   * before that, it is what the publisher wrote.
+   *
+   * @param header the header in which the queue counts, or null if it does not
+   */
+  static int returns(
+      AMQP.BasicProperties properties, boolean redelivered, @Nullable String header) {
+    if (!redelivered) {
+      return 0;
+    }
+    Object count = header == null ? null : all(properties).get(header);
+    long counted = count instanceof Number number ? number.longValue() : 1;
+    return (int) Math.max(1, Math.min(counted, GroupQueues.DELIVERY_LIMIT));
   }
 
   private static Map<String, Object> all(AMQP.BasicProperties properties) {

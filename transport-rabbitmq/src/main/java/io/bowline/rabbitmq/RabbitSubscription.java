@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,10 @@ import org.slf4j.LoggerFactory;
 final class RabbitSubscription implements Subscription {
   private static final Logger log = LoggerFactory.getLogger(RabbitSubscription.class);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+
+  /** The same while a lane waits for deliveries that are on their way. */
+  private static final Duration SHORT_INTERVAL = Duration.ofMillis(5);
+
   private static final Duration RETRY = Duration.ofMillis(250);
   private static final long WIDEN_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -51,6 +56,17 @@ final class RabbitSubscription implements Subscription {
   private final Attempts attempts;
   private final OncePerMinute warnings = new OncePerMinute();
   private final long clockStart = System.nanoTime();
+  private final DeliveryLimits deliveryLimits;
+  private final DeletedQueues deletedQueues;
+  private final boolean exclusive;
+  private boolean idle;
+
+  /** Null until a demand is reported: then a poll that finds nothing asks for more. */
+  private @Nullable Set<Integer> starved;
+
+  /** The lanes that are being revoked, or all. */
+  private IntPredicate leaving = lane -> true;
+
   private long widenedAt;
   private long nextTry;
   private int failures;
@@ -66,9 +82,11 @@ final class RabbitSubscription implements Subscription {
     this.membership = membership;
     this.target = target;
     this.listener = listener;
-    this.shares = new LaneShares(target, consuming, signal);
-    this.members =
-        new GroupMembers(RabbitNames.members(target.topic(), target.group()), consuming, signal);
+    this.exclusive = target.exclusive();
+    this.deliveryLimits = new DeliveryLimits(target, membership.facts(), listener);
+    this.deletedQueues = new DeletedQueues(target, listener);
+    this.shares = new LaneShares(target, consuming, signal, deliveryLimits);
+    this.members = new GroupMembers(target.members(), consuming, signal);
     this.attempts = new Attempts(target.lanes() * target.prefetch());
   }
 
@@ -86,7 +104,7 @@ final class RabbitSubscription implements Subscription {
   }
 
   private void openAll(Connection connection) throws IOException {
-    if (membership.exclusive()) {
+    if (exclusive) {
       members.join(connection);
     }
     shares.open(connection);
@@ -99,25 +117,41 @@ final class RabbitSubscription implements Subscription {
           "The subscription of " + target.group() + " to " + target.topic() + " is closed");
     }
     long end = now() + Math.max(0, timeout.toNanos());
-    shares.flush();
     releaseExcessLanes();
+    deliveryLimits.report();
     List<Delivery> polled = new ArrayList<>();
+    Set<Integer> reported = starved;
+    starved = reported == null ? null : Set.of();
+    IntPredicate wanted = reported == null ? lane -> max > 0 : reported::contains;
     long heard;
+    boolean filling;
     do {
       heard = signal.rings();
       reopen();
-      collect(max, polled);
-    } while (polled.isEmpty() && now() < end && waited(heard, max, end));
+      shares.allChannels(channel -> channel.adapt(idle, wanted));
+      for (RabbitDelivery due : held.take(max, now())) {
+        polled.add(due.again());
+      }
+      collect(max, lane -> true, polled);
+      // An empty poll promises that no acknowledgement waits.
+      filling = polled.isEmpty() && shares.anyChannel(ConsumeChannel::isFilling);
+    } while (polled.isEmpty()
+        && (filling || now() < end)
+        && waited(heard, filling ? SHORT_INTERVAL.toNanos() : untilNext(max, end)));
     return polled;
   }
 
-  /** Waits for an event; false if interrupted. */
-  private boolean waited(long heard, int max, long end) {
+  /** Neither a reopened connection nor the end of redeliveries sends a signal. */
+  private long untilNext(int max, long end) {
     long now = now();
-    long atMost = max > 0 ? held.untilNext(now, end - now) : end - now;
+    long atMost = Math.min(end - now, CHECK_INTERVAL.toNanos());
+    return max > 0 ? held.untilNext(now, atMost) : atMost;
+  }
+
+  /** Waits for an event; false if interrupted. */
+  private boolean waited(long heard, long nanos) {
     try {
-      // A reopened connection sends no signal.
-      signal.await(heard, isWaiting() ? Math.min(atMost, CHECK_INTERVAL.toNanos()) : atMost);
+      signal.await(heard, nanos);
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -125,12 +159,39 @@ final class RabbitSubscription implements Subscription {
     }
   }
 
-  private void collect(int max, List<Delivery> polled) {
+  @Override
+  public boolean prefetches() {
+    return true;
+  }
+
+  @Override
+  public void demand(boolean idle, Set<Integer> starved) {
+    this.idle = idle;
+    this.starved = starved;
+  }
+
+  /** Sends no acknowledgement, so the broker sends no more than the prefetch. */
+  @Override
+  public List<Delivery> pollPrefetched(int max) {
+    List<Delivery> polled = new ArrayList<>();
+    long heard;
+    do {
+      heard = signal.rings();
+      dropEnded();
+      if (!shares.allChannels(ConsumeChannel::collect)) {
+        return polled;
+      }
+      collect(max, leaving, polled);
+    } while (polled.isEmpty()
+        && max > 0
+        && shares.anyChannel(channel -> channel.expectsMore(leaving))
+        && waited(heard, SHORT_INTERVAL.toNanos()));
+    return polled;
+  }
+
+  private void collect(int max, IntPredicate lanes, List<Delivery> polled) {
     Set<Integer> ours = new TreeSet<>();
-    for (RabbitDelivery due : held.take(max, now())) {
-      polled.add(due.again());
-    }
-    for (RabbitDelivery fresh : shares.take(max - polled.size())) {
+    for (RabbitDelivery fresh : shares.take(max - polled.size(), lanes)) {
       polled.add(attempts.counted(fresh));
       if (shares.of(fresh.lane()).assign(fresh.lane())) {
         ours.add(fresh.lane());
@@ -154,6 +215,7 @@ final class RabbitSubscription implements Subscription {
     try {
       openAll(connection.get());
       failures = 0;
+      deletedQueues.consumedAgain();
     } catch (IOException | ShutdownSignalException e) {
       // An attempt may wait for an answer, during which the other lanes are not polled.
       failures = Math.min(failures + 1, MOST_FAILURES);
@@ -163,12 +225,13 @@ final class RabbitSubscription implements Subscription {
   }
 
   private boolean isWaiting() {
-    return shares.areWaiting() || (membership.exclusive() && members.isWaiting());
+    return shares.areWaiting() || (exclusive && members.isWaiting());
   }
 
   private void dropEnded() {
     Map<LaneShare, String> ended = shares.ended();
     Set<Integer> lost = new TreeSet<>();
+    ended.keySet().forEach(share -> deletedQueues.found(share.deleted()));
     ended.forEach((share, why) -> lost.addAll(share.drop(why)));
     if (!ended.isEmpty() && warnings.allows("lost")) {
       log.warn(
@@ -199,6 +262,7 @@ final class RabbitSubscription implements Subscription {
     }
     try {
       if (code == AMQP.NOT_FOUND) {
+        deletedQueues.found(membership.missing().get());
         membership.renew().run();
       }
     } catch (TransportException e) {
@@ -211,20 +275,26 @@ final class RabbitSubscription implements Subscription {
   /** Releases lanes to other members if this one has more than its share. */
   private void releaseExcessLanes() {
     leave(shares.tooMany(members.update()));
+    // These are reopened at once with a larger prefetch.
+    if (shares.anyChannel(ConsumeChannel::isOutgrown)) {
+      leave(shares.where(ConsumeChannel::isOutgrown));
+    }
     if (now() - widenedAt > WIDEN_NANOS) {
       widenedAt = now();
-      leave(shares.narrow()); // they are reopened at once with a larger prefetch
+      leave(shares.where(ConsumeChannel::isNarrow));
     }
   }
 
-  private void leave(List<LaneShare> leaving) {
+  private void leave(List<LaneShare> released) {
     Set<Integer> lanes = new TreeSet<>();
-    leaving.forEach(share -> lanes.addAll(share.assigned()));
+    released.forEach(share -> lanes.addAll(share.assigned()));
     if (!lanes.isEmpty()) {
+      leaving = lanes::contains;
       listener.revoking(lanes);
+      leaving = lane -> true;
       held.forget(lanes);
     }
-    LaneShares.leave(leaving);
+    LaneShares.leave(released);
   }
 
   @Override
@@ -262,7 +332,7 @@ final class RabbitSubscription implements Subscription {
 
   @Override
   public boolean holdsLanesAlone() {
-    return membership.exclusive();
+    return exclusive;
   }
 
   /**
@@ -281,14 +351,10 @@ final class RabbitSubscription implements Subscription {
     }
     closed = true;
     dropEnded();
-    Set<Integer> lanes = new TreeSet<>();
-    shares.all().forEach(share -> lanes.addAll(share.assigned()));
-    if (!lanes.isEmpty()) {
-      listener.revoking(lanes);
-    }
-    members.leave();
-    LaneShares.leave(shares.all());
+    leave(shares.all());
+    members.leave(); // last, so that a member that counts only itself has the queues to itself
     held.clear();
+    deliveryLimits.reportAll();
     log.info("Stopped consuming {} for {}", target.topic(), target.group());
   }
 

@@ -14,6 +14,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -32,6 +33,7 @@ final class RabbitTransport implements Transport {
   private final RabbitConnections connections;
   private final RabbitTopics topics;
   private final GroupQueues groups;
+  private final RabbitAudit audit;
   private final RabbitAdmin admin;
   private final RabbitPublisher publisher;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -41,7 +43,8 @@ final class RabbitTransport implements Transport {
     this.connections = new RabbitConnections(settings);
     this.topics = new RabbitTopics(connections.consuming(), settings);
     this.groups = new GroupQueues(topics, settings.queuesExpire());
-    this.admin = new RabbitAdmin(topics, groups, new RabbitAudit(topics, settings));
+    this.audit = new RabbitAudit(topics, settings);
+    this.admin = new RabbitAdmin(topics, groups, audit);
     this.publisher = new RabbitPublisher(connections.publishing(), topics, settings);
   }
 
@@ -85,13 +88,16 @@ final class RabbitTransport implements Transport {
     Topic topic = topics.findAnew(spec.topic());
     int share = Math.max(1, MOST_PREFETCHED / topic.lanes());
     int prefetch = Math.min(Math.min(settings.prefetch(), spec.maxUnsettled()), share);
-    boolean exclusive = groups.ensure(spec.topic(), spec.group(), topic);
+    List<QueueKind> queues = groups.ensure(spec.topic(), spec.group(), topic);
     Connection connection = connections.consuming().await(settings.connectTimeout());
     RabbitSubscription subscription =
         new RabbitSubscription(
             connections.consuming(),
-            new Membership(exclusive, () -> renew(spec, topic.lanes())),
-            new ConsumeTarget(spec.topic(), spec.group(), topic.lanes(), prefetch),
+            new Membership(
+                () -> groups.missing(spec.topic(), spec.group(), topic.lanes()),
+                () -> renew(spec, topic.lanes()),
+                () -> audit.queues(spec.topic())),
+            new ConsumeTarget(spec.topic(), spec.group(), queues, prefetch),
             lanes);
     subscription.open(connection);
     return subscription;

@@ -22,6 +22,6 @@ final class Deliveries {
             new byte[0],
             sample.id,
             () -> RawMessage.ofText(null, Map.of()));
-    return new RabbitDelivery("channel", sample.tag, content, sample.attempt);
+    return new RabbitDelivery("channel", sample.tag, content, sample.attempt - 1);
   }
 }

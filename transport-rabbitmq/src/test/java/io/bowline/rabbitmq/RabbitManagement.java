@@ -98,6 +98,11 @@ final class RabbitManagement {
             .formatted(pattern, what, definition));
   }
 
+  /** Whether the API shows a policy with a delivery limit on this queue, which takes seconds. */
+  boolean showsDeliveryLimit(String queue) {
+    return call("GET", "/api/queues/%2F/" + encoded(queue), "").contains("\"delivery-limit\"");
+  }
+
   private String call(String method, String path, String body) {
     String guest = Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8));
     HttpRequest request =

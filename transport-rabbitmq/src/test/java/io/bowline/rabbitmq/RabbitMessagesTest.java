@@ -1,18 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Delivery;
+import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.impl.LongStringHelper;
+import io.bowline.rabbitmq.KnownBug.Version;
 import io.bowline.transport.Outgoing;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -75,10 +80,57 @@ final class RabbitMessagesTest {
   }
 
   @Test
-  void attemptsCountFromOne() {
-    assertEquals(1, RabbitMessages.attempt(new BasicProperties(), false));
-    assertEquals(2, RabbitMessages.attempt(new BasicProperties(), true));
-    assertEquals(4, RabbitMessages.attempt(with(Map.of("x-delivery-count", 3L)), true));
+  void onlyTheCountOfARedeliveryInTheQueuesOwnHeaderIsBelieved() {
+    BasicProperties both = with(Map.of("x-delivery-count", 3L, "x-acquired-count", 7L));
+    String old = QueueKind.countHeader(new Version(4, 2, 6));
+    assertEquals(0, RabbitMessages.returns(both, false, old));
+    assertEquals(3, RabbitMessages.returns(both, true, old));
+    assertEquals(
+        7, RabbitMessages.returns(both, true, QueueKind.countHeader(new Version(4, 3, 0))));
+    assertEquals(1, RabbitMessages.returns(both, true, null));
+    assertEquals(1, RabbitMessages.returns(new BasicProperties(), true, old));
+  }
+
+  @Test
+  void aCopyCarriesTheDeathsOfItsOriginalUnderAnotherName() {
+    List<Object> deaths = List.of(Map.of("queue", "q", "reason", "expired"));
+    BasicProperties copy = RabbitMessages.properties(copyOf(with(Map.of("x-death", deaths))));
+    assertEquals(Map.of("bowline-header:x-death", deaths), copy.getHeaders());
+    assertEquals(Set.of("x-death"), RabbitMessages.headers(copy).keySet());
+    BasicProperties diedAgain = with(Map.of("bowline-header:x-death", deaths, "x-death", "new"));
+    assertEquals(Map.of("x-death", "new"), RabbitMessages.headers(diedAgain));
+  }
+
+  @Test
+  void headersThatImitateThoseOfTheTransportDoNotPreventACopy() {
+    Map<String, Object> imitations =
+        Map.of(
+            "bowline-header:x-delivery-count", "41",
+            "bowline-header:bowline-key", "other",
+            "bowline-property:timestamp", "noon");
+    Outgoing copy = copyOf(with(imitations));
+    assertNull(RabbitMessages.objection(copy));
+    assertEquals(imitations, RabbitMessages.properties(copy).getHeaders());
+  }
+
+  @Test
+  void anIdThatWasNoTextIdentifiesNothing() {
+    String decoded = new String(new byte[] {'a', (byte) 0xfe}, UTF_8);
+    assertEquals(decoded, new String(new byte[] {'a', (byte) 0xff}, UTF_8));
+    assertNull(RabbitMessages.id(new BasicProperties.Builder().messageId(decoded).build()));
+    assertEquals("ü", RabbitMessages.id(new BasicProperties.Builder().messageId("ü").build()));
+  }
+
+  private static Outgoing copyOf(BasicProperties original) {
+    Delivery received = new Delivery(new Envelope(1, false, "orders", "0"), original, new byte[0]);
+    return new Outgoing(
+        "id-1",
+        "dead",
+        0,
+        null,
+        RabbitMessages.headers(original),
+        new byte[0],
+        Optional.of(RabbitMessages.raw("orders", 0, received)));
   }
 
   @Test

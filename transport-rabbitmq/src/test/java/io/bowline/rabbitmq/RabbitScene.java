@@ -13,6 +13,7 @@ import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
@@ -36,11 +37,21 @@ import java.util.function.Supplier;
 
 /** The shared RabbitMQ with a transport, a plain client and what tests do with them. */
 final class RabbitScene implements AutoCloseable {
-  private final BrokerServer server = Servers.rabbitmq();
+  private final BrokerServer server;
   private final List<AutoCloseable> opened = new ArrayList<>();
   private final String topic = "it-" + UUID.randomUUID();
-  private final Transport transport = open(Map.of());
-  private final Channel plain = plainChannel();
+  private final Transport transport;
+  private final Channel plain;
+
+  RabbitScene() {
+    this(Servers.rabbitmq());
+  }
+
+  RabbitScene(BrokerServer server) {
+    this.server = server;
+    this.transport = open(Map.of());
+    this.plain = plainChannel();
+  }
 
   BrokerServer server() {
     return server;
@@ -165,6 +176,7 @@ final class RabbitScene implements AutoCloseable {
   /** Writes down what it hears. */
   static final class Diary implements LaneListener {
     final List<String> entries = new ArrayList<>();
+    final List<Loss> losses = new ArrayList<>();
     private final Map<String, Set<Integer>> lanes = new HashMap<>();
 
     @Override
@@ -180,6 +192,11 @@ final class RabbitScene implements AutoCloseable {
     @Override
     public void lost(Set<Integer> fewer) {
       write("lost", fewer);
+    }
+
+    @Override
+    public void missed(Loss loss) {
+      losses.add(loss);
     }
 
     /** All lanes of which it heard this. */

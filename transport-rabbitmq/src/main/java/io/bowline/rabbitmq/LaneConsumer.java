@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.CancelCallback;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.DeliverCallback;
+import io.bowline.rabbitmq.PrefetchRule.Load;
+import io.bowline.rabbitmq.QueueKind.Replacement;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Consumes the queue of one lane, and changes its prefetch by starting a new consumer and
+ * cancelling the old one. That is done only while the old one has no credit: RabbitMQ 4 returns a
+ * delivery that meets a cancelled consumer, behind later ones. Confined to the polling thread.
+ */
+final class LaneConsumer {
+  /** The pause after a change, in which the rate of the handlers shows. */
+  private static final long AFTER_CHANGE = Duration.ofMillis(50).toNanos();
+
+  /** The pause after a change was not needed, or not possible. */
+  private static final long AFTER_ATTEMPT = Duration.ofSeconds(1).toNanos();
+
+  /** Added to three round trips, it is the time in which a backlog uses up the credit. */
+  private static final long FILL_MARGIN = Duration.ofMillis(20).toNanos();
+
+  /** After this much more time without a delivery, the queue is taken to be empty. */
+  private static final long QUIET_MARGIN = Duration.ofMillis(100).toNanos();
+
+  /** The longest wait for the next of the messages that the queue reported as ready. */
+  private static final long ANNOUNCED_WITHIN = Duration.ofSeconds(10).toNanos();
+
+  /** With a longer round trip, more redeliveries on their way could make requests time out. */
+  private static final long SLOW_LINK = Duration.ofSeconds(3).toNanos();
+
+  private static final Map<String, Object> AHEAD = Map.of("x-priority", 1);
+
+  private final Source source;
+  private final Replacement replacement;
+  private final int least;
+  private final LaneWindow window;
+  private final PrefetchRule rule;
+  private long consumers;
+  private int announced;
+  private long roundTrip;
+  private long creditedAt;
+  private long arrivedAt;
+  private long nextChange;
+  private long fillingSince;
+  private boolean filling;
+  private boolean outgrown;
+
+  /**
+   * A queue on a channel.
+   *
+   * @param name starts the names of its consumers; unique on the channel
+   * @param members the queue by which the members of the group are counted
+   */
+  record Source(
+      Channel channel,
+      String queue,
+      String name,
+      String members,
+      DeliverCallback deliver,
+      CancelCallback cancelled) {
+
+    boolean isAlone() throws IOException {
+      return GroupMembers.isAlone(channel, members);
+    }
+  }
+
+  /**
+   * Starts consuming.
+   *
+   * @param prefetch the first one, and the least
+   * @param sorts whether redeliveries are sorted: see {@link LaneWindow}
+   */
+  LaneConsumer(Source source, Replacement replacement, int prefetch, boolean sorts)
+      throws IOException {
+    this.source = source;
+    this.replacement = replacement;
+    this.least = prefetch;
+    this.window = new LaneWindow(sorts);
+    this.nextChange = System.nanoTime();
+    this.rule = new PrefetchRule(prefetch, nextChange);
+    window.consumedBy(consume(prefetch, Map.of()), prefetch);
+  }
+
+  LaneWindow window() {
+    return window;
+  }
+
+  void arrived(RabbitDelivery delivery, long now) {
+    window.arrived(delivery);
+    arrivedAt = now;
+    announced = Math.max(0, announced - 1);
+  }
+
+  void accepted(RabbitDelivery delivery) {
+    window.accepted(delivery);
+    rule.accepted();
+  }
+
+  /** All accepted messages were acknowledged. */
+  void acknowledged(long now) {
+    if (window.acknowledged()) {
+      creditedAt = now;
+    }
+  }
+
+  /** Whether more messages may arrive shortly without another acknowledgement. */
+  boolean expectsMore(long now) {
+    return window.collected() > 0 || (!window.isFull() && isRecent(creditedAt, now));
+  }
+
+  private boolean isRecent(long time, long now) {
+    return now - time < fillTime() + QUIET_MARGIN;
+  }
+
+  private long fillTime() {
+    return FILL_MARGIN + 3 * roundTrip;
+  }
+
+  /** Fetches the remaining redeliveries, as far as this many unsettled messages allow. */
+  void collect(int most, long now) throws IOException {
+    if (window.collected() == 0) {
+      return;
+    }
+    boolean continues;
+    if (window.isFull()) {
+      continues = roundTrip < SLOW_LINK && collectMore(most);
+    } else if (announced > 0) {
+      continues = Math.min(now - arrivedAt, now - creditedAt) < ANNOUNCED_WITHIN;
+    } else {
+      continues = isRecent(arrivedAt, now) || isRecent(creditedAt, now);
+    }
+    if (!continues) {
+      window.endCollecting();
+    }
+  }
+
+  /** In small steps, since the last one also fetches messages that nothing has asked for. */
+  private boolean collectMore(int most) throws IOException {
+    AMQP.Queue.DeclareOk queue = source.channel.queueDeclarePassive(source.queue);
+    // A queue that answers late is reported as empty and without consumers.
+    boolean empty = queue.getMessageCount() == 0 && queue.getConsumerCount() > 0;
+    announce(queue.getMessageCount());
+    return !empty && extend(Math.max(least, window.collected() / 2), most);
+  }
+
+  /** The queue has this many messages ready for this consumer. */
+  void announce(int ready) {
+    announced = ready;
+  }
+
+  /**
+   * Changes the prefetch if that is due.
+   *
+   * @param most the most unsettled messages
+   * @param idle whether some handlers have no work
+   * @param starved whether the unsettled messages leave the handlers without work
+   */
+  void adapt(int most, boolean idle, boolean starved, long now) throws IOException {
+    if (replacement == Replacement.NEVER || outgrown || window.collected() > 0) {
+      filling = false;
+      return;
+    }
+    int free = most - Math.max(window.unsettledOfEarlierConsumers(), window.waiting());
+    int wanted = rule.prefetch(new Load(window.prefetch(), window.unsettled(), free, idle), now);
+    boolean wasFilling = filling;
+    filling = false;
+    if (starved && window.isExhausted() && extend(window.unsettled(), most)) {
+      return;
+    }
+    if (wanted == window.prefetch() || now - nextChange < 0) {
+      return;
+    }
+    if (window.isFull()) {
+      replace(wanted, wanted > window.prefetch());
+    } else if (wasFilling && now - fillingSince > fillTime()) {
+      nextChange = now + AFTER_ATTEMPT; // without a backlog the prefetch has no effect
+    } else {
+      fillingSince = wasFilling ? fillingSince : now;
+      filling = true;
+    }
+  }
+
+  /** Whether acknowledgements should wait for a moment, until the consumer has no credit. */
+  boolean isFilling() {
+    return filling;
+  }
+
+  /** Whether it needs a larger prefetch, which only a new channel can give it. */
+  boolean isOutgrown() {
+    return outgrown;
+  }
+
+  /** Asks for up to this many more messages; false if that is not possible. */
+  private boolean extend(int more, int most) throws IOException {
+    int allowed = Math.min(more, most - window.unsettled());
+    return allowed > 0 && replacement != Replacement.NEVER && !outgrown && replace(allowed, true);
+  }
+
+  private boolean replace(int prefetch, boolean wider) throws IOException {
+    boolean replaced = window.takesAnotherConsumer() && takeOver(prefetch, wider);
+    nextChange = System.nanoTime() + (replaced ? AFTER_CHANGE : AFTER_ATTEMPT);
+    return replaced;
+  }
+
+  private boolean takeOver(int prefetch, boolean wider) throws IOException {
+    boolean asks = replacement == Replacement.IF_ALONE;
+    if (asks && !source.isAlone()) {
+      outgrown = wider;
+      return false;
+    }
+    String next = consume(prefetch, replacement == Replacement.BY_PRIORITY ? AHEAD : Map.of());
+    if (asks && !source.isAlone()) { // a member that has just joined may wait ahead of the new one
+      source.channel.basicCancel(next);
+      outgrown = wider;
+      return false;
+    }
+    cancel();
+    window.consumedBy(next, prefetch);
+    creditedAt = System.nanoTime();
+    return true;
+  }
+
+  /** Cancels the consumer, which must have no credit. The next waiting one becomes active. */
+  void cancel() throws IOException {
+    source.channel.basicCancel(window.consumer());
+  }
+
+  private String consume(int prefetch, Map<String, Object> arguments) throws IOException {
+    // RabbitMQ 3 returns the messages of a channel's consumers in the order of their names.
+    String name = String.format(Locale.ROOT, "%s-%012d", source.name, consumers++);
+    source.channel.basicQos(prefetch, false);
+    long start = System.nanoTime();
+    source.channel.basicConsume(
+        source.queue, false, name, false, false, arguments, source.deliver, source.cancelled);
+    creditedAt = System.nanoTime();
+    roundTrip = creditedAt - start;
+    return name;
+  }
+}

@@ -1,0 +1,404 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Channel;
+import io.bowline.Bowline;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.OutOfTurn;
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.Gap;
+import io.bowline.rabbitmq.RabbitScene.Diary;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.Transport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** How many messages a member takes, and what their deliveries cost under a delivery limit. */
+class RabbitDeliveriesIT {
+  private static final Map<String, Object> LIMIT_OF_TWO =
+      Map.of("x-queue-type", "quorum", "x-single-active-consumer", true, "x-delivery-limit", 2);
+
+  private final RabbitScene scene = new RabbitScene(server());
+  private final Bowline bowline = Patience.connect(scene.server().address());
+  private final Set<String> handled = ConcurrentHashMap.newKeySet();
+
+  BrokerServer server() {
+    return Servers.rabbitmq();
+  }
+
+  @AfterEach
+  void close() {
+    bowline.close();
+    scene.close();
+  }
+
+  @Test
+  void slowHandlersLeaveTheBacklogInTheBroker() {
+    scene.ensure(1);
+    send(0, 500, i -> "k" + i);
+    CompletableFuture<Void> work = new CompletableFuture<>();
+    AtomicInteger calls = new AtomicInteger();
+    ReliableConsumer consumer =
+        consumer()
+            .concurrency(40)
+            .startAsync(
+                message -> {
+                  calls.incrementAndGet();
+                  return work;
+                });
+    Patience.until("every handler has a message", () -> calls.get() == 40, calls::get);
+    Patience.until("the broker has the rest", () -> backlog() >= 300, this::backlog);
+    work.complete(null);
+    Patience.until("all are handled", () -> calls.get() == 500, calls::get);
+    consumer.close();
+  }
+
+  @Test
+  void cleanRestartsOnABacklogUseUpNoDeliveryLimit() throws IOException {
+    declare(LIMIT_OF_TWO);
+    try (Subscription member = scene.subscribe(new Diary())) {
+      assertTrue(member.holdsLanesAlone(), "the arguments of the queue were read");
+    }
+    send(0, 400, i -> "k" + i % 50);
+    for (int restart = 0; restart < 4; restart++) {
+      int before = handled.size();
+      ReliableConsumer consumer =
+          consumer()
+              .concurrency(2)
+              .startAsync(message -> after(20, () -> handled.add(message.text())));
+      Patience.until("one is handled", () -> handled.size() > before || before == 400);
+      assertEquals(0, consumer.close(Patience.limit()).returned());
+    }
+    ReliableConsumer last = consumer().start(message -> handled.add(message.text()));
+    Patience.until("all are handled", () -> handled.size() == 400, handled::size);
+    last.close();
+  }
+
+  @Test
+  void aLaneIsFinishedBeforeItGoesToAnotherMember() {
+    scene.ensure(2);
+    send(0, 8, i -> "a");
+    send(1, 8, i -> "b");
+    List<Integer> attempts = new CopyOnWriteArrayList<>();
+    ReliableConsumer first =
+        consumer()
+            .leaveWithin(Patience.limit())
+            .startAsync(
+                message -> {
+                  handled.add(message.key().orElseThrow());
+                  return after(400, () -> attempts.add(message.attempt()));
+                });
+    Patience.until("the first member has both lanes", () -> handled.size() == 2);
+    ReliableConsumer second = consumer().start(message -> attempts.add(message.attempt()));
+    Patience.until("all are handled", () -> attempts.size() >= 16, () -> attempts);
+    second.close();
+    first.close();
+    assertEquals(Set.of(1), Set.copyOf(attempts));
+  }
+
+  @Test
+  void otherKeysPassAFailingOneWhileAnotherMemberWaits() {
+    scene.ensure(1);
+    List<ReliableConsumer> members = new ArrayList<>();
+    for (int member = 0; member < 2; member++) {
+      members.add(
+          consumer()
+              .start(
+                  message -> {
+                    if (message.key().orElseThrow().equals("failing")) {
+                      throw new Postponed("not now");
+                    }
+                    handled.add(message.text());
+                  }));
+    }
+    send(0, 900, i -> i < 890 ? "failing" : "healthy");
+    Patience.until("the healthy key is handled", () -> handled.size() == 10, () -> handled);
+    members.forEach(ReliableConsumer::close);
+  }
+
+  @Test
+  void messagesOutOfTurnWaitForOneFarBehindThem() {
+    scene.ensure(1);
+    send(0, 200, i -> "k");
+    ReliableConsumer consumer =
+        consumer()
+            .start(
+                message -> {
+                  if (handled.isEmpty() && !message.text().equals("m199")) {
+                    throw new OutOfTurn("the last one comes first");
+                  }
+                  handled.add(message.text());
+                });
+    Patience.until("all are handled", () -> handled.size() == 200, handled::size);
+    consumer.close();
+  }
+
+  @Test
+  @Tag("long")
+  void otherKeysPassOneWhoseHandlerHangs() {
+    scene.ensure(1);
+    send(0, 310, i -> i < 300 ? "hanging" : "healthy");
+    ReliableConsumer consumer =
+        consumer()
+            .startAsync(
+                message ->
+                    message.key().orElseThrow().equals("hanging")
+                        ? new CompletableFuture<>()
+                        : after(0, () -> handled.add(message.text())));
+    Patience.until("the healthy key is handled", () -> handled.size() == 10, () -> handled);
+    consumer.close(Duration.ZERO);
+  }
+
+  @Test
+  void aLaneKeepsItsOrderWhenAMemberWithAGrownPrefetchIsFollowedByOneThatCrashesAtOnce()
+      throws IOException {
+    scene.ensure(1);
+    send(0, 300, i -> "k");
+    try (Subscription grown = subscribe(scene.transport(), new Diary())) {
+      take(grown, 100);
+    }
+    crashWith(5);
+    try (Subscription next = subscribe(scene.transport(), new Diary())) {
+      assertEquals(
+          IntStream.range(0, 300).mapToObj(i -> "m" + i).toList(),
+          take(next, 300).stream().map(RabbitScene::text).toList());
+    }
+  }
+
+  @Test
+  void whatAPolicyDropsAtACloseIsReportedWithoutTheManagementApi() {
+    limitByPolicy(1);
+    scene.ensure(1);
+    send(0, 3, i -> "k");
+    Transport blind = scene.open(Patience.config(scene.server().address().split("[?]", -1)[0]));
+    Diary diary = new Diary();
+    for (int round = 0; round < 2; round++) {
+      assertEquals(List.of(), diary.losses);
+      Patience.until("no other member is counted", () -> members() == 0);
+      try (Subscription member = subscribe(blind, diary)) {
+        List<Delivery> all = take(member, 3);
+        assertTrue(round == 0 || member.accept(all.get(1)));
+      }
+    }
+    assertEquals(List.of("DELIVERY_LIMIT 0 2"), losses(diary));
+  }
+
+  @Test
+  void whatADeclaredLimitDropsIsReported() throws IOException {
+    declare(Map.of("x-queue-type", "quorum", "x-delivery-limit", 2));
+    send(0, 1, i -> "k");
+    assertEquals(List.of("DELIVERY_LIMIT 0 1"), lossesAtLastOf(3));
+  }
+
+  @Test
+  @Tag("long")
+  void whatTheDefaultLimitOfRabbitMq4DropsIsReported() throws IOException {
+    Object version = scene.plain().getConnection().getServerProperties().get("version");
+    Assumptions.assumeFalse(String.valueOf(version).startsWith("3."));
+    declare(Map.of("x-queue-type", "quorum"));
+    send(0, 1, i -> "k");
+    assertEquals(List.of("DELIVERY_LIMIT 0 1"), lossesAtLastOf(21));
+  }
+
+  @Test
+  @Tag("long")
+  void whatAPolicyDropsFromASharedQueueIsReportedByTheManagementApi() throws IOException {
+    limitByPolicy(1);
+    declare(Map.of("x-queue-type", "quorum"));
+    Patience.until("the API shows it", () -> scene.management().showsDeliveryLimit(queue(0)));
+    send(0, 1, i -> "k");
+    assertEquals(List.of("DELIVERY_LIMIT 0 1"), lossesAtLastOf(2));
+  }
+
+  /** Takes and returns a message this often; only the last time may report a loss. */
+  private List<String> lossesAtLastOf(int deliveries) {
+    Diary diary = new Diary();
+    for (int delivery = 1; delivery <= deliveries; delivery++) {
+      assertEquals(List.of(), diary.losses);
+      try (Subscription member = scene.subscribe(diary)) {
+        assertEquals(delivery, RabbitScene.next(member).attempt());
+      }
+    }
+    assertEquals(0, backlog());
+    return losses(diary);
+  }
+
+  @Test
+  void aQueueThatIsDeletedUnderAMemberIsReportedEachTime() throws IOException {
+    scene.ensure(2);
+    Diary diary = new Diary();
+    try (Subscription member = scene.subscribe(diary)) {
+      for (int deletion = 0; deletion < 2; deletion++) {
+        scene.plain().queueDelete(queue(1));
+        Patience.until(
+            "the queue exists again",
+            () ->
+                member.poll(0, Duration.ofMillis(50)).isEmpty()
+                    && RabbitScene.isConfirmed(scene.transport().send(scene.message(1, "after"))));
+        assertTrue(member.accept(RabbitScene.next(member)));
+      }
+    }
+    assertEquals(List.of("DELETION 1 0", "DELETION 1 0"), losses(diary));
+  }
+
+  @Test
+  void aDeletedClassicQueueIsReportedToo() throws IOException {
+    declare(Map.of());
+    Diary diary = new Diary();
+    try (Subscription member = scene.subscribe(diary)) {
+      scene.plain().queueDelete(queue(0));
+      Patience.until(
+          "it is reported",
+          () -> member.poll(0, Duration.ofMillis(50)).isEmpty() && !diary.losses.isEmpty());
+    }
+    assertEquals(Gap.Cause.DELETION, diary.losses.get(0).cause());
+  }
+
+  @Test
+  void aPublishersCountIsNoAttemptOnAQuorumQueue() throws IOException {
+    scene.ensure(1);
+    assertEquals(List.of(1, 2), attemptsOfAMessageThatClaims41());
+  }
+
+  @Test
+  void aPublishersCountIsNoAttemptOnAClassicQueue() throws IOException {
+    declare(Map.of());
+    assertEquals(List.of(1, 2), attemptsOfAMessageThatClaims41());
+  }
+
+  private List<Integer> attemptsOfAMessageThatClaims41() throws IOException {
+    Map<String, Object> claims = Map.of("x-delivery-count", 41L, "x-acquired-count", 41L);
+    BasicProperties properties = new BasicProperties.Builder().headers(claims).build();
+    scene.plain().basicPublish(scene.topic(), "0", properties, new byte[0]);
+    List<Integer> attempts = new ArrayList<>();
+    for (int delivery = 0; delivery < 2; delivery++) {
+      try (Subscription member = scene.subscribe(new Diary())) {
+        attempts.add(RabbitScene.next(member).attempt());
+      }
+    }
+    return attempts;
+  }
+
+  @Test
+  void equalMessagesWithoutAnIdNeverShareANativeId() throws IOException {
+    scene.ensure(1);
+    Set<String> ids = new HashSet<>();
+    for (int restart = 0; restart < 3; restart++) {
+      try (Subscription member = subscribe(scene.open(Map.of()), new Diary())) {
+        scene.plain().basicPublish(scene.topic(), "0", null, new byte[0]);
+        Delivery withTagOne = RabbitScene.next(member);
+        assertTrue(ids.add(withTagOne.nativeId()) && member.accept(withTagOne));
+      }
+    }
+  }
+
+  private ConsumerBuilder consumer() {
+    return bowline.consumer(scene.topic(), "g");
+  }
+
+  private Subscription subscribe(Transport transport, Diary diary) {
+    return transport.subscribe(new SubscriptionSpec(scene.topic(), "g", 1_000), diary);
+  }
+
+  private String queue(int lane) {
+    return RabbitNames.queue(scene.topic(), "g", lane);
+  }
+
+  private long backlog() {
+    return bowline.admin().backlog(scene.topic(), "g").messages();
+  }
+
+  private long members() {
+    try {
+      return scene.plain().consumerCount(RabbitNames.members(scene.topic(), "g"));
+    } catch (IOException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Creates the topic with one lane, and the queue of the group with these arguments. */
+  private void declare(Map<String, Object> arguments) throws IOException {
+    scene.plain().queueDeclare(queue(0), true, false, false, arguments);
+    scene.ensure(1);
+  }
+
+  private void limitByPolicy(int limit) {
+    scene
+        .management()
+        .policy(scene.topic(), "^" + scene.topic(), "{\"delivery-limit\":%d}".formatted(limit));
+  }
+
+  private void send(int lane, int count, IntFunction<String> key) {
+    List<CompletableFuture<?>> sends = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      String id = UUID.randomUUID().toString();
+      byte[] body = ("m" + i).getBytes(UTF_8);
+      sends.add(
+          scene
+              .transport()
+              .send(new Outgoing(id, scene.topic(), lane, key.apply(i), Map.of(), body)));
+    }
+    sends.forEach(CompletableFuture::join);
+  }
+
+  /** A consumer with this prefetch takes its messages and ends. */
+  private void crashWith(int prefetch) throws IOException {
+    Channel doomed = scene.plainChannel();
+    AtomicInteger arrived = new AtomicInteger();
+    doomed.basicQos(prefetch);
+    doomed.basicConsume(queue(0), false, (tag, message) -> arrived.incrementAndGet(), tag -> {});
+    Patience.until("its prefetch is used up", () -> arrived.get() == prefetch);
+    doomed.abort();
+  }
+
+  private static List<Delivery> take(Subscription member, int count) {
+    List<Delivery> taken = new ArrayList<>();
+    while (taken.size() < count) {
+      int before = taken.size();
+      Patience.until(
+          "more arrive", () -> taken.addAll(member.poll(count - before, Duration.ofMillis(200))));
+    }
+    return taken;
+  }
+
+  /** The work of a slow handler. */
+  private static CompletableFuture<Void> after(int millis, Runnable effect) {
+    return CompletableFuture.runAsync(
+        effect, CompletableFuture.delayedExecutor(millis, MILLISECONDS, Runnable::run));
+  }
+
+  private static List<String> losses(Diary diary) {
+    return diary.losses.stream()
+        .map(loss -> loss.cause() + " " + loss.lane() + " " + loss.messages())
+        .toList();
+  }
+}
