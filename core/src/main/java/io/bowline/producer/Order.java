@@ -6,7 +6,8 @@ public enum Order {
   /**
    * Messages of a key are never reordered, whatever fails. On Kafka several of them may be in
    * flight; on other brokers the next one is sent after the outcome of the last. Keys do not wait
-   * for each other.
+   * for each other. On Kafka, messages in flight while their topic is deleted and created again can
+   * be reordered, which is logged at WARN and counted.
    */
   STRICT,
 

@@ -100,6 +100,9 @@ final class ReplayRun implements LaneListener {
         orders.dryRun() ? orders.mostLooked() : Math.max(readAhead, WINDOW * (1 + lanes));
     this.subscription =
         transport.subscribe(new SubscriptionSpec(selection.topic(), reader, unsettled), this);
+    if (orders.dryRun()) {
+      subscription.onlyLooks();
+    }
   }
 
   private static long backlog(Transport transport, String topic, String reader) {

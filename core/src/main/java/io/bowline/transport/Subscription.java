@@ -82,6 +82,13 @@ public interface Subscription extends AutoCloseable {
     return false;
   }
 
+  /**
+   * Announces, before the first {@link #poll}, that this member only looks and will settle nothing,
+   * as in a dry run. It should then leave the group's position as it is, also after a loss. Does
+   * nothing by default.
+   */
+  default void onlyLooks() {}
+
   /** The default {@link #lateness}: 5 s. */
   Duration USUAL_LATENESS = Duration.ofSeconds(5);
 

@@ -24,6 +24,7 @@ final class HeldLanes {
   private final Map<Integer, Map<Long, Integer>> earlierAttempts = new HashMap<>();
   private long assignments;
   private String note = "";
+  private boolean commits = true;
 
   HeldLanes(String topic) {
     this(topic, SubscriptionSpec.DEFAULT_MAX_SPAN);
@@ -148,8 +149,16 @@ final class HeldLanes {
     return progress != null && progress.span() >= maxSpan;
   }
 
+  /** Nothing is committed from now on, not even where a lane starts. */
+  void commitNothing() {
+    commits = false;
+  }
+
   /** The offsets that have to be committed. */
   Map<TopicPartition, OffsetAndMetadata> committable() {
+    if (!commits) {
+      return Map.of();
+    }
     Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
     held.forEach(
         (lane, progress) ->

@@ -158,6 +158,11 @@ final class KafkaSubscription implements Subscription {
     return found;
   }
 
+  @Override
+  public void onlyLooks() {
+    lanes.commitNothing();
+  }
+
   private void followTopic() {
     watch.checkIfDue();
     Uuid id = watch.id();

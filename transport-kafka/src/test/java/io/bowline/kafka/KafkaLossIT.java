@@ -99,6 +99,20 @@ class KafkaLossIT {
   }
 
   @Test
+  void aMemberThatOnlyLooksLeavesALossToTheNext() {
+    create(1);
+    process("a");
+    kafka.store(topic, 0, "b", "c");
+    expire(2);
+    try (Member looking = join()) {
+      looking.subscription.onlyLooks();
+      looking.receive("c");
+      assertEquals(List.of("0 RETENTION 1"), looking.missed());
+    }
+    assertEquals(List.of("0 RETENTION 1"), receives("c").missed());
+  }
+
+  @Test
   void retentionThatPassedAStoppedGroupIsReportedOnce() {
     create(1);
     process("a");

@@ -195,7 +195,8 @@ public final class SendDispatcher {
     if (warnings.allows(topic)) {
       log.warn(
           "{} to topic {}, number {} of its key, was confirmed after later ones of the key:"
-              + " consumers may see it behind them. Order.STRICT keeps them apart",
+              + " consumers may see it behind them. Order.STRICT keeps them apart, unless the topic"
+              + " was created again",
           id.isEmpty() ? "A message" : "Message " + id,
           topic,
           keyNumber);
