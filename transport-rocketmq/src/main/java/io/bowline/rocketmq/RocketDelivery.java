@@ -4,6 +4,7 @@ package io.bowline.rocketmq;
 import io.bowline.message.RawMessage;
 import io.bowline.transport.Delivery;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,15 @@ record RocketDelivery(
   @Override
   public String nativeId() {
     return place.messageId();
+  }
+
+  /**
+   * Makes the content part of the id: the producer selects the native id, and keeps it when a
+   * message is changed and sent again. No time, since a repeated send has another.
+   */
+  @Override
+  public OptionalLong logTimestamp() {
+    return OptionalLong.of(0);
   }
 
   @Override

@@ -4,6 +4,7 @@ package io.bowline.rocketmq;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
@@ -80,6 +81,26 @@ final class PlainClientIT {
       assertEquals(id, got.nativeId());
       assertEquals(1, got.attempt());
       assertFalse(got.position().isBlank());
+    }
+  }
+
+  /** A classic producer keeps the id of a message object that is changed and sent again. */
+  @Test
+  void messagesWithOneNativeIdHaveOneIdOnlyIfTheyAreEqual() throws Exception {
+    transport.admin().ensure(TopicSpec.of(topic).groups(group));
+    try (Operator operator = new Operator(Servers.rocketmq().address());
+        Subscription subscription =
+            transport.subscribe(new SubscriptionSpec(topic, group, 100), Reading.ANY_LANE)) {
+      ClassicRocket classic = new ClassicRocket(operator.tools, operator.master);
+      for (String text : List.of("first", "second", "first")) {
+        classic.send(RocketNames.topic(topic), text.getBytes(UTF_8), Map.of("UNIQ_KEY", "A1"), 0);
+      }
+      List<Delivery> got = Reading.receive(subscription, some -> some.size() >= 3);
+      List<String> ids = got.stream().map(each -> each.asReceived().id()).toList();
+
+      assertEquals(List.of("A1", "A1", "A1"), got.stream().map(Delivery::nativeId).toList());
+      assertNotEquals(ids.get(0), ids.get(1));
+      assertEquals(ids.get(0), ids.get(2));
     }
   }
 }
