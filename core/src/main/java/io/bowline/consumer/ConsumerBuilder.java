@@ -316,7 +316,9 @@ public final class ConsumerBuilder {
 
   /**
    * How long a lane that is revoked waits for its running handlers, 10 s by default. Messages that
-   * are not finished by then are processed again by the next owner.
+   * are not finished by then are processed again by the next owner. Where the broker counts
+   * returned messages against a limit, as RabbitMQ does, up to half of this time is used to handle
+   * those that have arrived.
    */
   public ConsumerBuilder leaveWithin(Duration longest) {
     this.leaveWithin = Objects.requireNonNull(longest);

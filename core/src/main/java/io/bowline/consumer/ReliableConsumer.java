@@ -110,6 +110,10 @@ public interface ReliableConsumer extends AutoCloseable {
    * and leaves the group. Messages that were not started go to another member. Handlers that still
    * run are interrupted. Called from a handler, it does not wait, and reports the state so far.
    * Closing again returns the same report.
+   *
+   * <p>Where the broker counts returned messages against a limit, as RabbitMQ does, the messages
+   * that have arrived are handled first, for up to half of this time. {@link #pause()} prevents
+   * that.
    */
   DrainReport close(Duration timeout);
 

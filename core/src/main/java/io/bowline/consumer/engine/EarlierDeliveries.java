@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import io.bowline.message.Digest;
 import io.bowline.transport.Delivery;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -53,9 +55,14 @@ public final class EarlierDeliveries {
     }
   }
 
-  /** The broker's id alone may belong to another message too, as in a recreated topic. */
+  /**
+   * The broker's id alone may belong to another message too: in a recreated topic, or if a sender
+   * uses it again.
+   */
   private static String identity(Delivery delivery) {
-    return delivery.nativeId() + " " + delivery.asReceived().id();
+    long body = new Digest(delivery.topic()).of(delivery.body());
+    int rest = Objects.hash(delivery.key(), delivery.headers());
+    return delivery.nativeId() + " " + delivery.asReceived().id() + " " + body + " " + rest;
   }
 
   /** How many deliveries of this message never reached the handler; removes the entry. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,7 +11,8 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class EarlierDeliveriesTest {
-  private record AtOffsetSeven(long timestamp, int attempt) implements Delivery {
+  private record WithOneId(OptionalLong logTimestamp, String text, int attempt)
+      implements Delivery {
     @Override
     public String topic() {
       return "orders";
@@ -33,7 +35,7 @@ class EarlierDeliveriesTest {
 
     @Override
     public byte[] body() {
-      return new byte[0];
+      return text.getBytes(UTF_8);
     }
 
     @Override
@@ -45,18 +47,21 @@ class EarlierDeliveriesTest {
     public String nativeId() {
       return "orders/0/7";
     }
-
-    @Override
-    public OptionalLong logTimestamp() {
-      return OptionalLong.of(timestamp);
-    }
   }
+
+  private final EarlierDeliveries earlier = new EarlierDeliveries();
 
   @Test
   void anotherMessageAtThePositionOfAHandledOneIsNotSkipped() {
-    EarlierDeliveries earlier = new EarlierDeliveries();
-    earlier.handled(new AtOffsetSeven(1_000, 1));
-    assertTrue(earlier.wasHandled(new AtOffsetSeven(1_000, 2)));
-    assertFalse(earlier.wasHandled(new AtOffsetSeven(2_000, 2)));
+    earlier.handled(new WithOneId(OptionalLong.of(1_000), "a", 1));
+    assertTrue(earlier.wasHandled(new WithOneId(OptionalLong.of(1_000), "a", 2)));
+    assertFalse(earlier.wasHandled(new WithOneId(OptionalLong.of(2_000), "a", 2)));
+  }
+
+  @Test
+  void anotherMessageWithTheIdOfAHandledOneIsNotSkipped() {
+    earlier.handled(new WithOneId(OptionalLong.empty(), "a", 1));
+    assertTrue(earlier.wasHandled(new WithOneId(OptionalLong.empty(), "a", 2)));
+    assertFalse(earlier.wasHandled(new WithOneId(OptionalLong.empty(), "b", 2)));
   }
 }
