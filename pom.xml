@@ -395,6 +395,7 @@
               <bowline.root>${maven.multiModuleProjectDirectory}</bowline.root>
               <bowline.archives>${bowline.archives}</bowline.archives>
               <rocketmq.log.level>${rocketmq.log.level}</rocketmq.log.level>
+              <h2.bindAddress>127.0.0.1</h2.bindAddress>
               <bowline.long>${bowline.long}</bowline.long>
               <bowline.patience>${bowline.patience}</bowline.patience>
             </systemPropertyVariables>

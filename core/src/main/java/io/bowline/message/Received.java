@@ -57,7 +57,8 @@ public final class Received {
 
     /**
      * The timestamp of a message in a log, in milliseconds since 1970, if its native id is its
-     * position there. Empty by default.
+     * position there; 0 if other content may have the same native id for another reason. Empty by
+     * default.
      */
     default OptionalLong logTimestamp() {
       return OptionalLong.empty();
@@ -151,9 +152,10 @@ public final class Received {
    * sent it with, or else the broker's own id. On RabbitMQ, a message of another client without a
    * {@code message-id} has a new id at each delivery.
    *
-   * <p>Two kinds of id may belong to several messages, and get a suffix that is {@linkplain
-   * DerivedId derived} from the message: a position in a log, as on Kafka, which is used again in a
-   * recreated or truncated topic; and the id of a {@linkplain #stampMismatched() mismatched} stamp.
+   * <p>Some ids may belong to several messages, and get a suffix that is {@linkplain DerivedId
+   * derived} from the message: a position in a log, as on Kafka, which is used again in a recreated
+   * or truncated topic; an id that other clients keep when they change a message, as on RocketMQ;
+   * and the id of a {@linkplain #stampMismatched() mismatched} stamp.
    */
   public String id() {
     String known = id;

@@ -53,7 +53,8 @@ public interface Delivery {
    * If the {@link #nativeId} is a position in a log: the timestamp that is stored with the message,
    * in milliseconds since 1970, or 0 if it has none. Both are the same at each delivery. A
    * recreated or truncated log uses its positions again, so the id of such a message is derived
-   * from the timestamp and the content too. Empty by default.
+   * from the timestamp and the content too. Return 0 also if senders may use a native id again for
+   * other content. Empty by default.
    */
   default OptionalLong logTimestamp() {
     return OptionalLong.empty();
