@@ -43,6 +43,9 @@ final class ExistingQueue {
     while (true) {
       try {
         declare(channels, queue, found);
+        if (!"quorum".equals(found.get("x-queue-type"))) {
+          found.remove("x-delivery-limit"); // other queues have none, and accept any
+        }
         return found;
       } catch (IOException | ShutdownSignalException refused) {
         Matcher difference = DIFFERENCE.matcher(RabbitVerdicts.describe(refused));

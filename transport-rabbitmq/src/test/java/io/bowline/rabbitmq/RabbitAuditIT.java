@@ -178,7 +178,7 @@ final class RabbitAuditIT {
       Part part = found.parts(Part.State.DIFFERENT).get(0);
       assertEquals("queue " + queue, part.what());
       assertTrue(part.wanted().contains("x-queue-type=quorum"), part::toString);
-      assertTrue(part.found().contains("inequivalent arg"), part::toString);
+      assertEquals("{x-queue-type=classic}", part.found());
       channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "classic"));
     }
   }
