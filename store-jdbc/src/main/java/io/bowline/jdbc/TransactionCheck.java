@@ -70,7 +70,9 @@ final class TransactionCheck {
     inDoubt = true;
   }
 
-  /** A procedure may catch a failure and roll back. Only a row can tell that from its commit. */
+  /**
+   * A procedure may catch a failure and roll back. Only a row can distinguish that from its commit.
+   */
   void beforeProcedure() {
     inDoubt |= markName == null && !dialect.failureEndsTransaction();
   }

@@ -208,7 +208,7 @@ final class CaughtFailuresIT {
     }
   }
 
-  /** On H2 a transaction without changes cannot be told from the next one. */
+  /** On H2 a transaction without changes cannot be distinguished from the next one. */
   @Test
   void workThatHasChangedNothingYetIsCheckedToo() throws Exception {
     if (place == Place.OUTBOX) {
