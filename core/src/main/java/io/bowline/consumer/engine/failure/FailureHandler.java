@@ -103,7 +103,7 @@ public final class FailureHandler {
         return;
       }
     }
-    Duration delay = rules.handling().heldBackDelay(inFlight.unrecorded, rules.random());
+    Duration delay = rules.handling().heldBackDelay(scheduler.deferrals(queue), rules.random());
     if (failure instanceof ClaimBusy busy) {
       pause(queue, inFlight, busy.atMost(delay));
       return;

@@ -4,6 +4,7 @@ package io.bowline.consumer.engine.handling;
 import io.bowline.consumer.engine.InFlightMessage;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,13 @@ public final class KeyQueue {
   boolean waitsForOthers;
 
   /** Counts pauses, so that the timer of an earlier one has no effect. */
-  int pauses;
+  private int pauses;
+
+  /** The first pause since all were deferred, whose timer retries them; 0 if there was none. */
+  private int retryPause;
+
+  /** Whether that timer expired while new arrivals were processed. */
+  private boolean retryDue;
 
   /** Whether it counts as running; guarded by the lock of {@link AsyncCallLimit}. */
   boolean entered;
@@ -77,9 +84,53 @@ public final class KeyQueue {
     return true;
   }
 
-  /** Whether a message arrived after all others were deferred and before the queue was paused. */
-  boolean missedOne() {
-    return waitsForOthers && !works.getLast().outOfTurn;
+  /**
+   * Whether the queue continues instead of pausing, although all its messages were deferred: with
+   * one that arrived since, or with all of them because their back-off is over.
+   */
+  boolean continuesAtOnce() {
+    if (!waitsForOthers) {
+      return false;
+    }
+    if (retryDue) {
+      anew();
+      return true;
+    }
+    for (Iterator<InFlightMessage> all = works.iterator(); all.hasNext(); ) {
+      InFlightMessage inFlight = all.next();
+      if (!inFlight.outOfTurn) {
+        all.remove();
+        works.addFirst(inFlight);
+        waitsForOthers = false;
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the number of the pause that begins. */
+  int pause() {
+    pauses++;
+    if (waitsForOthers && retryPause == 0) {
+      retryPause = pauses;
+    }
+    return pauses;
+  }
+
+  /**
+   * Handles the timer of a pause. New arrivals do not put off the retry of deferred messages.
+   *
+   * @return whether the queue must run now
+   */
+  boolean resume(int pause) {
+    boolean retries = pause == retryPause;
+    if (paused && (pause == pauses || (retries && waitsForOthers))) {
+      paused = false;
+      anew();
+      return true;
+    }
+    retryDue |= retries;
+    return false;
   }
 
   /** Ends all deferrals, since the front is done or is retried. */
@@ -87,6 +138,8 @@ public final class KeyQueue {
     if (disordered) {
       disordered = false;
       waitsForOthers = false;
+      retryPause = 0;
+      retryDue = false;
       works.forEach(inFlight -> inFlight.outOfTurn = false);
     }
   }

@@ -101,11 +101,11 @@ public final class KeyScheduler {
     lock.lock();
     try {
       queue.paused = true;
-      if (queue.waitsForRevoked() || queue.missedOne()) {
+      if (queue.waitsForRevoked() || queue.continuesAtOnce()) {
         queue.paused = false;
         return OptionalInt.empty();
       }
-      return OptionalInt.of(++queue.pauses);
+      return OptionalInt.of(queue.pause());
     } finally {
       lock.unlock();
     }
@@ -115,12 +115,7 @@ public final class KeyScheduler {
   public boolean resume(KeyQueue queue, int pause) {
     lock.lock();
     try {
-      boolean still = queue.paused && queue.pauses == pause;
-      if (still) {
-        queue.paused = false;
-        queue.anew();
-      }
-      return still;
+      return queue.resume(pause);
     } finally {
       lock.unlock();
     }
@@ -136,6 +131,16 @@ public final class KeyScheduler {
     lock.lock();
     try {
       return most == 1 && queue.letPass();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** How often the front was deferred, which sets the back-off of the whole queue. */
+  public int deferrals(KeyQueue queue) {
+    lock.lock();
+    try {
+      return queue.works.element().unrecorded;
     } finally {
       lock.unlock();
     }

@@ -124,14 +124,46 @@ class KeySchedulerTest {
 
   @Test
   void whatArrivesJustBeforeAllWaitIsNotWaitedFor() {
-    KeyQueue queue = queue(works(2));
+    InFlightMessage[] works = works(2);
+    KeyQueue queue = queue(works);
     assertTrue(scheduler.letPass(queue));
     assertFalse(scheduler.letPass(queue));
     InFlightMessage fresh = Arrivals.of(lane, "a", 0);
     assertEquals(Optional.empty(), scheduler.add(fresh));
     assertEquals(OptionalInt.empty(), scheduler.pause(queue));
-    assertTrue(scheduler.letPass(queue));
     assertSame(fresh, scheduler.front(queue));
+    assertSame(works[0], scheduler.next(queue), "in the order of arrival");
+  }
+
+  @Test
+  void arrivalsDoNotPutOffTheRetryOfThoseThatWait() {
+    InFlightMessage[] works = works(1);
+    KeyQueue queue = queue(works);
+    assertFalse(scheduler.letPass(queue));
+    int first = scheduler.pause(queue).orElseThrow();
+    assertSame(queue, scheduler.add(Arrivals.of(lane, "a", 0)).orElseThrow());
+    assertFalse(scheduler.letPass(queue));
+    int second = scheduler.pause(queue).orElseThrow();
+    assertTrue(scheduler.resume(queue, first));
+    assertFalse(scheduler.resume(queue, second));
+    assertSame(works[0], scheduler.front(queue));
+    assertTrue(scheduler.letPass(queue), "each has its turn again");
+  }
+
+  @Test
+  void aRetryThatIsDueWhileAnArrivalRunsFollowsIt() {
+    InFlightMessage[] works = works(1);
+    KeyQueue queue = queue(works);
+    assertFalse(scheduler.letPass(queue));
+    int pause = scheduler.pause(queue).orElseThrow();
+    assertSame(queue, scheduler.add(Arrivals.of(lane, "a", 0)).orElseThrow());
+    assertFalse(scheduler.resume(queue, pause));
+    assertFalse(scheduler.letPass(queue));
+    assertEquals(OptionalInt.empty(), scheduler.pause(queue));
+    assertSame(works[0], scheduler.front(queue));
+    assertTrue(scheduler.letPass(queue), "each has its turn again");
+    assertFalse(scheduler.letPass(queue));
+    assertTrue(scheduler.pause(queue).isPresent(), "only once");
   }
 
   @Test
