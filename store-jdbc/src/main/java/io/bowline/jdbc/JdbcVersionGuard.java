@@ -57,6 +57,7 @@ public final class JdbcVersionGuard {
   private final VersionPurge purge;
   private final Transactions transactions;
   private final InboxRun run;
+  private final VersionRetries retries = new VersionRetries();
   private final LongAdder duplicates = new LongAdder();
   private final LongAdder assumedDuplicates = new LongAdder();
   private final LongAdder refused = new LongAdder();
@@ -100,8 +101,15 @@ public final class JdbcVersionGuard {
     }
     KeyOfSource of =
         new KeyOfSource(message.topic(), stamp.get().source(), stamp.get().epoch(), key.get());
-    VersionClaim claim = new VersionClaim(rows, proofs, rule, of, stamp.get());
-    run.run(List.of(message), claim, (fresh, connection) -> work.handle(message, connection));
+    VersionClaim claim =
+        new VersionClaim(rows, proofs, rule, retries, of, stamp.get(), message.origin());
+    try {
+      run.run(List.of(message), claim, (fresh, connection) -> work.handle(message, connection));
+    } catch (Throwable failure) {
+      claim.failed();
+      throw failure;
+    }
+    claim.committed();
     purge.ifDue();
     ended(claim, RowKey.shown(message.id()));
   }
@@ -202,7 +210,7 @@ public final class JdbcVersionGuard {
             + " processed: either the number was assigned twice, as after a restore of the"
             + " sender's database, or this is a duplicate of a message that was processed more"
             + " than %s ago (remembers)")
-        .formatted(claim.described(), claim.state().last(), proofs.remembers());
+        .formatted(claim.described(), claim.state().last(), Spans.words(proofs.remembers()));
   }
 
   private static String waits(VersionClaim claim) {

@@ -104,8 +104,9 @@ public final class JdbcVersionGuardBuilder {
 
   /**
    * Skips numbers that did not arrive in time, and processes the later ones: for effects that allow
-   * that. A skipped message is not processed if it arrives, unless it is {@linkplain
-   * JdbcVersionGuard#admit admitted}.
+   * that. The key continues with the lowest message that waits, at its next retry. A skipped
+   * message is not processed if it arrives, unless it is {@linkplain JdbcVersionGuard#admit
+   * admitted}.
    */
   public JdbcVersionGuardBuilder acceptHoles() {
     this.acceptsHoles = true;

@@ -9,6 +9,7 @@ import io.bowline.jdbc.VersionRule.Verdict;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
+import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -22,14 +23,23 @@ final class VersionClaim implements InboxRun.Claim {
   private final KeyOfSource key;
   private final byte[] row;
   private final KeyNumber number;
+  private final VersionRetries retries;
+  private final VersionRetries.Call call;
   private Verdict verdict = Verdict.WAIT;
   private VersionState state = VersionState.NEW;
 
   /**
    * @param stamp that of the message's first sender, with a number of the key
+   * @param origin that of this delivery
    */
   VersionClaim(
-      VersionRows rows, VersionProofs proofs, VersionRule rule, KeyOfSource key, Stamp stamp) {
+      VersionRows rows,
+      VersionProofs proofs,
+      VersionRule rule,
+      VersionRetries retries,
+      KeyOfSource key,
+      Stamp stamp,
+      Received.Origin origin) {
     this.rows = rows;
     this.proofs = proofs;
     this.rule = rule;
@@ -37,6 +47,22 @@ final class VersionClaim implements InboxRun.Claim {
     this.key = key;
     this.row = rule.row(key, rows.group());
     this.number = stamp.keyNumber().orElseThrow();
+    this.retries = retries;
+    this.call = new VersionRetries.Call(ByteBuffer.wrap(row), number.sequence(), origin);
+  }
+
+  /** Records that the verdict was committed. */
+  void committed() {
+    if (verdict == Verdict.WAIT && rule.acceptsHoles()) {
+      retries.deferred(call);
+    } else {
+      retries.ended(call);
+    }
+  }
+
+  /** Records that the handler or the database failed. */
+  void failed() {
+    retries.failed(call);
   }
 
   @Override
@@ -57,7 +83,7 @@ final class VersionClaim implements InboxRun.Claim {
   private Verdict decided(Transaction transaction, Received message) throws SQLException {
     Row known = locked(transaction);
     state = known.state();
-    Step step = rule.of(state, number, key.epoch(), known.now());
+    Step step = rule.of(state, number, key.epoch(), known.now(), retries.isLowest(call));
     if (number.sequence() <= state.last()) {
       return behind(transaction, message, known, step.verdict());
     }

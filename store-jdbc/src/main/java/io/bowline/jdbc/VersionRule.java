@@ -66,8 +66,9 @@ record VersionRule(Epochs epochs, boolean beginsAnywhere, long waitsMillis, bool
    * @param number that of the stamp
    * @param epoch that of the stamp
    * @param now milliseconds since 1970 by the database's clock
+   * @param lowest whether it is known that no lower number waits in this member
    */
-  Step of(VersionState state, KeyNumber number, long epoch, long now) {
+  Step of(VersionState state, KeyNumber number, long epoch, long now, boolean lowest) {
     long sequence = number.sequence();
     if (sequence <= state.last()) {
       return new Step(behind(state, sequence, epoch), state);
@@ -87,9 +88,10 @@ record VersionRule(Epochs epochs, boolean beginsAnywhere, long waitsMillis, bool
     if (!acceptsHoles) {
       return new Step(Verdict.MISSING, waiting);
     }
-    // A lower one that waits goes first, unless it was dead-lettered meanwhile.
-    boolean lowest = waiting.waitsFirst() == sequence || waited >= 2 * waitsMillis;
-    return lowest ? new Step(Verdict.APPLY_PAST_HOLE, applied) : new Step(Verdict.WAIT, waiting);
+    // A lower one that is not in this member is in another one, or was dead-lettered meanwhile.
+    boolean noneElsewhere = waiting.waitsFirst() == sequence || waited >= 2 * waitsMillis;
+    boolean passes = state.waitsLast() == 0 || (lowest && noneElsewhere);
+    return passes ? new Step(Verdict.APPLY_PAST_HOLE, applied) : new Step(Verdict.WAIT, waiting);
   }
 
   private Verdict behind(VersionState state, long sequence, long epoch) {

@@ -41,7 +41,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -141,6 +143,71 @@ final class JdbcVersionGuardTest {
       fixed.close();
     }
     assertEquals(VersionStage.upTo(4), stage.reported("a"));
+  }
+
+  /** Arrivals must neither put off the retry of those that wait, nor pass them. */
+  @Test
+  void aBusyKeyContinuesWithTheLowestThatWaitsBehindAnAcceptedHole() throws Exception {
+    InMemoryBroker memory = InMemoryBroker.named(broker);
+    JdbcVersionGuard guard = guard().waits(Duration.ofMillis(20)).acceptHoles().open();
+    Handler handler = guard.handler(this::allButTheSecond);
+    Set<String> tried = ConcurrentHashMap.newKeySet();
+    int sent = 0;
+    try (Bowline bowline = Bowline.connect("memory://" + broker)) {
+      bowline.admin().ensure(TopicSpec.of(stage.topic).lanes(1).groups("billing"));
+      bowline.admin().ensure(TopicSpec.of("dead"));
+      ReliableProducer producer = bowline.producer("trade").open();
+      ReliableConsumer consumer =
+          bowline
+              .consumer(stage.topic, "billing")
+              .retry(Retry.attempts(2).backoff(Duration.ofMillis(500), Duration.ofMillis(500)))
+              .deadLetters("dead")
+              .start(
+                  message -> {
+                    tried.add(message.text());
+                    handler.handle(message);
+                  });
+      while (guard.pastHoles() == 0 && sent < 500) {
+        String text = Integer.toString(++sent);
+        producer.send(Message.to(stage.topic).key("a").text(text)).join();
+        Patience.until(text + " is tried", () -> tried.contains(text));
+      }
+      Patience.until("all is done", () -> memory.unaccepted(stage.topic, "billing") == 0);
+      consumer.close();
+      assertEquals(VersionStage.upTo(sent).replace("1 2 3 ", "1 3 "), stage.reported("a"));
+      assertEquals(1, memory.stored("dead").size());
+    }
+  }
+
+  @Test
+  void aReplayCanAdmitTheDeadLettersThatItSelects() throws Exception {
+    InMemoryBroker memory = InMemoryBroker.named(broker);
+    JdbcVersionGuard guard = guard().open();
+    try (Bowline bowline = Bowline.connect("memory://" + broker)) {
+      bowline.admin().ensure(TopicSpec.of(stage.topic).lanes(1).groups("billing"));
+      bowline.admin().ensure(TopicSpec.of("dead").groups(ReplayBuilder.reader("billing")));
+      ReliableConsumer unable =
+          member(bowline, guard().waits(Duration.ZERO), this::allButTheSecond);
+      ReliableProducer producer = bowline.producer("trade").open();
+      for (int number = 1; number <= 3; number++) {
+        producer.send(Message.to(stage.topic).key("a").text("" + number)).join();
+      }
+      Patience.until("two died", () -> memory.stored("dead").size() == 2);
+      Patience.until("all is done", () -> memory.unaccepted(stage.topic, "billing") == 0);
+      unable.close();
+      assertTrue(guard.skip(guard.waiting(1).get(0), 3));
+      ReliableConsumer fixed = member(bowline, guard(), stage::apply);
+      bowline.replay("dead", "billing").all().quiet(Duration.ofSeconds(2)).run(Patience.limit());
+      Patience.until("both are refused", () -> memory.stored("dead").size() >= 4);
+      bowline
+          .replay("dead", "billing")
+          .where(letter -> guard.admit(letter.id()))
+          .quiet(Duration.ofSeconds(2))
+          .run(Patience.limit());
+      Patience.until(
+          "both took effect", TestDatabases.holds(() -> stage.reported("a").equals("1 2 3 ")));
+      fixed.close();
+    }
   }
 
   private void allButTheSecond(Received message, Connection connection) throws SQLException {

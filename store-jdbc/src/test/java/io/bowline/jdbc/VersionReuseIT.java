@@ -165,7 +165,7 @@ final class VersionReuseIT {
     later.handle(message("a", "m3", 3));
     assertEquals("2", stage.text("select count(*) from " + ofGroup() + " and waits_since < 0"));
     later.handle(message("a", "m2", 2));
-    assertTrue(refusal(later, message("a", "m1", 1)).contains("more than PT360H ago"));
+    assertTrue(refusal(later, message("a", "m1", 1)).contains("more than 15 d ago"));
     assertEquals("1 2 3 ", stage.reported("a"));
   }
 

@@ -25,7 +25,7 @@ final class VersionRuleTest {
   private long now = 1_000;
 
   private Verdict takes(VersionRule rule, KeyNumber number, long epoch) {
-    Step step = rule.of(state, number, epoch, now);
+    Step step = rule.of(state, number, epoch, now, true);
     state = step.next();
     return step.verdict();
   }
@@ -199,5 +199,13 @@ final class VersionRuleTest {
     now++;
     assertEquals(Verdict.APPLY_PAST_HOLE, takes(LENIENT, 3));
     assertEquals(Verdict.LATE, takes(LENIENT, 2));
+  }
+
+  @Test
+  void noLengthOfTimeLetsAMessagePassOneThatMayWaitInThisMember() {
+    assertEquals(Verdict.WAIT, takes(LENIENT, 2));
+    now += 1_000_000;
+    assertEquals(
+        Verdict.WAIT, LENIENT.of(state, new KeyNumber(3, 0, false), 1, now, false).verdict());
   }
 }
