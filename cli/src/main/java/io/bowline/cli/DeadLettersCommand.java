@@ -17,7 +17,8 @@ import picocli.CommandLine.Spec;
       "",
       "All three read as group GROUP.replay, and change only what they replay. On RabbitMQ and"
           + " RocketMQ",
-      "that group must exist: create it together with the dead-letter topic (bowline ensure)."
+      "that group must exist: create it together with the dead-letter topic (bowline ensure).",
+      "On RabbitMQ each look counts against the delivery limit of the queue."
     })
 final class DeadLettersCommand implements Runnable {
   @Spec private CommandSpec spec = CommandSpec.create();

@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 /** {@code bowline dead-letters list}. */
 @Command(
     name = "list",
-    description = "Lists the dead letters of a group. Changes nothing.",
+    description = "Lists the dead letters of a group. Acknowledges nothing.",
     footer = {"", "  bowline dead-letters list kafka://localhost:9092 beans.dead bean-service"})
 final class LetterListCommand implements Callable<Integer> {
   @Mixin private final Output output;

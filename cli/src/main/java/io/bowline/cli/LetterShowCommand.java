@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
 /** {@code bowline dead-letters show}. */
 @Command(
     name = "show",
-    description = "Shows one dead letter with its headers and body. Changes nothing.",
+    description = "Shows one dead letter with its headers and body. Acknowledges nothing.",
     footer = {
       "",
       "Exit status 1 if there is none with this id, or if dead letters were lost.",

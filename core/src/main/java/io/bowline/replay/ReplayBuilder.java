@@ -114,6 +114,10 @@ public final class ReplayBuilder {
   /**
    * Sends and acknowledges nothing, and reports what a replay would do. It checks at most {@value
    * #MOST_LOOKED} dead letters, and not more than the broker delivers at once.
+   *
+   * <p>On RabbitMQ it counts as a delivery of each dead letter. It is refused if their queue is
+   * known to have a delivery limit below Bowline's own; a policy is known only with the property
+   * {@code management}.
    */
   public ReplayBuilder dryRun() {
     this.dryRun = true;
@@ -137,7 +141,8 @@ public final class ReplayBuilder {
    * without progress, whichever is longer.
    *
    * @throws IllegalStateException if nothing was chosen
-   * @throws TransportException if the dead-letter topic does not exist or cannot be read
+   * @throws TransportException if the dead-letter topic does not exist or cannot be read, or if a
+   *     {@linkplain #dryRun dry run} is refused
    */
   public ReplayReport run(Duration timeout) {
     if (selected == null) {

@@ -94,14 +94,24 @@ final class ReplayRun implements LaneListener {
     String reader = ReplayBuilder.reader(selection.group());
     long backlog = orders.dryRun() ? 0 : backlog(transport, selection.topic(), reader);
     this.readAhead = backlog > orders.mostLooked() ? 0 : (int) backlog;
-    this.lastProgress = clock.nanos();
     // The copies that arrive at the end of a lane stay unsettled, and must leave room for others.
     int unsettled =
         orders.dryRun() ? orders.mostLooked() : Math.max(readAhead, WINDOW * (1 + lanes));
     this.subscription =
         transport.subscribe(new SubscriptionSpec(selection.topic(), reader, unsettled), this);
+    this.lastProgress = clock.nanos();
     if (orders.dryRun()) {
+      announceDryRun();
+    }
+  }
+
+  private void announceDryRun() {
+    try {
       subscription.onlyLooks();
+    } catch (RuntimeException refused) {
+      closing = true;
+      subscription.close();
+      throw refused;
     }
   }
 

@@ -86,6 +86,9 @@ public interface Subscription extends AutoCloseable {
    * Announces, before the first {@link #poll}, that this member only looks and will settle nothing,
    * as in a dry run. It should then leave the group's position as it is, also after a loss. Does
    * nothing by default.
+   *
+   * @throws TransportException REFUSED if looking could make the broker drop messages, as under a
+   *     delivery limit. The caller then closes this subscription without a poll
    */
   default void onlyLooks() {}
 

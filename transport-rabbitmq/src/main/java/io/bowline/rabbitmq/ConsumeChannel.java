@@ -89,8 +89,13 @@ final class ConsumeChannel {
     this.channel = channel;
     this.signal = signal;
     this.limit = limit;
-    Object version = channel.getConnection().getServerProperties().get("version");
-    this.server = Version.parse(String.valueOf(version)).orElse(new Version(0, 0, 0));
+    this.server = server(channel.getConnection());
+  }
+
+  /** The version of the broker; 0.0.0 if it names none. */
+  static Version server(Connection connection) {
+    Object version = connection.getServerProperties().get("version");
+    return Version.parse(String.valueOf(version)).orElse(new Version(0, 0, 0));
   }
 
   /** Opens a channel and starts consuming; closes it if a queue refuses. */

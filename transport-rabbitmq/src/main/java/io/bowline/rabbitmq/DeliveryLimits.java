@@ -109,16 +109,19 @@ final class DeliveryLimits {
     }
   }
 
+  /** The limit of a queue that the management API shows, otherwise the declared one. */
+  static long limit(String queue, List<QueueFacts> queues, long declared) {
+    return queues.stream()
+        .filter(one -> one.name().equals(queue) && one.isQuorum())
+        .flatMap(one -> one.setting("delivery-limit").stream())
+        .filter(Number.class::isInstance)
+        .map(number -> ((Number) number).longValue())
+        .findAny()
+        .orElse(declared);
+  }
+
   private void judge(Returned lane, List<QueueFacts> queues) {
-    String queue = target.queue(lane.lane);
-    long limit =
-        queues.stream()
-            .filter(one -> one.name().equals(queue) && one.isQuorum())
-            .flatMap(one -> one.setting("delivery-limit").stream())
-            .filter(Number.class::isInstance)
-            .map(number -> ((Number) number).longValue())
-            .findAny()
-            .orElse(lane.limit);
+    long limit = limit(target.queue(lane.lane), queues, lane.limit);
     long dropped = lane.droppedBy(limit);
     if (dropped > 0) {
       String unless = queues.isEmpty() ? ", unless a policy changes it" : "";

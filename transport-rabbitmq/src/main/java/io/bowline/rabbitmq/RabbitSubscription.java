@@ -71,6 +71,7 @@ final class RabbitSubscription implements Subscription {
   private long nextTry;
   private int failures;
   private Duration lateness = USUAL_LATENESS;
+  private DryRunCheck dryRun = DryRunCheck.PASSED;
   private boolean closed;
 
   RabbitSubscription(
@@ -90,9 +91,16 @@ final class RabbitSubscription implements Subscription {
     this.attempts = new Attempts(target.lanes() * target.prefetch());
   }
 
-  /** Starts consuming on an open connection. */
+  /**
+   * Starts consuming on an open connection. Where a dry run would be refused, that is left to the
+   * first poll: {@link #onlyLooks} may follow, and a prefetched message counts as delivered.
+   */
   void open(Connection connection) {
     lateness = USUAL_LATENESS.plusSeconds(2L * connection.getHeartbeat());
+    dryRun = DryRunCheck.of(target, ConsumeChannel.server(connection), membership.facts());
+    if (dryRun.refuses()) {
+      return;
+    }
     try {
       openAll(connection);
       log.info("Consuming {} for {}", target.topic(), target.group());
@@ -101,6 +109,11 @@ final class RabbitSubscription implements Subscription {
       members.leave();
       throw RabbitVerdicts.asking("consume the queues of group " + target.group(), e);
     }
+  }
+
+  @Override
+  public void onlyLooks() {
+    dryRun.enforce();
   }
 
   private void openAll(Connection connection) throws IOException {

@@ -4,6 +4,7 @@ package io.bowline.rabbitmq;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
@@ -15,6 +16,8 @@ import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.Gap;
 import io.bowline.rabbitmq.RabbitScene.Diary;
+import io.bowline.replay.ReplayBuilder;
+import io.bowline.replay.ReplayReport;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
@@ -22,7 +25,10 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -237,6 +243,65 @@ class RabbitDeliveriesIT {
     Patience.until("the API shows it", () -> scene.management().showsDeliveryLimit(queue(0)));
     send(0, 1, i -> "k");
     assertEquals(List.of("DELIVERY_LIMIT 0 1"), lossesAtLastOf(2));
+  }
+
+  @Test
+  void aDryRunUnderADeclaredLimitFetchesNothingAndAReplayStillRuns() throws IOException {
+    scene.plain().queueDeclare(replayQueue(1), true, false, false, LIMIT_OF_TWO);
+    ensureDeadLetters();
+    assertDryRunsAreRefused(replayQueue(1) + " has a delivery limit of 2");
+    ReplayReport report = replay(bowline).run(Patience.limit());
+    assertTrue(report.count(ReplayReport.Fate.NO_ORIGIN) > 0, report.toString());
+  }
+
+  @Test
+  void aDryRunUnderAPolicyThatTheManagementApiShowsFetchesNothing() {
+    limitByPolicy(1);
+    ensureDeadLetters();
+    Patience.until("the API shows it", () -> scene.management().showsDeliveryLimit(replayQueue(0)));
+    assertDryRunsAreRefused(replayQueue(0) + " has a delivery limit of 1");
+  }
+
+  @Test
+  void aDryRunWarnsIfItCannotSeePolicies() {
+    ensureDeadLetters();
+    try (Bowline blind = Patience.connect(scene.server().address().split("[?]", -1)[0]);
+        CapturedLog log = CapturedLog.begin()) {
+      ReplayReport report = replay(blind).dryRun().run(Patience.limit());
+      assertEquals(ReplayReport.End.DONE, report.end());
+      List<String> warnings = log.with("WARN Each look at dead letters");
+      assertEquals(1, warnings.size());
+      assertTrue(warnings.get(0).contains("?management="), warnings.get(0));
+    }
+  }
+
+  /** Looks more often than the limit allows; the next delivery must be the first. */
+  private void assertDryRunsAreRefused(String reason) {
+    for (int look = 0; look < 4; look++) {
+      TransportException refused =
+          assertThrows(
+              TransportException.class, () -> replay(bowline).dryRun().run(Patience.limit()));
+      assertEquals(Verdict.REFUSED, refused.verdict());
+      assertTrue(refused.toString().contains(reason), refused.toString());
+    }
+    SubscriptionSpec reader = new SubscriptionSpec(scene.topic(), "g.replay", 100);
+    try (Subscription member = scene.transport().subscribe(reader, new Diary())) {
+      assertEquals(List.of(1, 1, 1), take(member, 3).stream().map(Delivery::attempt).toList());
+    }
+  }
+
+  /** Makes the topic one of dead letters, with three in the second of two lanes. */
+  private void ensureDeadLetters() {
+    bowline.admin().ensure(TopicSpec.of(scene.topic()).lanes(2).groups("g.replay"));
+    send(1, 3, i -> "k");
+  }
+
+  private ReplayBuilder replay(Bowline connected) {
+    return connected.replay(scene.topic(), "g").all().quiet(Duration.ofSeconds(1));
+  }
+
+  private String replayQueue(int lane) {
+    return RabbitNames.queue(scene.topic(), "g.replay", lane);
   }
 
   /** Takes and returns a message this often; only the last time may report a loss. */
