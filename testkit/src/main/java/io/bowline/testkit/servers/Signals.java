@@ -55,15 +55,23 @@ public final class Signals {
     try (DirectoryStream<Path> threads =
         Files.newDirectoryStream(Path.of("/proc/" + pid, "task"))) {
       for (Path thread : threads) {
-        String status = Files.readString(thread.resolve("stat"));
-        char state = status.charAt(status.lastIndexOf(')') + 2);
-        if ("TtZX".indexOf(state) < 0) {
+        if (runs(thread)) {
           return false;
         }
       }
       return true;
     } catch (IOException ended) {
       return true;
+    }
+  }
+
+  /** A thread that has just ended says nothing about the others. */
+  private static boolean runs(Path thread) {
+    try {
+      String status = Files.readString(thread.resolve("stat"));
+      return "TtZX".indexOf(status.charAt(status.lastIndexOf(')') + 2)) < 0;
+    } catch (IOException ended) {
+      return false;
     }
   }
 }
