@@ -30,7 +30,15 @@ public final class Received {
   /** Like the origin. */
   private @Nullable String id;
 
-  private @Nullable Boolean stampMismatched;
+  private @Nullable Match match;
+
+  /** How the digest in the stamp fits the message. */
+  private enum Match {
+    UNSTAMPED,
+    AS_SENT,
+    MIRRORED,
+    NONE
+  }
 
   /**
    * The position of a message.
@@ -133,7 +141,7 @@ public final class Received {
     this.source = earlier.source;
     this.origin = earlier.origin;
     this.id = earlier.id;
-    this.stampMismatched = earlier.stampMismatched;
+    this.match = earlier.match;
     this.key = earlier.key;
     this.headers = earlier.headers;
     this.body = earlier.body;
@@ -155,12 +163,19 @@ public final class Received {
    * <p>Some ids may belong to several messages, and get a suffix that is {@linkplain DerivedId
    * derived} from the message: a position in a log, as on Kafka, which is used again in a recreated
    * or truncated topic; an id that other clients keep when they change a message, as on RocketMQ;
-   * and the id of a {@linkplain #stampMismatched() mismatched} stamp.
+   * and the id of a {@linkplain #stampMismatched() mismatched} stamp, or of a stamp in a mirror of
+   * its topic.
    */
   public String id() {
     String known = id;
     if (known == null) {
-      known = stamp.isPresent() && !stampMismatched() ? stamp.get().id() : idOfAnother();
+      known =
+          switch (match()) {
+            case AS_SENT -> stamp.orElseThrow().id();
+            // Duplicates stay one message; copies under other keys do not.
+            case MIRRORED -> DerivedId.of(stamp.orElseThrow().id(), 0, "", key, headers, body);
+            case UNSTAMPED, NONE -> idOfAnother();
+          };
       id = known;
     }
     return known;
@@ -253,33 +268,36 @@ public final class Received {
   /**
    * Whether the stamp was written for another body or topic: a program copied the headers of a
    * message to this one, as stream processors do, or changed the body. Such a stamp does not
-   * identify the message. An unchanged message in the same lane of a mirror, named {@code
-   * prefix.topic}, matches.
+   * identify the message. An unchanged body in a mirror, named {@code prefix.topic}, matches.
    */
   public boolean stampMismatched() {
-    Boolean known = stampMismatched;
+    return match() == Match.NONE;
+  }
+
+  private Match match() {
+    Match known = match;
     if (known == null) {
-      known = stamp.isPresent() && !matches(stamp.get());
-      stampMismatched = known;
+      known = stamp.isEmpty() ? Match.UNSTAMPED : match(stamp.get().digest());
+      match = known;
     }
     return known;
   }
 
-  private boolean matches(Stamp own) {
-    if (own.digest() == Stamp.NO_DIGEST) {
-      return true;
+  private Match match(long digest) {
+    if (digest == Stamp.NO_DIGEST) {
+      return Match.AS_SENT;
     }
     String topic = topic();
-    long ofTopic = Digest.topicOf(own.digest(), body);
+    long ofTopic = Digest.topicOf(digest, body);
     if (Digest.isOf(topic, ofTopic)) {
-      return true;
+      return Match.AS_SENT;
     }
     for (int dot = topic.indexOf('.'); dot >= 0; dot = topic.indexOf('.', dot + 1)) {
       if (Digest.isOf(topic.substring(dot + 1), ofTopic)) {
-        return own.laneNumber().filter(number -> number.lane() != origin().lane).isEmpty();
+        return Match.MIRRORED;
       }
     }
-    return false;
+    return Match.NONE;
   }
 
   /** The number of this attempt, from 1: redeliveries by the broker and retries by the consumer. */

@@ -99,10 +99,12 @@ class MessageIdentityTest {
   }
 
   @Test
-  void anUnchangedMessageInAMirrorKeepsItsId() {
-    assertEquals("order-1", logged("us.eu.orders", 0, 99, 5_000, STAMP, "a,b").id());
+  void inAMirrorDuplicatesHaveOneIdAndCopiesUnderOtherKeysDoNot() {
+    Received mirrored = logged("us.eu.orders", 0, 99, 5_000, STAMP, "a,b");
+    assertFalse(mirrored.stampMismatched());
+    assertEquals(mirrored.id(), logged("us.eu.orders", 0, 100, 6_000, STAMP, "a,b").id());
+    assertAllDiffer(mirrored, Received.of(mirrored.origin(), "other", STAMP, mirrored.body()));
     assertTrue(logged("eu.orders", 0, 99, 5_000, STAMP, "a").stampMismatched());
-    assertTrue(logged("eu.orders", 1, 99, 5_000, STAMP, "a,b").stampMismatched());
   }
 
   @Test
