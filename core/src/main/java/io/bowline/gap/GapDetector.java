@@ -72,6 +72,9 @@ public final class GapDetector {
     LaneTrack chain = chains.find(number.lane(), stamp.source(), stamp.epoch());
     if (chain == null) {
       chain = began(number.lane(), stamp.source(), stamp.epoch());
+      if (kept.contains(lane) && number.sequence() == number.opens()) {
+        chain.sureAtOnce(); // its first message: had a later one been finished, it would be saved
+      }
       chain.arrived(number, again, now);
       laneKeys.arrived(message, stamp.number(), number.sequence(), chain);
       return supersedes(chain, number) ? Sight.RESTARTED : Sight.BASELINE;

@@ -12,6 +12,9 @@ import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.Cause;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
+import io.bowline.message.LaneNumber;
+import io.bowline.message.Stamp;
+import io.bowline.message.StampCodec;
 import io.bowline.report.GapReport;
 import io.bowline.report.InMemorySentLog;
 import io.bowline.telemetry.Telemetry;
@@ -217,6 +220,21 @@ class ConsumerLossesTest {
   void aLossThatAwaitsItsNumbersIsReportedWhenTheConsumerCloses() throws InterruptedException {
     miss(scene.start(), new Loss(0, Cause.RETENTION, 3, 2, "Expired"));
     assertReportedInAll("RETENTION 1-2");
+  }
+
+  @Test
+  void withAStoreALossInTheFirstBurstOfTheFirstProducerIsReported() throws InterruptedException {
+    scene.builder.gapStore(new InMemoryGapStore());
+    ScriptedSubscription member = scene.start();
+    for (long number : new long[] {1, 2, 5, 6}) {
+      // Only the last one was sent after any of them was confirmed.
+      long open = number == 6 ? 0 : number - 1;
+      LaneNumber lane =
+          new LaneNumber(0, number, open, List.of(), number == 6 ? 0 : 1, LaneNumber.NOT_KNOWN);
+      Stamp stamp = new Stamp("id-" + number, "shop", 1, null, lane, Stamp.NO_DIGEST);
+      member.deliver(0, "k", "" + number, Map.of(StampCodec.HEADER, StampCodec.write(stamp)));
+    }
+    awaitReported("UNKNOWN 3-4");
   }
 
   @Test
