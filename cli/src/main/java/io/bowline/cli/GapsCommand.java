@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
       "",
       "A GAP was reported as lost; a SUSPECT may still arrive. Exit status 1 if there is a GAP,",
       "or if the store has nothing for this topic and group. A source that begins with broker:",
-      "names the cause of a loss at the broker; its numbers only count the messages.",
+      "names the cause of a loss at the broker.",
       "",
       "  bowline gaps jdbc:postgresql://db/beans --store-user me beans.deduct bean-service",
       "  bowline gaps redis://localhost:6379 beans.deduct bean-service --chains"
@@ -127,12 +127,14 @@ final class GapsCommand implements Callable<Integer> {
   }
 
   private void row(Table table, Gap one) {
+    boolean numbered = one.cause() == Gap.Cause.UNKNOWN;
+    String messages = one.to() == 0 ? "(count unknown)" : "(up to " + one.to() + " messages)";
     table.row(
         one.state().name(),
         one.lane(),
         one.source(),
-        Long.toHexString(one.epoch()),
-        one.to() == 0 ? "?" : range(one.from(), one.to()),
+        numbered ? Long.toHexString(one.epoch()) : "-",
+        numbered ? range(one.from(), one.to()) : messages,
         Spans.shown(Duration.between(one.since(), clock.instant())),
         one.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(" ")));
   }
