@@ -14,6 +14,7 @@ import io.bowline.consumer.engine.handling.HandleObservations;
 import io.bowline.consumer.engine.handling.HandlerCall;
 import io.bowline.consumer.engine.handling.VirtualThreads;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.dedupe.OfOneGroup;
 import io.bowline.dedupe.Remembers;
 import io.bowline.gap.GapListener;
 import io.bowline.gap.GapStore;
@@ -402,7 +403,7 @@ public final class ConsumerBuilder {
    *
    * @throws IllegalStateException if two settings contradict each other, or the handler or dedupe
    *     store {@linkplain Remembers remembers} messages for less time than they may be delivered
-   *     again
+   *     again, or the handler already serves {@linkplain OfOneGroup another group} of the topic
    * @throws TransportException if the topic, the dead-letter topic or the parking topic does not
    *     exist, or the group cannot be joined
    */
@@ -443,8 +444,15 @@ public final class ConsumerBuilder {
     if (handler instanceof Remembers memory) {
       assembly.requireRemembered(memory);
     }
-    ReceiveEngine consumer = assembly.engine(call);
-    consumer.start();
+    Runnable leave = handler instanceof OfOneGroup bound ? bound.serve(topic, group) : () -> {};
+    ReceiveEngine consumer;
+    try {
+      consumer = assembly.engine(call);
+      consumer.start(leave);
+    } catch (RuntimeException | Error failure) {
+      leave.run();
+      throw failure;
+    }
     broker.opened().accept(consumer);
     return consumer;
   }

@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
+import io.bowline.dedupe.OfOneGroup;
 import io.bowline.dedupe.Remembers;
 import io.bowline.message.Received;
 import java.time.Duration;
@@ -40,12 +41,14 @@ public final class JdbcInbox implements AutoCloseable {
   private final InboxRun run;
   private final InboxPurge purge;
   private final Duration remembers;
+  private final ServedGroups groups;
 
   JdbcInbox(JdbcInboxBuilder settings) {
     InboxRows rows = new InboxRows(settings.group, settings.timeout);
     this.rows = rows;
     this.run = new InboxRun(transactions(settings), MEMORY, settings.timeout, settings.manager);
     this.remembers = settings.remembers;
+    this.groups = new ServedGroups(MEMORY, settings.group);
     this.purge = new InboxPurge(transactions(settings), rows, settings);
   }
 
@@ -102,7 +105,8 @@ public final class JdbcInbox implements AutoCloseable {
   }
 
   /** Provides a consumer with the time for which messages are remembered. */
-  private abstract static sealed class Memory implements Remembers permits Single, Several {
+  private abstract static sealed class Memory implements Remembers, OfOneGroup
+      permits Single, Several {
     final JdbcInbox inbox;
 
     Memory(JdbcInbox inbox) {
@@ -117,6 +121,11 @@ public final class JdbcInbox implements AutoCloseable {
     @Override
     public String memory() {
       return MEMORY;
+    }
+
+    @Override
+    public Runnable serve(String topic, String group) {
+      return inbox.groups.serve(topic, group);
     }
   }
 

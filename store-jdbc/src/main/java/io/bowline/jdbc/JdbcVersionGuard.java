@@ -5,6 +5,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.dedupe.OfOneGroup;
 import io.bowline.jdbc.VersionRows.KeyOfSource;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
@@ -58,6 +59,7 @@ public final class JdbcVersionGuard {
   private final Transactions transactions;
   private final InboxRun run;
   private final VersionRetries retries = new VersionRetries();
+  private final ServedGroups groups;
   private final LongAdder duplicates = new LongAdder();
   private final LongAdder assumedDuplicates = new LongAdder();
   private final LongAdder refused = new LongAdder();
@@ -73,6 +75,7 @@ public final class JdbcVersionGuard {
     this.proofs = new VersionProofs(group, settings.remembers);
     this.purge = new VersionPurge(transactions, proofs, group);
     this.run = new InboxRun(transactions, MEMORY, settings.timeout, null);
+    this.groups = new ServedGroups(MEMORY, group);
   }
 
   /**
@@ -88,7 +91,25 @@ public final class JdbcVersionGuard {
   /** A consumer's handler of single messages, for {@code start}. */
   public Handler handler(InboxHandler work) {
     Objects.requireNonNull(work);
-    return message -> handle(message, work);
+    return new Guarded(work);
+  }
+
+  private final class Guarded implements Handler, OfOneGroup {
+    private final InboxHandler work;
+
+    Guarded(InboxHandler work) {
+      this.work = work;
+    }
+
+    @Override
+    public void handle(Received message) throws Exception {
+      JdbcVersionGuard.this.handle(message, work);
+    }
+
+    @Override
+    public Runnable serve(String topic, String consumerGroup) {
+      return groups.serve(topic, consumerGroup);
+    }
   }
 
   private void handle(Received message, InboxHandler work) throws Exception {

@@ -56,10 +56,11 @@ public final class ReceiveEngine implements ReliableConsumer {
   /**
    * Joins the group, and returns once that is done.
    *
+   * @param atEnd runs when it has left the group, before {@link #close} returns
    * @throws TransportException if it cannot be joined
    */
-  public void start() {
-    crew.machine().start(this::run, "bowline-poll-" + settings.group());
+  public void start(Runnable atEnd) {
+    crew.machine().start(() -> run(atEnd), "bowline-poll-" + settings.group());
     try {
       crew.machine().join(started);
     } catch (CompletionException failure) {
@@ -70,7 +71,7 @@ public final class ReceiveEngine implements ReliableConsumer {
     }
   }
 
-  private void run() {
+  private void run(Runnable atEnd) {
     PollLoop loop = null;
     try {
       loop = first();
@@ -81,7 +82,7 @@ public final class ReceiveEngine implements ReliableConsumer {
       crew.monitor().died(failure);
       log.error("Consumer {} of {} stopped", settings.group(), settings.topic(), failure);
     } finally {
-      end(loop);
+      end(loop, atEnd);
     }
   }
 
@@ -171,7 +172,7 @@ public final class ReceiveEngine implements ReliableConsumer {
     }
   }
 
-  private void end(@Nullable PollLoop loop) {
+  private void end(@Nullable PollLoop loop, Runnable atEnd) {
     DrainReport report = new DrainReport(settledEarlier.get(), 0, 0, Map.of(), List.of());
     crew.monitor().closing();
     try {
@@ -187,7 +188,11 @@ public final class ReceiveEngine implements ReliableConsumer {
       log.info("Consumer {} of {} closed: {}", settings.group(), settings.topic(), report);
       crew.monitor().closed();
       crew.meters().close();
-      ended.complete(report);
+      try {
+        atEnd.run();
+      } finally {
+        ended.complete(report);
+      }
     }
   }
 
