@@ -29,12 +29,16 @@ record QueueFacts(
     members = List.copyOf(members);
   }
 
-  /** The effective value of a setting, by its name in policies: of two numbers the smaller one. */
+  /**
+   * The effective value of a setting, by its name in policies: of two numbers the smaller one,
+   * unless that is negative, which means no limit.
+   */
   Optional<Object> setting(String name) {
     Object argument = arguments.get("x-" + name);
     Object policed = policy.get(name);
     if (argument instanceof Number one && policed instanceof Number other) {
-      return Optional.of(Math.min(one.longValue(), other.longValue()));
+      long smaller = Math.min(one.longValue(), other.longValue());
+      return Optional.of(smaller < 0 ? Math.max(one.longValue(), other.longValue()) : smaller);
     }
     return Optional.ofNullable(argument == null ? policed : argument);
   }
