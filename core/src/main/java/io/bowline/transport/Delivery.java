@@ -35,6 +35,19 @@ public interface Delivery {
   byte[] body();
 
   /**
+   * About how many bytes its body, key and headers take in memory, for the consumer's limit. It is
+   * asked once for each delivery, so a transport that decodes headers on demand should override it.
+   */
+  default int size() {
+    String key = key();
+    long size = body().length + (key == null ? 0L : key.length());
+    for (Map.Entry<String, String> header : headers().entrySet()) {
+      size += header.getKey().length() + header.getValue().length();
+    }
+    return (int) Math.min(Integer.MAX_VALUE, size);
+  }
+
+  /**
    * The number of this delivery, from 1, as far as the broker or this subscription counts. It never
    * decreases during a subscription. With brokers that do not count, each member starts at 1.
    */

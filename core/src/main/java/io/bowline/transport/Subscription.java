@@ -3,7 +3,9 @@ package io.bowline.transport;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
 
 /**
  * A member of a group, reading one topic. Confined to one thread: every method, {@link #close}
@@ -34,6 +36,54 @@ public interface Subscription extends AutoCloseable {
    *     deliveries go to another member
    */
   List<Delivery> poll(int max, Duration timeout);
+
+  /**
+   * The same with a limit for each lane, so that a lane whose messages stand still delays no other.
+   * A lane without room is paused alone: what is fetched ahead for it stays bounded, takes nothing
+   * from the other lanes, and is delivered in order when it has room again. Lanes that have
+   * messages and room take turns. By default the limits are ignored: see {@link #pausableLanes}.
+   *
+   * @param room the most deliveries of a lane to return in this call, at least 0. It is quick, may
+   *     be asked often and for any lane, and its answers change only while the listener is called
+   */
+  default List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
+    return poll(max, timeout);
+  }
+
+  /**
+   * If {@link #poll(int, IntUnaryOperator, Duration)} keeps the limit of each lane: the number of
+   * lanes of the topic, as far as it is known without asking the broker, and at least 1. Otherwise
+   * 0, the default: then the messages of one lane can fill the memory of the consumer and stop all
+   * lanes.
+   */
+  default int pausableLanes() {
+    return 0;
+  }
+
+  /**
+   * Whether a limit of the broker or of this transport keeps further messages of a lane from being
+   * delivered until unsettled ones are settled, for example {@link SubscriptionSpec#maxSpan} or the
+   * largest prefetch. It is asked about once a second for lanes with unsettled messages, and must
+   * not wait. The answer is shown in the consumer's health if one key holds up that lane.
+   *
+   * @return the limit as a clause, such as {@code its prefetch of 2,000 messages is used up}; empty
+   *     if the lane can deliver, and by default
+   */
+  default Optional<String> limitReached(int lane) {
+    return Optional.empty();
+  }
+
+  /**
+   * Why nothing can be read at present, from all lanes or from some, although polls return normally
+   * and keep trying: a lost connection, a batch that cannot be decompressed. It is asked about once
+   * a second, and must not wait. A failure that lasts is shown in the consumer's health.
+   *
+   * @return what was seen, on which lanes, and what to do, without secrets; empty if reading works,
+   *     and by default
+   */
+  default Optional<String> readFailure() {
+    return Optional.empty();
+  }
 
   /**
    * Acknowledges a message for this group. No other delivery is affected. The acknowledgement

@@ -14,11 +14,28 @@ public final class TransportException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   private final Verdict verdict;
+  private final boolean ofMessage;
 
   /** A failure with an exception of the client as its cause, or null. */
   public TransportException(Verdict verdict, String message, @Nullable Throwable cause) {
+    this(verdict, message, cause, false);
+  }
+
+  private TransportException(
+      Verdict verdict, String message, @Nullable Throwable cause, boolean ofMessage) {
     super(message, cause);
     this.verdict = verdict;
+    this.ofMessage = ofMessage;
+  }
+
+  /**
+   * A send that is {@link Verdict#REFUSED} for a fault of this message itself, such as its size or
+   * an invalid header. Not for the fault of its topic, of the login, or of another message.
+   *
+   * @param cause an exception of the client, or null
+   */
+  public static TransportException ofMessage(String message, @Nullable Throwable cause) {
+    return new TransportException(Verdict.REFUSED, message, cause, true);
   }
 
   /** A failure without a cause. */
@@ -44,5 +61,13 @@ public final class TransportException extends RuntimeException {
   /** What the failure proves about the message that was being sent. */
   public Verdict verdict() {
     return verdict;
+  }
+
+  /**
+   * Whether the message was refused for a fault of its own, so that other messages of its topic can
+   * still be sent. Only such a failure parks a message of an outbox.
+   */
+  public boolean isOfMessage() {
+    return ofMessage;
   }
 }
