@@ -5,6 +5,7 @@ import io.bowline.outbox.LaneQueue.Refused;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.retry.SteadyClock;
+import io.bowline.sequence.NumberUsedException;
 import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Receipt;
 import java.util.List;
@@ -130,12 +131,11 @@ final class RelayWork {
    * @param numberChecked whether the producer compared its number with the last one of its key
    */
   record Sending(CompletableFuture<Receipt> result, boolean numberChecked) {
-    /**
-     * Whether it failed that comparison. Unless it is closing, the producer of a relay has no other
-     * reason to give up a message that has its number without an attempt: it has no deadline.
-     */
+    /** Whether it failed that comparison. */
     boolean isNumberUsed(@Nullable Throwable failure) {
-      return numberChecked && failure instanceof SendException send && send.attempts() == 0;
+      return numberChecked
+          && failure instanceof SendException send
+          && send.getCause() instanceof NumberUsedException;
     }
   }
 

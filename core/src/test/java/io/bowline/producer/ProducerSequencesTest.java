@@ -3,12 +3,14 @@ package io.bowline.producer;
 
 import static io.bowline.producer.ProducerOutcomesTest.failureOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.sequence.NumberUsedException;
 import io.bowline.transport.ManualMachine;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.ScriptedTransport.Sent;
@@ -123,6 +125,7 @@ class ProducerSequencesTest extends SequencedProducers {
     assertEquals(Outcome.REJECTED, failure.outcome());
     String said = String.valueOf(failure.getMessage());
     assertTrue(said.contains("is not above the last one"), said);
+    assertInstanceOf(NumberUsedException.class, failure.getCause());
     assertEquals(new KeyNumber(9, 0, false), sent(producer, "a"));
   }
 

@@ -31,9 +31,7 @@ public final class SendAttempts {
     /** The broker refused it: a retry cannot help. */
     REFUSED("it was refused"),
     /** The store of key sequences returned a number that was used before. */
-    NUMBER_WENT_BACK(
-        "its sequence number is not above the last one: the store of key sequences has lost"
-            + " data, and must be set above it, as docs/key-sequences.md says"),
+    NUMBER_WENT_BACK("its sequence number is not above the last one"),
     /** Its deadline passed in the queue of its key. */
     HELD_BACK("its deadline passed while earlier messages of its key were unresolved"),
     /** An attempt that counts as failed. */

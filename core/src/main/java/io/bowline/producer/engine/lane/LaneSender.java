@@ -9,6 +9,7 @@ import io.bowline.producer.engine.PendingSend.State;
 import io.bowline.producer.engine.SendAttempts.Next;
 import io.bowline.producer.engine.SendAttempts.Reason;
 import io.bowline.producer.engine.watermark.LaneWatermarks;
+import io.bowline.sequence.NumberUsedException;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -115,7 +116,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       KeyQueue queue = send.key == null ? null : queues.queue(send.key);
       send.queue = queue;
       if (queue != null && queue.tooLow(send)) {
-        reject(send, Reason.NUMBER_WENT_BACK);
+        reject(send, Reason.NUMBER_WENT_BACK, new NumberUsedException(send.number));
       } else if (queue == null || queue.admit(send)) {
         begin(send, queue, now);
       } else {
@@ -143,7 +144,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       if (queue != null) {
         queue.neverBegins(send);
       }
-      reject(send, Reason.HELD_BACK);
+      reject(send, Reason.HELD_BACK, null);
       return;
     }
     if (queue != null) {
@@ -154,9 +155,9 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     handOver(send, now);
   }
 
-  private void reject(PendingSend send, Reason reason) {
+  private void reject(PendingSend send, Reason reason, @Nullable Throwable cause) {
     send.state = State.OVER;
-    dispatcher.outcomes.failed(send, send.failure(Outcome.REJECTED, reason.why, null));
+    dispatcher.outcomes.failed(send, send.failure(Outcome.REJECTED, reason.why, cause));
   }
 
   private void handOver(PendingSend send, long now) {
