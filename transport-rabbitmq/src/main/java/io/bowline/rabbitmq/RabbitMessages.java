@@ -82,9 +82,7 @@ final class RabbitMessages {
         return "has a header '" + name + "', which this transport or RabbitMQ writes itself";
       }
     }
-    return RabbitNames.fits(message.topic())
-        ? null
-        : "has a topic of more than " + RabbitNames.MAX_BYTES + " bytes";
+    return null;
   }
 
   /** Uses strings as values: a {@link LongString} costs the client a buffer of 4 KiB each. */

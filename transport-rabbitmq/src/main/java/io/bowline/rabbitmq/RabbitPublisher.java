@@ -98,6 +98,10 @@ final class RabbitPublisher {
     if (closed) {
       return closed(message);
     }
+    if (!RabbitNames.fits(message.topic())) {
+      String seen = "has a topic of more than " + RabbitNames.MAX_BYTES + " bytes";
+      return RabbitVerdicts.refused(VerdictRule.NO_TOPIC, message, seen, "choose a shorter one");
+    }
     if (message.body().length > loop.largestBody()) {
       return RabbitVerdicts.refused(
           VerdictRule.NOT_ALLOWED,

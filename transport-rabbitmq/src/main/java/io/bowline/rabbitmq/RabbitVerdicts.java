@@ -209,8 +209,7 @@ final class RabbitVerdicts {
 
   private static TransportException failed(
       VerdictRule row, Outgoing message, String seen, String advice) {
-    return new TransportException(
-        row.verdict(),
+    String text =
         "Message "
             + message.messageId()
             + " to "
@@ -220,7 +219,10 @@ final class RabbitVerdicts {
             + ", "
             + seen
             + "; "
-            + advice);
+            + advice;
+    return row.isOfMessage()
+        ? TransportException.ofMessage(text, null)
+        : new TransportException(row.verdict(), text);
   }
 
   /** This side ended the channel. */

@@ -86,13 +86,13 @@ enum VerdictRule {
       Verdict.NOT_STORED,
       "`max.outstanding.messages` or `max.outstanding.bytes` reached",
       "it was not taken in"),
-  NO_TOPIC(Verdict.REFUSED, "no exchange of that name; a lane that it has not", "not written"),
+  NO_TOPIC(
+      Verdict.REFUSED,
+      "no exchange of that name; a lane that it has not; a topic of more than 255 bytes",
+      "not written"),
   REFUSED_BEFORE(
       Verdict.REFUSED, "403 from this exchange within the last 10 s", "not written again"),
-  NOT_ALLOWED(
-      Verdict.REFUSED,
-      "a body over `max.message.bytes`, a reserved header, a topic of more than 255 bytes",
-      "not written"),
+  NOT_ALLOWED(Verdict.REFUSED, "a body over `max.message.bytes`, a reserved header", "not written"),
   CLOSED(Verdict.REFUSED, "the transport was closed before", "not written"),
   WRONG_CREDENTIALS(
       Verdict.REFUSED,
@@ -138,6 +138,11 @@ enum VerdictRule {
   /** What it proves; UNKNOWN for rows that are no failure. */
   Verdict verdict() {
     return verdict == null ? Verdict.UNKNOWN : verdict;
+  }
+
+  /** Whether the message itself is at fault, so that others of its topic can be sent. */
+  boolean isOfMessage() {
+    return this == TOO_LARGE || this == UNWRITABLE || this == NOT_ALLOWED;
   }
 
   /** The text in the documentation. */

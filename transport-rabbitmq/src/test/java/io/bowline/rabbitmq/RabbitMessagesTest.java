@@ -154,8 +154,6 @@ final class RabbitMessagesTest {
     for (String name : List.of("bowline-key", "x-delivery-count")) {
       assertNotNull(RabbitMessages.objection(outgoing(null, Map.of(name, "a"))), name);
     }
-    Outgoing far = new Outgoing("i", "t".repeat(256), 0, null, Map.of(), new byte[0]);
-    assertNotNull(RabbitMessages.objection(far));
   }
 
   private static Outgoing outgoing(@Nullable String key, Map<String, String> headers) {

@@ -99,6 +99,7 @@ final class RabbitSendingIT {
             () -> RabbitScene.result(limited.send(scene.message(0, "denied"))));
     assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
     assertTrue(errorText(refused).contains("ACCESS_REFUSED"), refused.getMessage());
+    assertFalse(refused.isOfMessage());
     RabbitScene.result(limited.send(allowed));
     assertThrows(
         TransportException.class,
@@ -118,6 +119,7 @@ final class RabbitSendingIT {
         assertThrows(TransportException.class, () -> RabbitScene.result(generous.send(large)));
     assertEquals(Verdict.REFUSED, first.verdict(), first.getMessage());
     assertTrue(errorText(first).contains("PRECONDITION_FAILED"), first.getMessage());
+    assertTrue(first.isOfMessage());
     TransportException second =
         assertThrows(TransportException.class, () -> RabbitScene.result(generous.send(large)));
     assertFalse(
@@ -135,6 +137,30 @@ final class RabbitSendingIT {
     Outgoing message = new Outgoing("id", scene.topic(), 0, null, headers, new byte[0]);
     assertEquals(Verdict.REFUSED, failure(message).verdict());
     scene.confirmed(scene.message(0, "after"));
+  }
+
+  @Test
+  void onlyAFaultOfTheMessageIsReportedAsItsOwn() {
+    scene.ensure(2);
+    String topic = scene.topic();
+    byte[] none = new byte[0];
+    for (Outgoing own :
+        List.of(
+            new Outgoing("body", topic, 0, null, Map.of(), new byte[(16 << 20) + 1]),
+            new Outgoing("headers", topic, 0, null, Map.of("h", "x".repeat(140_000)), none),
+            new Outgoing("name", topic, 0, null, Map.of("h".repeat(256), "x"), none),
+            new Outgoing("reserved", topic, 0, null, Map.of("bowline-key", "x"), none))) {
+      assertTrue(failure(own).isOfMessage(), own.messageId());
+    }
+    for (Outgoing other :
+        List.of(
+            new Outgoing("missing", topic + "x", 0, null, Map.of(), none),
+            new Outgoing("long", "t".repeat(256), 0, null, Map.of(), none),
+            new Outgoing("lane", topic, 2, null, Map.of(), none))) {
+      TransportException refused = failure(other);
+      assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
+      assertFalse(refused.isOfMessage(), other.messageId());
+    }
   }
 
   @Test
