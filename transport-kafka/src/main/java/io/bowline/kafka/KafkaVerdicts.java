@@ -63,6 +63,7 @@ final class KafkaVerdicts {
    *     exactly this class
    * @param why the evidence
    * @param advice what to do
+   * @param ofMessage whether it is a refusal for a fault of the message itself
    */
   record Row(
       Moment moment,
@@ -70,7 +71,18 @@ final class KafkaVerdicts {
       @Nullable String words,
       Verdict verdict,
       String why,
-      String advice) {
+      String advice,
+      boolean ofMessage) {
+
+    Row(
+        Moment moment,
+        Class<? extends Throwable> seen,
+        @Nullable String words,
+        Verdict verdict,
+        String why,
+        String advice) {
+      this(moment, seen, words, verdict, why, advice, false);
+    }
 
     boolean fits(Moment when, Throwable what) {
       if (moment != when || !seen.isInstance(what)) {
@@ -82,7 +94,12 @@ final class KafkaVerdicts {
 
     /** The same for an exception whose message contains these words. */
     Row saying(String text) {
-      return new Row(moment, seen, text, verdict, why, advice);
+      return new Row(moment, seen, text, verdict, why, advice, ofMessage);
+    }
+
+    /** The same as a fault of the message itself. */
+    Row ownFault() {
+      return new Row(moment, seen, words, verdict, why, advice, true);
     }
   }
 
@@ -115,8 +132,10 @@ final class KafkaVerdicts {
   static TransportException exception(Moment moment, String tried, Throwable seen) {
     Row row = find(moment, seen);
     String advice = MissingPermission.advice(moment, seen, row.advice);
-    return new TransportException(
-        row.verdict, tried + " failed: " + words(seen) + ". " + advice + ".", seen);
+    String text = tried + " failed: " + words(seen) + ". " + advice + ".";
+    return row.ofMessage
+        ? TransportException.ofMessage(text, seen)
+        : new TransportException(row.verdict, text, seen);
   }
 
   /** Whether a subscription that saw this can never work again. */
@@ -133,7 +152,7 @@ final class KafkaVerdicts {
    * Whether another producer would fail likewise: the login is refused, or a permission is missing.
    */
   static boolean isLasting(Throwable seen) {
-    return find(Moment.FIRST_ANSWER, seen).verdict == Verdict.REFUSED;
+    return endsProducer(seen) && find(Moment.FIRST_ANSWER, seen).verdict == Verdict.REFUSED;
   }
 
   private static Row find(Moment moment, Throwable seen) {

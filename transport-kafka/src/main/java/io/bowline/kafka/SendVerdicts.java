@@ -50,20 +50,22 @@ final class SendVerdicts {
           + " max.request.size";
   private static final String BAD_RECORD =
       "The topic does not take such a message; a compacted topic takes none without key";
+  private static final String CLOCK = "Compare this machine's clock with the broker's";
   private static final String TOO_OLD = "The broker or the topic's format is too old: upgrade it";
 
   /** From inside {@code producer.send}, whose last step but one appends to a batch. */
   static final List<Row> BEFORE =
       List.of(
-          refused(
-              RecordTooLargeException.class, "the size is checked before the append", TOO_LARGE),
+          refused(RecordTooLargeException.class, "the size is checked before the append", TOO_LARGE)
+              .ownFault(),
           refused(InvalidTopicException.class, "thrown by the look-up of partitions", NAME),
           refused(TopicAuthorizationException.class, "thrown by the look-up of partitions", RIGHTS),
           refused(AuthenticationException.class, "thrown by the look-up of partitions", LOGIN),
           refused(
-              SerializationException.class,
-              "thrown before the append",
-              "The message cannot be written as a record"),
+                  SerializationException.class,
+                  "thrown before the append",
+                  "The message cannot be written as a record")
+              .ownFault(),
           refused(
               IllegalArgumentException.class,
               "thrown when the record is made",
@@ -94,16 +96,23 @@ final class SendVerdicts {
   /** From the callback. The broker checks a batch as a whole before it appends any of it. */
   static final List<Row> ANSWERED =
       List.of(
-          first(RecordTooLargeException.class, "checked before the append", TOO_LARGE),
-          first(RecordBatchTooLargeException.class, "checked before the append", TOO_LARGE),
+          first(RecordTooLargeException.class, "checked before the append", TOO_LARGE).ownFault(),
+          first(RecordBatchTooLargeException.class, "checked before the append", TOO_LARGE)
+              .ownFault(),
           first(
-              InvalidRecordException.class,
-              "one bad record: none of its batch is appended",
-              BAD_RECORD),
+                  InvalidRecordException.class,
+                  "as `InvalidTimestampException`, for several records",
+                  CLOCK)
+              .saying("The timestamp should be within"),
+          first(
+                  InvalidRecordException.class,
+                  "one bad record: none of its batch is appended",
+                  BAD_RECORD)
+              .ownFault(),
           first(
               InvalidTimestampException.class,
               "one bad record: none of its batch is appended",
-              "Compare this machine's clock with the broker's"),
+              CLOCK),
           first(
               InvalidTopicException.class,
               "checked before the append",

@@ -104,8 +104,9 @@ final class KafkaVerdictsTableTest {
     String words = row.words() == null ? "" : ", \"… " + row.words() + " …\"";
     String end = endsProducer(row.seen()) ? "; ends the producer" : "";
     String name = row.seen() == Throwable.class ? "any" : "`" + row.seen().getSimpleName() + "`";
+    String verdict = row.verdict() + (row.ofMessage() ? ", fault of the message" : "");
     return "| %s | %s | %s | %s |"
-        .formatted(row.moment().words(), name + words, row.verdict(), row.why() + end);
+        .formatted(row.moment().words(), name + words, verdict, row.why() + end);
   }
 
   private static boolean endsProducer(Class<?> seen) {

@@ -12,6 +12,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import io.bowline.kafka.KafkaVerdicts.Moment;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -62,6 +63,8 @@ final class KafkaVerdictsTest {
   private static final String COLLATERAL =
       "Failed to append record because it was part of a batch which had one more more invalid"
           + " records";
+  private static final String OUT_OF_RANGE =
+      "Timestamp 9 of message with offset 0 is out of range. The timestamp should be within [1, 2]";
 
   @ParameterizedTest(name = "{0} {1} is {2}")
   @MethodSource("rows")
@@ -104,6 +107,7 @@ final class KafkaVerdictsTest {
         arguments(moment, new RecordTooLargeException("too large"), REFUSED),
         arguments(moment, new RecordBatchTooLargeException("segment"), REFUSED),
         arguments(moment, new InvalidRecordException("no key"), REFUSED),
+        arguments(moment, new InvalidRecordException(OUT_OF_RANGE), REFUSED),
         arguments(moment, new InvalidTimestampException("1970"), REFUSED),
         arguments(moment, new InvalidTopicException("__consumer_offsets"), REFUSED),
         arguments(moment, new TopicAuthorizationException("orders"), REFUSED),
@@ -182,6 +186,34 @@ final class KafkaVerdictsTest {
                         .limit(1))
             .collect(Collectors.toSet());
     assertEquals(Set.copyOf(KafkaVerdicts.TABLE), tested);
+  }
+
+  @Test
+  void onlyItsSizeAndItsContentAreFaultsOfAMessage() {
+    List<String> ofMessage =
+        rows()
+            .map(Arguments::get)
+            .filter(
+                row ->
+                    KafkaVerdicts.exception((Moment) row[0], "Trying", (Throwable) row[1])
+                        .isOfMessage())
+            .map(row -> row[0] + " " + ((Throwable) row[1]).getMessage())
+            .toList();
+    assertEquals(
+        List.of(
+            "HANDING_OVER too large",
+            "HANDING_OVER no",
+            "FIRST_ANSWER too large",
+            "FIRST_ANSWER segment",
+            "FIRST_ANSWER no key"),
+        ofMessage);
+  }
+
+  @Test
+  void theRefusalOfOneMessageOrTopicSaysNothingAboutTheNextProducer() {
+    assertFalse(KafkaVerdicts.isLasting(new RecordTooLargeException("2 MB")));
+    assertFalse(KafkaVerdicts.isLasting(new TopicAuthorizationException("orders")));
+    assertTrue(KafkaVerdicts.isLasting(new SaslAuthenticationException("who?")));
   }
 
   @Test
