@@ -11,7 +11,9 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntUnaryOperator;
 
 /** A transport that does what another does, for those that do one thing wrong. */
 class Forwarding implements Transport {
@@ -57,6 +59,26 @@ class Forwarding implements Transport {
     @Override
     public List<Delivery> poll(int max, Duration timeout) {
       return healthy.poll(max, timeout);
+    }
+
+    @Override
+    public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
+      return healthy.poll(max, room, timeout);
+    }
+
+    @Override
+    public int pausableLanes() {
+      return healthy.pausableLanes();
+    }
+
+    @Override
+    public Optional<String> limitReached(int lane) {
+      return healthy.limitReached(lane);
+    }
+
+    @Override
+    public Optional<String> readFailure() {
+      return healthy.readFailure();
     }
 
     @Override

@@ -10,11 +10,15 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntUnaryOperator;
 
 /** A member of the simulated group. Its settlements reach the broker with its next poll. */
 final class SimulatedSubscription implements Subscription {
@@ -25,6 +29,7 @@ final class SimulatedSubscription implements Subscription {
   private final Set<Integer> held = new TreeSet<>();
   private final List<SimulatedDelivery> accepted = new ArrayList<>();
   private int unsettled;
+  private int turn;
   private boolean broken;
   private boolean closed;
 
@@ -54,23 +59,29 @@ final class SimulatedSubscription implements Subscription {
 
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
+    return poll(max, lane -> max, timeout);
+  }
+
+  @Override
+  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
     machine.checkAlive();
     if (broken) {
       throw new TransportException(Verdict.UNKNOWN, "The subscription is broken on purpose");
     }
     flush();
     reportLanes();
-    machine.time().await(() -> max > 0 && hasNews(), timeout);
+    machine.time().await(() -> max > 0 && hasNews(room), timeout);
     reportLanes();
     boolean reads = !broker.isDown() && broker.isMember(this);
-    List<Delivery> taken = reads ? take(max) : List.of();
+    List<Delivery> taken = reads ? take(max, room) : List.of();
     flush();
     return taken;
   }
 
-  private boolean hasNews() {
+  private boolean hasNews(IntUnaryOperator room) {
     return !broker.isDown()
-        && (!broker.isMember(this) || held.stream().anyMatch(lane -> anyFree(lane)));
+        && (!broker.isMember(this)
+            || held.stream().anyMatch(lane -> room.applyAsInt(lane) > 0 && anyFree(lane)));
   }
 
   private boolean anyFree(int lane) {
@@ -86,26 +97,42 @@ final class SimulatedSubscription implements Subscription {
     return broker.lanes(spec.topic()).get(number);
   }
 
-  private List<Delivery> take(int max) {
-    boolean tooMany = broker.flaw() == BrokerFlaw.HANDS_OUT_TOO_MANY;
-    int most = tooMany ? max + spec.maxUnsettled() : max;
-    List<Delivery> taken = new ArrayList<>();
-    for (int lane : held) {
-      List<Kept> waiting = new ArrayList<>(lane(lane).unaccepted.values());
-      if (broker.flaw() == BrokerFlaw.HANDS_OUT_OF_ORDER) {
-        Collections.reverse(waiting);
+  /** Takes one message of each lane in turn, as far as each has room. */
+  private List<Delivery> take(int max, IntUnaryOperator room) {
+    int extra = broker.flaw() == BrokerFlaw.HANDS_OUT_TOO_MANY ? spec.maxUnsettled() : 0;
+    int lanes = pausableLanes();
+    Deque<Deque<Kept>> turns = new ArrayDeque<>();
+    for (int i = 0; i < lanes; i++) {
+      int lane = (turn + i) % lanes;
+      if (held.contains(lane)) {
+        turns.add(available(lane, (long) room.applyAsInt(lane) + extra));
       }
-      for (Kept kept : waiting) {
-        if (taken.size() < most && kept.holder == null) {
-          kept.holder = this;
-          kept.attempts++;
-          taken.add(new SimulatedDelivery(kept, kept.attempts, lane));
-        }
+    }
+    List<Delivery> taken = new ArrayList<>();
+    while (!turns.isEmpty() && taken.size() - extra < max) {
+      Deque<Kept> next = turns.remove();
+      Kept kept = next.poll();
+      if (kept != null) {
+        kept.holder = this;
+        kept.attempts++;
+        taken.add(new SimulatedDelivery(kept, kept.attempts, kept.message.lane()));
+        turn = kept.message.lane() + 1;
+        turns.add(next);
       }
     }
     unsettled += taken.size();
     broker.bounded(machine + " holds deliveries", unsettled, spec.maxUnsettled());
     return taken;
+  }
+
+  /** The next messages of a lane that no member holds. */
+  private Deque<Kept> available(int lane, long most) {
+    List<Kept> waiting = new ArrayList<>(lane(lane).unaccepted.values());
+    if (broker.flaw() == BrokerFlaw.HANDS_OUT_OF_ORDER) {
+      Collections.reverse(waiting);
+    }
+    return new ArrayDeque<>(
+        waiting.stream().filter(kept -> kept.holder == null).limit(most).toList());
   }
 
   /** Reports lost lanes, releases lanes that belong to others, and takes new ones. */
@@ -203,6 +230,16 @@ final class SimulatedSubscription implements Subscription {
       }
     }
     accepted.clear();
+  }
+
+  @Override
+  public int pausableLanes() {
+    return broker.lanes(spec.topic()).size();
+  }
+
+  @Override
+  public Optional<String> readFailure() {
+    return broker.isDown() ? Optional.of("the broker is down") : Optional.empty();
   }
 
   @Override

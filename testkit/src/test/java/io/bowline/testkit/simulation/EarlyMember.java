@@ -11,7 +11,9 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntUnaryOperator;
 
 /** Accepts each delivery when it comes, before anybody has worked on it. */
 final class EarlyMember implements Transport {
@@ -29,9 +31,29 @@ final class EarlyMember implements Transport {
   private record Early(Subscription real) implements Subscription {
     @Override
     public List<Delivery> poll(int max, Duration timeout) {
-      List<Delivery> polled = real.poll(max, timeout);
+      return poll(max, lane -> max, timeout);
+    }
+
+    @Override
+    public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
+      List<Delivery> polled = real.poll(max, room, timeout);
       polled.forEach(real::accept);
       return polled;
+    }
+
+    @Override
+    public int pausableLanes() {
+      return real.pausableLanes();
+    }
+
+    @Override
+    public Optional<String> limitReached(int lane) {
+      return real.limitReached(lane);
+    }
+
+    @Override
+    public Optional<String> readFailure() {
+      return real.readFailure();
     }
 
     @Override

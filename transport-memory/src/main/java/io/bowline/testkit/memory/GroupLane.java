@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.memory;
 
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +10,9 @@ final class GroupLane {
   final int number;
   @Nullable Membership owner;
   private final TreeMap<Long, Pending> pending = new TreeMap<>();
+
+  /** Those of the pending messages that no member holds. */
+  private final TreeMap<Long, Pending> available = new TreeMap<>();
 
   /** A message that the group has not accepted. */
   static final class Pending {
@@ -29,7 +31,9 @@ final class GroupLane {
   }
 
   void add(StoredMessage message) {
-    pending.put(message.offset(), new Pending(message));
+    Pending fresh = new Pending(message);
+    pending.put(message.offset(), fresh);
+    available.put(message.offset(), fresh);
   }
 
   boolean holds(long offset) {
@@ -38,6 +42,7 @@ final class GroupLane {
 
   void forget(long offset) {
     pending.remove(offset);
+    available.remove(offset);
   }
 
   int size() {
@@ -51,19 +56,17 @@ final class GroupLane {
         : OptionalLong.of(pending.firstEntry().getValue().stored.since());
   }
 
-  /** Delivers due messages, oldest first, until the list has {@code max} entries. */
-  void take(Membership member, int max, List<MemoryDelivery> into) {
-    long now = System.nanoTime();
-    for (Pending next : pending.values()) {
-      if (into.size() >= max) {
-        return;
-      }
-      if (next.holder == null && next.notBefore - now <= 0) {
+  /** Delivers the oldest message that is due at this time; null if there is none. */
+  @Nullable MemoryDelivery take(Membership member, long now) {
+    for (Pending next : available.values()) {
+      if (next.notBefore - now <= 0) {
+        available.remove(next.stored.offset());
         next.holder = member;
         next.attempts++;
-        into.add(new MemoryDelivery(next.stored, next.attempts, member));
+        return new MemoryDelivery(next.stored, next.attempts, member);
       }
     }
+    return null;
   }
 
   /** Whether the member still holds this delivery. */
@@ -81,6 +84,7 @@ final class GroupLane {
     if (held != null) {
       held.holder = null;
       held.notBefore = System.nanoTime() + delayNanos;
+      available.put(delivery.offset(), held);
     }
   }
 
@@ -90,6 +94,7 @@ final class GroupLane {
       if (held.holder != null) {
         held.holder = null;
         held.notBefore = System.nanoTime();
+        available.put(held.stored.offset(), held);
       }
     }
     owner = null;

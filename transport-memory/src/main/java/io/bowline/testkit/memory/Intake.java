@@ -116,7 +116,7 @@ final class Intake {
     }
     int limit = messageLimit;
     if (sending.bytes() > limit) {
-      return () -> sending.fail(Verdict.REFUSED, "larger than " + limit + " bytes");
+      return () -> sending.refuseMessage("larger than " + limit + " bytes");
     }
     OptionalLong offset = topic.store(message);
     if (offset.isEmpty()) {

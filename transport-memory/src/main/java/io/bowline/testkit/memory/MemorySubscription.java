@@ -9,9 +9,11 @@ import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntUnaryOperator;
 
 /** A member of a group. Settlements are sent with the next poll, as with a real broker. */
 final class MemorySubscription implements Subscription {
@@ -27,6 +29,9 @@ final class MemorySubscription implements Subscription {
   private Membership member;
   private boolean closed;
 
+  /** The lane whose turn is next. */
+  private int turn;
+
   private record Settlement(MemoryDelivery delivery, boolean accepted, long delayNanos) {}
 
   /** Joins the group. The caller holds the broker's lock. */
@@ -40,12 +45,17 @@ final class MemorySubscription implements Subscription {
 
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
+    return poll(max, lane -> max, timeout);
+  }
+
+  @Override
+  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     do {
       refuseIfEnded();
       flush();
       reportLanes();
-      List<MemoryDelivery> taken = takeOrWait(max, deadline);
+      List<MemoryDelivery> taken = takeOrWait(max, room, deadline);
       if (!taken.isEmpty()) {
         return List.copyOf(taken);
       }
@@ -63,7 +73,7 @@ final class MemorySubscription implements Subscription {
     }
   }
 
-  private List<MemoryDelivery> takeOrWait(int max, long deadline) {
+  private List<MemoryDelivery> takeOrWait(int max, IntUnaryOperator room, long deadline) {
     if (broker.locked(broker::reachable)) {
       transport.consuming().answered(this);
     } else {
@@ -71,7 +81,7 @@ final class MemorySubscription implements Subscription {
     }
     return broker.locked(
         () -> {
-          List<MemoryDelivery> taken = broker.reachable() ? take(max) : List.of();
+          List<MemoryDelivery> taken = broker.reachable() ? take(max, room) : List.of();
           long left = deadline - System.nanoTime();
           if (taken.isEmpty() && left > 0) {
             awaitChange(Math.min(left, CHECK_INTERVAL_NANOS));
@@ -80,12 +90,26 @@ final class MemorySubscription implements Subscription {
         });
   }
 
-  private List<MemoryDelivery> take(int max) {
+  /** Takes one message of each lane in turn, until none has both a message and room. */
+  private List<MemoryDelivery> take(int max, IntUnaryOperator room) {
     member.renew();
-    List<MemoryDelivery> taken = new ArrayList<>();
+    int[] left = new int[group.lanes.size()];
+    int open = 0;
     for (int lane : assigned) {
-      if (group.lanes.get(lane).owner == member) {
-        group.lanes.get(lane).take(member, max, taken);
+      left[lane] = group.lanes.get(lane).owner == member ? room.applyAsInt(lane) : 0;
+      open += left[lane] > 0 ? 1 : 0;
+    }
+    List<MemoryDelivery> taken = new ArrayList<>();
+    long now = System.nanoTime();
+    for (int lane = turn; open > 0 && taken.size() < max; lane = (lane + 1) % left.length) {
+      if (left[lane] > 0) {
+        MemoryDelivery next = group.lanes.get(lane).take(member, now);
+        left[lane] = next == null ? 0 : left[lane] - 1;
+        open -= left[lane] == 0 ? 1 : 0;
+        if (next != null) {
+          taken.add(next);
+          turn = (lane + 1) % left.length;
+        }
       }
     }
     return taken;
@@ -205,6 +229,18 @@ final class MemorySubscription implements Subscription {
     } else {
       lane.putBack(delivery, settlement.delayNanos);
     }
+  }
+
+  @Override
+  public int pausableLanes() {
+    return group.lanes.size();
+  }
+
+  @Override
+  public Optional<String> readFailure() {
+    return broker.locked(broker::reachable)
+        ? Optional.empty()
+        : Optional.of(broker + " does not answer for any lane; resume or start it");
   }
 
   @Override

@@ -12,8 +12,16 @@ record Sending(
     Outgoing message, MemoryTransport from, long generation, CompletableFuture<Receipt> answer) {
 
   void fail(Verdict verdict, String reason) {
-    answer.completeExceptionally(
-        new TransportException(verdict, "Sending " + message + " to " + from + ": " + reason));
+    answer.completeExceptionally(new TransportException(verdict, explained(reason)));
+  }
+
+  /** Refuses it for a fault of the message itself. */
+  void refuseMessage(String reason) {
+    answer.completeExceptionally(TransportException.ofMessage(explained(reason), null));
+  }
+
+  private String explained(String reason) {
+    return "Sending " + message + " to " + from + ": " + reason;
   }
 
   void confirm(long offset) {
