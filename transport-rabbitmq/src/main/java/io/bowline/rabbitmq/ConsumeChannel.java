@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -26,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntPredicate;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,7 @@ final class ConsumeChannel {
   private static final SecureRandom NAMES = new SecureRandom();
 
   private final ConsumeTarget target;
+  private final Collection<Integer> lanes;
   private final Channel channel;
   private final PollSignal signal;
   private final PrefetchLimit limit;
@@ -51,20 +54,12 @@ final class ConsumeChannel {
   /** Limited by the prefetch of the queues. */
   private List<RabbitDelivery> arrived = new ArrayList<>();
 
-  /** The bodies that have arrived and were not taken. */
-  private long waitingBytes;
-
-  /** The prefetch of lanes that cannot change it, or 0. */
-  private int fixedPrefetch;
-
-  /** Whether no lane has had a prefetch above 1, so that a new channel would not hold less. */
-  private volatile boolean minimal = true;
-
   private boolean first = true;
   private @Nullable String end;
 
-  /** The consumed queues by lane, and how many unsettled messages each may have. */
-  record ConsumeTarget(String topic, String group, List<QueueKind> queues, int prefetch) {
+  /** The consumed queues by lane, with the two numbers of {@link PrefetchLimit}. */
+  record ConsumeTarget(
+      String topic, String group, List<QueueKind> queues, int usualPrefetch, int mostPrefetch) {
     int lanes() {
       return queues.size();
     }
@@ -84,8 +79,13 @@ final class ConsumeChannel {
   }
 
   private ConsumeChannel(
-      ConsumeTarget target, Channel channel, PollSignal signal, PrefetchLimit limit) {
+      ConsumeTarget target,
+      Collection<Integer> lanes,
+      Channel channel,
+      PollSignal signal,
+      PrefetchLimit limit) {
     this.target = target;
+    this.lanes = lanes;
     this.channel = channel;
     this.signal = signal;
     this.limit = limit;
@@ -107,7 +107,7 @@ final class ConsumeChannel {
       PrefetchLimit limit)
       throws IOException {
     Channel channel = Channels.open(connection);
-    ConsumeChannel opened = new ConsumeChannel(target, channel, signal, limit);
+    ConsumeChannel opened = new ConsumeChannel(target, lanes, channel, signal, limit);
     channel.addShutdownListener(reason -> opened.end(RabbitVerdicts.describe(reason)));
     try {
       for (int lane : lanes) {
@@ -115,6 +115,7 @@ final class ConsumeChannel {
       }
       return opened;
     } catch (IOException | RuntimeException e) {
+      opened.end("consuming failed");
       Channels.abort(channel);
       throw e;
     }
@@ -133,16 +134,14 @@ final class ConsumeChannel {
             "bowline-" + name + "-" + lane,
             target.members(),
             (consumer, message) -> arrive(lane, message, counter),
-            consumer -> cancelled(lane));
+            consumer -> cancelled(lane),
+            () -> end("the prefetch exceeded the memory limit; it is smaller now"));
     Replacement replacement = kind.replacement(server);
     if (replacement == Replacement.IF_ALONE && !(target.exclusive() && source.isAlone())) {
       replacement = Replacement.NEVER;
     }
-    int prefetch = replacement == Replacement.NEVER ? limit.perLane() : limit.first();
-    fixedPrefetch = replacement == Replacement.NEVER ? prefetch : fixedPrefetch;
-    minimal = minimal && prefetch == 1;
     boolean sorts = kind.single() && kind.counts();
-    LaneConsumer started = new LaneConsumer(source, replacement, prefetch, sorts);
+    LaneConsumer started = new LaneConsumer(source, replacement, limit.lane(lane), sorts);
     started.announce(before.getConsumerCount() == 0 ? before.getMessageCount() : 0);
     consumers.put(lane, started);
   }
@@ -169,19 +168,18 @@ final class ConsumeChannel {
     int returns = RabbitMessages.returns(properties, message.getEnvelope().isRedeliver(), counter);
     RabbitDelivery delivery =
         new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
-    boolean fits = true;
+    Runnable stop = null;
     lock.lock();
     try {
       if (end == null) {
         arrived.add(delivery);
-        waitingBytes += delivery.body().length;
-        fits = limit.arrived(delivery.body().length) || minimal;
+        stop = limit.lane(lane).arrived(delivery.size());
       }
     } finally {
       lock.unlock();
     }
-    if (!fits) {
-      end("the prefetch exceeded the memory limit; it is smaller now");
+    if (stop != null) {
+      stop.run(); // without the lock, since it may take that of another channel
     }
     signal.ring();
   }
@@ -214,14 +212,15 @@ final class ConsumeChannel {
    *
    * @param idle whether some handlers have no work
    * @param starved whether the unsettled messages of a lane leave the handlers without work
+   * @param room how many messages of a lane are wanted
    * @return false if the broker did not answer
    */
-  boolean adapt(boolean idle, IntPredicate starved) {
+  boolean adapt(boolean idle, IntPredicate starved, IntUnaryOperator room) {
     boolean answered =
         forEachLane(
             (lane, consumer, now) -> {
-              consumer.collect(limit.perLane(), now);
-              consumer.adapt(limit.perLane(), idle, starved.test(lane), now);
+              consumer.collect(now);
+              consumer.adapt(idle, starved.test(lane), room.applyAsInt(lane) == 0, now);
             });
     if (!isFilling()) {
       flush();
@@ -231,7 +230,7 @@ final class ConsumeChannel {
 
   /** Completes the redeliveries, and acknowledges nothing; false if the broker did not answer. */
   boolean collect() {
-    return forEachLane((lane, consumer, now) -> consumer.collect(limit.perLane(), now));
+    return forEachLane((lane, consumer, now) -> consumer.collect(now));
   }
 
   private interface LaneStep {
@@ -244,9 +243,6 @@ final class ConsumeChannel {
         long now = System.nanoTime();
         distribute(now);
         step.take(lane.getKey(), lane.getValue(), now);
-        if (minimal && lane.getValue().window().prefetch() > 1) {
-          minimal = false;
-        }
       }
       return true;
     } catch (IOException | ShutdownSignalException e) {
@@ -274,7 +270,13 @@ final class ConsumeChannel {
 
   /** Whether a fixed prefetch could be much larger than when the channel was opened. */
   boolean isNarrow() {
-    return fixedPrefetch > 0 && limit.perLane() >= 4L * fixedPrefetch;
+    return consumers.values().stream().anyMatch(LaneConsumer::isNarrow);
+  }
+
+  /** The limit that keeps a lane from delivering more, if any. */
+  Optional<String> limitReached(int lane) {
+    distribute(System.nanoTime());
+    return consumer(lane).limitReached();
   }
 
   /** Whether a lane needs a larger prefetch, which only a new channel can give it. */
@@ -326,25 +328,22 @@ final class ConsumeChannel {
     }
   }
 
-  /** Moves received messages of these lanes to a list, until it has this size. */
-  void take(int max, IntPredicate lanes, List<RabbitDelivery> taken) {
+  /** Moves received messages of a lane to a list, until it has this size. */
+  void take(int lane, int max, List<RabbitDelivery> taken) {
     int before = taken.size();
     distribute(System.nanoTime());
-    consumers.forEach(
-        (lane, consumer) -> {
-          if (lanes.test(lane)) {
-            consumer.window().take(max, taken);
-          }
-        });
+    consumer(lane).window().take(max, taken);
+    if (taken.size() == before) {
+      return;
+    }
     long bytes = 0;
     for (int i = before; i < taken.size(); i++) {
-      bytes += taken.get(i).body().length;
+      bytes += taken.get(i).size();
     }
     lock.lock();
     try {
       if (end == null) {
-        waitingBytes -= bytes;
-        limit.gone(bytes);
+        limit.lane(lane).taken(bytes);
       }
     } finally {
       lock.unlock();
@@ -453,7 +452,7 @@ final class ConsumeChannel {
     try {
       if (end == null) {
         end = why;
-        limit.gone(waitingBytes);
+        lanes.forEach(lane -> limit.lane(lane).ended());
       }
     } finally {
       lock.unlock();

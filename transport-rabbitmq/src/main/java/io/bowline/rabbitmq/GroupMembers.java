@@ -23,8 +23,10 @@ final class GroupMembers {
 
   private final String queue;
   private final QueueProbe probe;
+  private final ConsumeBackoff backoff = new ConsumeBackoff();
   private @Nullable Channel channel;
   private @Nullable CompletableFuture<Integer> answer;
+  private @Nullable String failure;
   private long askedAt;
 
   GroupMembers(String queue, SupervisedConnection consuming, PollSignal signal) {
@@ -48,7 +50,12 @@ final class GroupMembers {
   /** Whether it has not joined, and may do so now. */
   boolean isWaiting() {
     Channel last = channel;
-    return (last == null || !last.isOpen()) && probe.isOver();
+    return (last == null || !last.isOpen()) && backoff.isOver() && probe.isOver();
+  }
+
+  /** Why the last attempt to join was refused; null if it was not. */
+  @Nullable String failure() {
+    return failure;
   }
 
   /** Joins, unless it has. */
@@ -56,16 +63,23 @@ final class GroupMembers {
     if (!isWaiting()) {
       return;
     }
-    Channel joining = Channels.open(connection);
+    failure = null;
+    Channel joining = null;
     try {
+      joining = Channels.open(connection);
       joining.basicConsume(queue, true, (consumer, message) -> {}, consumer -> {});
     } catch (IOException | RuntimeException e) {
-      Channels.abort(joining);
+      if (joining != null) {
+        Channels.abort(joining);
+      }
       if (probe.failed(e)) {
         return;
       }
+      failure = RabbitVerdicts.describe(e);
+      backoff.failed();
       throw e;
     }
+    backoff.succeeded();
     answer = null;
     channel = joining;
   }

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Consumes the queue of one lane, and changes its prefetch by starting a new consumer and
@@ -40,6 +41,7 @@ final class LaneConsumer {
 
   private final Source source;
   private final Replacement replacement;
+  private final PrefetchLimit.Lane limit;
   private final int least;
   private final LaneWindow window;
   private final PrefetchRule rule;
@@ -58,6 +60,7 @@ final class LaneConsumer {
    *
    * @param name starts the names of its consumers; unique on the channel
    * @param members the queue by which the members of the group are counted
+   * @param stop ends the channel because its messages take too much memory
    */
   record Source(
       Channel channel,
@@ -65,7 +68,8 @@ final class LaneConsumer {
       String name,
       String members,
       DeliverCallback deliver,
-      CancelCallback cancelled) {
+      CancelCallback cancelled,
+      Runnable stop) {
 
     boolean isAlone() throws IOException {
       return GroupMembers.isAlone(channel, members);
@@ -75,18 +79,18 @@ final class LaneConsumer {
   /**
    * Starts consuming.
    *
-   * @param prefetch the first one, and the least
    * @param sorts whether redeliveries are sorted: see {@link LaneWindow}
    */
-  LaneConsumer(Source source, Replacement replacement, int prefetch, boolean sorts)
+  LaneConsumer(Source source, Replacement replacement, PrefetchLimit.Lane limit, boolean sorts)
       throws IOException {
     this.source = source;
     this.replacement = replacement;
-    this.least = prefetch;
+    this.limit = limit;
+    this.least = replacement == Replacement.NEVER ? limit.usual() : limit.first();
     this.window = new LaneWindow(sorts);
     this.nextChange = System.nanoTime();
-    this.rule = new PrefetchRule(prefetch, nextChange);
-    window.consumedBy(consume(prefetch, Map.of()), prefetch);
+    this.rule = new PrefetchRule(least, nextChange);
+    window.consumedBy(consume(least, Map.of()), least);
   }
 
   LaneWindow window() {
@@ -124,14 +128,14 @@ final class LaneConsumer {
     return FILL_MARGIN + 3 * roundTrip;
   }
 
-  /** Fetches the remaining redeliveries, as far as this many unsettled messages allow. */
-  void collect(int most, long now) throws IOException {
+  /** Fetches the remaining redeliveries, as far as the limit allows. */
+  void collect(long now) throws IOException {
     if (window.collected() == 0) {
       return;
     }
     boolean continues;
     if (window.isFull()) {
-      continues = roundTrip < SLOW_LINK && collectMore(most);
+      continues = roundTrip < SLOW_LINK && collectMore();
     } else if (announced > 0) {
       continues = Math.min(now - arrivedAt, now - creditedAt) < ANNOUNCED_WITHIN;
     } else {
@@ -143,12 +147,12 @@ final class LaneConsumer {
   }
 
   /** In small steps, since the last one also fetches messages that nothing has asked for. */
-  private boolean collectMore(int most) throws IOException {
+  private boolean collectMore() throws IOException {
     AMQP.Queue.DeclareOk queue = source.channel.queueDeclarePassive(source.queue);
     // A queue that answers late is reported as empty and without consumers.
     boolean empty = queue.getMessageCount() == 0 && queue.getConsumerCount() > 0;
     announce(queue.getMessageCount());
-    return !empty && extend(Math.max(least, window.collected() / 2), most);
+    return !empty && extend(Math.max(least, window.collected() / 2), limit.mostCollected());
   }
 
   /** The queue has this many messages ready for this consumer. */
@@ -159,20 +163,19 @@ final class LaneConsumer {
   /**
    * Changes the prefetch if that is due.
    *
-   * @param most the most unsettled messages
    * @param idle whether some handlers have no work
    * @param starved whether the unsettled messages leave the handlers without work
+   * @param paused whether the lane has no room, so that more messages would only wait
    */
-  void adapt(int most, boolean idle, boolean starved, long now) throws IOException {
+  void adapt(boolean idle, boolean starved, boolean paused, long now) throws IOException {
     if (replacement == Replacement.NEVER || outgrown || window.collected() > 0) {
       filling = false;
       return;
     }
-    int free = most - Math.max(window.unsettledOfEarlierConsumers(), window.waiting());
-    int wanted = rule.prefetch(new Load(window.prefetch(), window.unsettled(), free, idle), now);
+    int wanted = wanted(idle, paused, now);
     boolean wasFilling = filling;
     filling = false;
-    if (starved && window.isExhausted() && extend(window.unsettled(), most)) {
+    if (starved && !paused && window.isExhausted() && extend(window.unsettled(), most())) {
       return;
     }
     if (wanted == window.prefetch() || now - nextChange < 0) {
@@ -188,6 +191,46 @@ final class LaneConsumer {
     }
   }
 
+  private int wanted(boolean idle, boolean paused, long now) {
+    // The engine reads that far ahead only if it lacks keys.
+    boolean lacksKeys = idle && 4 * (window.unsettled() - window.waiting()) >= 3 * limit.usual();
+    int free =
+        Math.min(
+            (lacksKeys ? most() : limit.usual()) - window.waiting(),
+            most() - window.unsettledOfEarlierConsumers());
+    int present = window.prefetch();
+    int wanted = rule.prefetch(new Load(present, window.unsettled(), free, idle), now);
+    return (wanted > present ? !paused : window.hasSpareConsumers()) ? wanted : present;
+  }
+
+  /**
+   * The most unsettled messages. Where a member's prefetch is fixed unless it is alone, the next
+   * one could not collect more than the usual number.
+   */
+  private int most() {
+    return replacement == Replacement.IF_ALONE ? limit.usual() : limit.most();
+  }
+
+  /** The limit that keeps the queue from delivering more before a message is accepted, if any. */
+  Optional<String> limitReached() {
+    boolean fixed = replacement == Replacement.NEVER;
+    boolean grows = !fixed && window.unsettled() < most() && window.takesAnotherConsumer();
+    if (grows || !window.isExhausted()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        String.format(
+            Locale.ROOT,
+            "its %sprefetch of %,d messages is used up",
+            fixed ? "fixed " : "",
+            window.unsettled()));
+  }
+
+  /** Whether a fixed prefetch could be much larger than when the channel was opened. */
+  boolean isNarrow() {
+    return replacement == Replacement.NEVER && limit.usual() >= 4L * least;
+  }
+
   /** Whether acknowledgements should wait for a moment, until the consumer has no credit. */
   boolean isFilling() {
     return filling;
@@ -200,7 +243,7 @@ final class LaneConsumer {
 
   /** Asks for up to this many more messages; false if that is not possible. */
   private boolean extend(int more, int most) throws IOException {
-    int allowed = Math.min(more, most - window.unsettled());
+    int allowed = Math.min(Math.min(more, limit.most()), most - window.unsettled());
     return allowed > 0 && replacement != Replacement.NEVER && !outgrown && replace(allowed, true);
   }
 
@@ -236,6 +279,9 @@ final class LaneConsumer {
   private String consume(int prefetch, Map<String, Object> arguments) throws IOException {
     // RabbitMQ 3 returns the messages of a channel's consumers in the order of their names.
     String name = String.format(Locale.ROOT, "%s-%012d", source.name, consumers++);
+    if (prefetch > 1) {
+      limit.stoppedBy(source.stop);
+    }
     source.channel.basicQos(prefetch, false);
     long start = System.nanoTime();
     source.channel.basicConsume(

@@ -23,7 +23,11 @@ final class LaneShare {
   private final DeliveryLimits deliveryLimits;
   private final QueueProbe probe;
   private final Set<Integer> assigned = new TreeSet<>();
+  private final ConsumeBackoff backoff = new ConsumeBackoff();
   private @Nullable ConsumeChannel channel;
+
+  /** Why the last channel ended or could not be opened; null once one is open. */
+  private @Nullable String failure;
 
   LaneShare(
       ConsumeTarget target,
@@ -49,14 +53,18 @@ final class LaneShare {
 
   /** Whether the channel is closed and may be opened now. */
   boolean isWaiting() {
-    return channel() == null && probe.isOver();
+    return channel() == null && backoff.isOver() && probe.isOver();
   }
 
   void open(Connection connection) throws IOException {
     try {
       channel = ConsumeChannel.open(connection, target, lanes, signal, limit);
+      failure = null;
+      backoff.succeeded();
     } catch (IOException | ShutdownSignalException e) {
+      failure = RabbitVerdicts.describe(e);
       if (!probe.failed(e)) {
+        backoff.failed();
         throw e;
       }
     }
@@ -65,6 +73,15 @@ final class LaneShare {
   /** Why the channel ended, or null if it did not, or was dropped already. */
   @Nullable String ended() {
     return channel == null ? null : channel.ended();
+  }
+
+  /** Why its lanes are not consumed; null if they are, or were given up in order. */
+  @Nullable String failure() {
+    return failure;
+  }
+
+  List<Integer> lanes() {
+    return lanes;
   }
 
   /** The lanes whose queues the channel knows to have been deleted. */
@@ -76,6 +93,7 @@ final class LaneShare {
   Set<Integer> drop(String why) {
     ConsumeChannel last = channel;
     if (last != null) {
+      failure = why;
       last.giveUp(why);
       deliveryLimits.returned(last.returned(), Map.of());
     }

@@ -10,7 +10,9 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntPredicate;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -19,16 +21,18 @@ final class LaneShares {
   /** The most channels of a subscription: a connection has about 2,000 for all of them. */
   private static final int MOST = 64;
 
+  /** The most lanes that a message lists. */
+  private static final int MOST_NAMED = 16;
+
   private final List<LaneShare> shares = new ArrayList<>();
-  private int turn;
 
   LaneShares(
       ConsumeTarget target,
       SupervisedConnection consuming,
       PollSignal signal,
+      PrefetchLimit limit,
       DeliveryLimits deliveryLimits) {
     int count = Math.min(MOST, target.lanes());
-    PrefetchLimit limit = new PrefetchLimit(target.prefetch(), target.lanes());
     for (int share = 0; share < count; share++) {
       List<Integer> lanes =
           IntStream.iterate(share, lane -> lane < target.lanes(), lane -> lane + count)
@@ -87,17 +91,21 @@ final class LaneShares {
     return !allChannels(condition.negate());
   }
 
-  /** Returns up to this many messages of these lanes, starting with another channel each time. */
-  List<RabbitDelivery> take(int max, IntPredicate lanes) {
-    List<RabbitDelivery> taken = new ArrayList<>();
-    turn = (turn + 1) % shares.size();
-    for (int i = 0; i < shares.size() && taken.size() < max; i++) {
-      ConsumeChannel channel = shares.get((turn + i) % shares.size()).channel();
-      if (channel != null) {
-        channel.take(max, lanes, taken);
+  /** Which lanes are not consumed because of a failure, and the first reason; empty if none. */
+  Optional<String> failure() {
+    Set<Integer> lanes = new TreeSet<>();
+    String first = null;
+    for (LaneShare share : shares) {
+      if (share.failure() != null) {
+        lanes.addAll(share.lanes());
+        first = first == null ? share.failure() : first;
       }
     }
-    return taken;
+    if (lanes.isEmpty()) {
+      return Optional.empty();
+    }
+    String which = lanes.size() > MOST_NAMED ? lanes.size() + " lanes" : "lanes " + lanes;
+    return Optional.of("the queues of " + which + " cannot be consumed: " + first);
   }
 
   /** The lanes whose channel ended, each with the reason. */

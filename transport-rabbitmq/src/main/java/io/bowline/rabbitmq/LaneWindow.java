@@ -90,6 +90,14 @@ final class LaneWindow {
     return consumers.size() < MOST_CONSUMERS;
   }
 
+  /**
+   * Whether a consumer can be spent on a smaller prefetch. Each one that received a message of a
+   * failing key stays, and the others are needed to grow past that key.
+   */
+  boolean hasSpareConsumers() {
+    return consumers.size() < MOST_CONSUMERS / 2;
+  }
+
   void arrived(RabbitDelivery delivery) {
     lastTag = delivery.tag();
     consumers.getLast().unsettled++;

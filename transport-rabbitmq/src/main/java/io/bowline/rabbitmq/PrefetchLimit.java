@@ -1,53 +1,136 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Limits how many messages the broker may send ahead for each lane. AMQP only counts messages, so
- * the number depends on the observed sizes: received messages that wait for a poll stay within
- * {@value #MOST_BYTES} bytes, or one message for each lane if that is more. Thread-safe.
+ * the number depends on the sizes observed in that lane: each has an equal share of {@value
+ * #MOST_BYTES} bytes, or one message if that is more. Thread-safe.
  */
 final class PrefetchLimit {
   /** 32 MiB. */
   static final long MOST_BYTES = 32L << 20;
 
+  /** What a smaller message counts as, since its objects take about that much memory. */
+  private static final int SMALLEST = 1 << 10;
+
   /** Shared by all lanes: a message for each handler of a consumer with default settings. */
   private static final int FIRST = 16;
 
+  /** The usual prefetch of all lanes together, which applies before any size is known. */
+  private static final int USUAL_TOTAL = 20_000;
+
+  private final int usual;
   private final int most;
-  private final int lanes;
-  private long waiting;
-  private long largest;
+  private final long share;
+  private final List<Lane> lanes;
+  private volatile long waiting;
 
   /**
-   * Starts with the maximum, because no sizes are known.
-   *
-   * @param most the most messages for each lane
+   * @param usual the most messages of a lane whose handlers have enough work
+   * @param most the most messages of a lane that needs more to find other keys
    */
-  PrefetchLimit(int most, int lanes) {
+  PrefetchLimit(int usual, int most, int lanes) {
+    this.usual = Math.min(usual, Math.max(1, USUAL_TOTAL / lanes));
     this.most = most;
-    this.lanes = lanes;
+    this.share = MOST_BYTES / lanes;
+    this.lanes = Stream.generate(Lane::new).limit(lanes).toList();
   }
 
-  /** The present limit for each lane. */
-  synchronized int perLane() {
-    long fit = MOST_BYTES / Math.max(1, largest * lanes);
-    return (int) Math.max(1, Math.min(most, fit));
+  Lane lane(int lane) {
+    return lanes.get(lane);
   }
 
-  /** The first prefetch of a lane that can change it. */
-  int first() {
-    return Math.min(perLane(), Math.max(2, FIRST / lanes));
+  /** The most messages of all lanes together. */
+  int total() {
+    return (int) Math.min(MOST_BYTES / SMALLEST, (long) most * lanes.size());
   }
 
-  /** Adds a message; returns whether all waiting ones are within the limit. */
-  synchronized boolean arrived(int bytes) {
-    waiting += bytes;
-    largest = Math.max(bytes, largest - largest / 64);
-    return waiting <= MOST_BYTES;
+  /** How to stop the lane that is furthest above its share; null if none can be. */
+  private @Nullable Runnable furthestAbove() {
+    Runnable stop = null;
+    long bytes = share;
+    for (Lane lane : lanes) {
+      if (lane.stop != null && lane.waiting > bytes) {
+        stop = lane.stop;
+        bytes = lane.waiting;
+      }
+    }
+    return stop;
   }
 
-  /** Removes this many bytes. */
-  synchronized void gone(long bytes) {
-    waiting -= bytes;
+  /** The share of one lane. It keeps the observed sizes when the lane gets another channel. */
+  final class Lane {
+    private volatile long largest = SMALLEST;
+    private long waiting;
+    private @Nullable Runnable stop;
+
+    /** The most unsettled messages. */
+    int most() {
+      return (int) Math.max(1, Math.min(most, share / largest));
+    }
+
+    /** The largest prefetch while the handlers have enough work, and that of a fixed one. */
+    int usual() {
+      return Math.min(usual, most());
+    }
+
+    /** The first prefetch of a lane that can change it. */
+    int first() {
+      return Math.min(usual(), Math.max(2, FIRST / lanes.size()));
+    }
+
+    /**
+     * The most redeliveries to collect, since only all of them together can be sorted. A member
+     * that changes its prefetch holds up to twice the limit, and may return that many.
+     */
+    int mostCollected() {
+      return PrefetchLimit.this.waiting < MOST_BYTES / 2 ? 2 * most() : most();
+    }
+
+    /** The lane may receive several messages, so it would hold less after this is run. */
+    void stoppedBy(Runnable action) {
+      synchronized (PrefetchLimit.this) {
+        stop = action;
+      }
+    }
+
+    /**
+     * Adds a message that waits for a poll.
+     *
+     * @return what the caller must run to stop a lane, this or another, whose messages are larger
+     *     than expected; null while all waiting ones are within the limit
+     */
+    @Nullable Runnable arrived(int bytes) {
+      synchronized (PrefetchLimit.this) {
+        add(bytes);
+        largest = Math.max(Math.max(SMALLEST, bytes), largest - largest / 64);
+        return PrefetchLimit.this.waiting > MOST_BYTES ? furthestAbove() : null;
+      }
+    }
+
+    /** This many bytes were polled. */
+    void taken(long bytes) {
+      synchronized (PrefetchLimit.this) {
+        add(-bytes);
+      }
+    }
+
+    /** Its channel has ended, with all waiting messages. */
+    void ended() {
+      synchronized (PrefetchLimit.this) {
+        add(-waiting);
+        stop = null;
+      }
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // written with the lock held
+    private void add(long bytes) {
+      waiting += bytes;
+      PrefetchLimit.this.waiting += bytes;
+    }
   }
 }

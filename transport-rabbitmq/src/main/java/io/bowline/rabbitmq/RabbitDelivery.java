@@ -17,6 +17,7 @@ final class RabbitDelivery implements Delivery {
   private final Content content;
   private final int returns;
   private final int attempt;
+  private final int size;
   private boolean settled;
 
   /** The parts of a message that are the same in each delivery. */
@@ -27,7 +28,17 @@ final class RabbitDelivery implements Delivery {
       Map<String, String> headers,
       byte[] body,
       @Nullable String messageId,
-      Supplier<RawMessage> raw) {}
+      Supplier<RawMessage> raw) {
+
+    /** Key and headers count twice: they are kept as text, and as they arrived. */
+    private int size() {
+      long text = key == null ? 0 : key.length();
+      for (Map.Entry<String, String> header : headers.entrySet()) {
+        text += header.getKey().length() + header.getValue().length();
+      }
+      return (int) Math.min(Integer.MAX_VALUE, body.length + 2 * text);
+    }
+  }
 
   /**
    * @param returns how often the message was returned to its queue, as far as the broker counts
@@ -42,6 +53,7 @@ final class RabbitDelivery implements Delivery {
     this.tag = tag;
     this.content = content;
     this.attempt = attempt;
+    this.size = content.size();
   }
 
   /** The next delivery of the same message. */
@@ -106,6 +118,11 @@ final class RabbitDelivery implements Delivery {
   @Override
   public byte[] body() {
     return content.body;
+  }
+
+  @Override
+  public int size() {
+    return size;
   }
 
   @Override

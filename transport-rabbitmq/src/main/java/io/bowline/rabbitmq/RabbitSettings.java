@@ -24,6 +24,9 @@ final class RabbitSettings {
   /** RabbitMQ refuses a larger prefetch on quorum queues. */
   static final int MAX_PREFETCH = 2000;
 
+  /** Enough for any rate; more would only wait longer if the handlers become slow. */
+  private static final int USUAL_PREFETCH = 1000;
+
   /** The scheme of addresses with TLS. */
   static final String TLS_SCHEME = "amqps";
 
@@ -187,6 +190,11 @@ final class RabbitSettings {
   /** The most unsettled messages of one lane. */
   int prefetch() {
     return number("prefetch", MAX_PREFETCH, 1, MAX_PREFETCH);
+  }
+
+  /** The same while the handlers have enough work, and for a prefetch that cannot change. */
+  int usualPrefetch() {
+    return number("prefetch", USUAL_PREFETCH, 1, MAX_PREFETCH);
   }
 
   /** Limited by the connect timeout, which also limits leaving a group. */

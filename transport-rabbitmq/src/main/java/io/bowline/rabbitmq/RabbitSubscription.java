@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,11 +40,7 @@ final class RabbitSubscription implements Subscription {
   /** The same while a lane waits for deliveries that are on their way. */
   private static final Duration SHORT_INTERVAL = Duration.ofMillis(5);
 
-  private static final Duration RETRY = Duration.ofMillis(250);
   private static final long WIDEN_NANOS = Duration.ofMinutes(1).toNanos();
-
-  /** Limits the back-off to 32 s. */
-  private static final int MOST_FAILURES = 7;
 
   private final SupervisedConnection consuming;
   private final GroupQueues.Membership membership;
@@ -68,8 +65,10 @@ final class RabbitSubscription implements Subscription {
   private IntPredicate leaving = lane -> true;
 
   private long widenedAt;
-  private long nextTry;
-  private int failures;
+
+  /** The lane that is asked first: the one after the last that delivered. */
+  private int turn;
+
   private Duration lateness = USUAL_LATENESS;
   private DryRunCheck dryRun = DryRunCheck.PASSED;
   private boolean closed;
@@ -86,9 +85,11 @@ final class RabbitSubscription implements Subscription {
     this.exclusive = target.exclusive();
     this.deliveryLimits = new DeliveryLimits(target, membership.facts(), listener);
     this.deletedQueues = new DeletedQueues(target, listener);
-    this.shares = new LaneShares(target, consuming, signal, deliveryLimits);
+    PrefetchLimit limit =
+        new PrefetchLimit(target.usualPrefetch(), target.mostPrefetch(), target.lanes());
+    this.shares = new LaneShares(target, consuming, signal, limit, deliveryLimits);
     this.members = new GroupMembers(target.members(), consuming, signal);
-    this.attempts = new Attempts(target.lanes() * target.prefetch());
+    this.attempts = new Attempts(limit.total());
   }
 
   /**
@@ -120,11 +121,18 @@ final class RabbitSubscription implements Subscription {
     if (exclusive) {
       members.join(connection);
     }
-    shares.open(connection);
+    if (members.failure() == null) {
+      shares.open(connection);
+    }
   }
 
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
+    return poll(max, lane -> Integer.MAX_VALUE, timeout);
+  }
+
+  @Override
+  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
     if (closed) {
       throw new IllegalStateException(
           "The subscription of " + target.group() + " to " + target.topic() + " is closed");
@@ -141,24 +149,21 @@ final class RabbitSubscription implements Subscription {
     do {
       heard = signal.rings();
       reopen();
-      shares.allChannels(channel -> channel.adapt(idle, wanted));
-      for (RabbitDelivery due : held.take(max, now())) {
-        polled.add(due.again());
-      }
-      collect(max, lane -> true, polled);
+      shares.allChannels(channel -> channel.adapt(idle, wanted, room));
+      collect(max, room, true, polled);
       // An empty poll promises that no acknowledgement waits.
       filling = polled.isEmpty() && shares.anyChannel(ConsumeChannel::isFilling);
     } while (polled.isEmpty()
         && (filling || now() < end)
-        && waited(heard, filling ? SHORT_INTERVAL.toNanos() : untilNext(max, end)));
+        && waited(heard, filling ? SHORT_INTERVAL.toNanos() : untilNext(max, room, end)));
     return polled;
   }
 
   /** Neither a reopened connection nor the end of redeliveries sends a signal. */
-  private long untilNext(int max, long end) {
+  private long untilNext(int max, IntUnaryOperator room, long end) {
     long now = now();
     long atMost = Math.min(end - now, CHECK_INTERVAL.toNanos());
-    return max > 0 ? held.untilNext(now, atMost) : atMost;
+    return max > 0 ? held.untilNext(room, now, atMost) : atMost;
   }
 
   /** Waits for an event; false if interrupted. */
@@ -170,6 +175,34 @@ final class RabbitSubscription implements Subscription {
       Thread.currentThread().interrupt();
       return false;
     }
+  }
+
+  @Override
+  public int pausableLanes() {
+    return target.lanes();
+  }
+
+  @Override
+  public Optional<String> limitReached(int lane) {
+    ConsumeChannel channel = shares.of(lane).channel();
+    return channel == null ? Optional.empty() : channel.limitReached(lane);
+  }
+
+  @Override
+  public Optional<String> readFailure() {
+    if (!consuming.isOpen()) {
+      return Optional.of(
+          "no lane can be consumed"
+              + consuming.trouble().text()
+              + "; check that RabbitMQ runs, can be reached and accepts the login");
+    }
+    String refused = shares.areWaiting() ? members.failure() : null;
+    return Optional.ofNullable(refused)
+        .map(seen -> "the queues of the group cannot be consumed: " + seen)
+        .or(shares::failure)
+        .map(
+            seen ->
+                seen + "; check that they exist and have a leader (rabbitmq-queues quorum_status)");
   }
 
   @Override
@@ -194,7 +227,7 @@ final class RabbitSubscription implements Subscription {
       if (!shares.allChannels(ConsumeChannel::collect)) {
         return polled;
       }
-      collect(max, leaving, polled);
+      collect(max, lane -> leaving.test(lane) ? max : 0, false, polled);
     } while (polled.isEmpty()
         && max > 0
         && shares.anyChannel(channel -> channel.expectsMore(leaving))
@@ -202,12 +235,34 @@ final class RabbitSubscription implements Subscription {
     return polled;
   }
 
-  private void collect(int max, IntPredicate lanes, List<Delivery> polled) {
+  /**
+   * Fills an empty list from the lanes in turn.
+   *
+   * @param released whether released messages are delivered again if they are due
+   */
+  private void collect(int max, IntUnaryOperator room, boolean released, List<Delivery> polled) {
     Set<Integer> ours = new TreeSet<>();
-    for (RabbitDelivery fresh : shares.take(max - polled.size(), lanes)) {
-      polled.add(attempts.counted(fresh));
-      if (shares.of(fresh.lane()).assign(fresh.lane())) {
-        ours.add(fresh.lane());
+    List<RabbitDelivery> fresh = new ArrayList<>();
+    long now = now();
+    int first = turn;
+    for (int i = 0; i < target.lanes() && polled.size() < max; i++) {
+      int lane = (first + i) % target.lanes();
+      int wanted = Math.min(max - polled.size(), room.applyAsInt(lane));
+      ConsumeChannel channel = shares.of(lane).channel();
+      if (wanted <= 0 || channel == null) {
+        continue;
+      }
+      List<RabbitDelivery> due = released ? held.take(lane, wanted, now) : List.of();
+      fresh.clear();
+      channel.take(lane, wanted - due.size(), fresh);
+      if (due.isEmpty() && fresh.isEmpty()) {
+        continue;
+      }
+      due.forEach(delivery -> polled.add(delivery.again()));
+      fresh.forEach(delivery -> polled.add(attempts.counted(delivery)));
+      turn = (lane + 1) % target.lanes();
+      if (shares.of(lane).assign(lane)) {
+        ours.add(lane);
       }
     }
     if (!ours.isEmpty()) {
@@ -218,7 +273,7 @@ final class RabbitSubscription implements Subscription {
   /** Reopens ended channels, if that is possible now; others continue meanwhile. */
   private void reopen() {
     dropEnded();
-    if (!isWaiting() || now() < nextTry) {
+    if (!isWaiting()) {
       return;
     }
     Optional<Connection> connection = consuming.awaitOpen(Duration.ZERO);
@@ -227,12 +282,10 @@ final class RabbitSubscription implements Subscription {
     }
     try {
       openAll(connection.get());
-      failures = 0;
-      deletedQueues.consumedAgain();
+      if (shares.failure().isEmpty()) {
+        deletedQueues.consumedAgain();
+      }
     } catch (IOException | ShutdownSignalException e) {
-      // An attempt may wait for an answer, during which the other lanes are not polled.
-      failures = Math.min(failures + 1, MOST_FAILURES);
-      nextTry = now() + (RETRY.toNanos() << failures);
       renewQueues(e);
     }
   }

@@ -24,11 +24,6 @@ import org.slf4j.LoggerFactory;
 final class RabbitTransport implements Transport {
   private static final Logger log = LoggerFactory.getLogger(RabbitTransport.class);
 
-  /**
-   * The limit for all lanes of a subscription together, so that many lanes do not fill the memory.
-   */
-  private static final int MOST_PREFETCHED = 20_000;
-
   private final RabbitSettings settings;
   private final RabbitConnections connections;
   private final RabbitTopics topics;
@@ -86,8 +81,8 @@ final class RabbitTransport implements Transport {
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
     Topic topic = topics.findAnew(spec.topic());
-    int share = Math.max(1, MOST_PREFETCHED / topic.lanes());
-    int prefetch = Math.min(Math.min(settings.prefetch(), spec.maxUnsettled()), share);
+    int usual = Math.min(settings.usualPrefetch(), spec.maxUnsettled());
+    int most = Math.min(settings.prefetch(), spec.maxUnsettled());
     List<QueueKind> queues = groups.ensure(spec.topic(), spec.group(), topic);
     Connection connection = connections.consuming().await(settings.connectTimeout());
     RabbitSubscription subscription =
@@ -97,7 +92,7 @@ final class RabbitTransport implements Transport {
                 () -> groups.missing(spec.topic(), spec.group(), topic.lanes()),
                 () -> renew(spec, topic.lanes()),
                 () -> audit.queues(spec.topic())),
-            new ConsumeTarget(spec.topic(), spec.group(), queues, prefetch),
+            new ConsumeTarget(spec.topic(), spec.group(), queues, usual, most),
             lanes);
     subscription.open(connection);
     return subscription;

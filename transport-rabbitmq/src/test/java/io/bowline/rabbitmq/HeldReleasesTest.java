@@ -13,11 +13,18 @@ final class HeldReleasesTest {
   @Test
   void nothingComesBeforeItsTime() {
     held.hold(Deliveries.of(new Sample(1, "a", 1)), 100);
-    assertEquals(List.of(), tags(held.take(10, 99)));
-    assertEquals(1, held.untilNext(99, 50));
-    assertEquals(20, held.untilNext(50, 20));
-    assertEquals(List.of(1L), tags(held.take(10, 100)));
-    assertEquals(30, held.untilNext(100, 30));
+    assertEquals(List.of(), tags(held.take(0, 10, 99)));
+    assertEquals(1, held.untilNext(lane -> 1, 99, 50));
+    assertEquals(20, held.untilNext(lane -> 1, 50, 20));
+    assertEquals(List.of(1L), tags(held.take(0, 10, 100)));
+    assertEquals(30, held.untilNext(lane -> 1, 100, 30));
+  }
+
+  @Test
+  void aLaneWithoutRoomEndsNoWait() {
+    held.hold(Deliveries.of(new Sample(1, "a", 1)), 100);
+    assertEquals(50, held.untilNext(lane -> 0, 200, 50));
+    assertEquals(List.of(), tags(held.take(1, 10, 200)));
   }
 
   @Test
@@ -25,8 +32,8 @@ final class HeldReleasesTest {
     for (long tag : new long[] {3, 1, 2}) {
       held.hold(Deliveries.of(new Sample(tag, "m" + tag, 1)), 5);
     }
-    assertEquals(List.of(1L, 2L), tags(held.take(2, 5)));
-    assertEquals(List.of(3L), tags(held.take(2, 5)));
+    assertEquals(List.of(1L, 2L), tags(held.take(0, 2, 5)));
+    assertEquals(List.of(3L), tags(held.take(0, 2, 5)));
   }
 
   @Test

@@ -2,40 +2,75 @@
 package io.bowline.rabbitmq;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 
+import io.bowline.rabbitmq.PrefetchLimit.Lane;
 import org.junit.jupiter.api.Test;
 
 final class PrefetchLimitTest {
   private static final int MIB = 1 << 20;
 
-  private final PrefetchLimit limit = new PrefetchLimit(2_000, 2);
+  private final PrefetchLimit limit = new PrefetchLimit(1_000, 2_000, 2);
+  private final Lane large = limit.lane(0);
+  private final Lane small = limit.lane(1);
+  private final Runnable stopLarge = large::ended;
 
   @Test
-  void theNumberFollowsTheSizes() {
-    assertEquals(2_000, limit.perLane());
-    assertTrue(limit.arrived(4 * MIB));
-    assertEquals(4, limit.perLane());
+  void theNumberFollowsTheSizesOfItsOwnLane() {
+    assertEquals(2_000, large.most());
+    large.arrived(4 * MIB);
+    assertEquals(4, large.most());
+    assertEquals(4, large.usual());
+    assertEquals(2_000, small.most());
+    assertEquals(1_000, small.usual());
     for (int i = 0; i < 2_000; i++) {
-      limit.arrived(10);
+      large.arrived(10);
     }
-    assertEquals(2_000, limit.perLane());
+    assertEquals(2_000, large.most());
   }
 
   @Test
   void whatWaitsIsBounded() {
+    large.stoppedBy(stopLarge);
     for (int i = 0; i < 8; i++) {
-      assertTrue(limit.arrived(4 * MIB));
+      assertNull(large.arrived(4 * MIB));
     }
-    assertFalse(limit.arrived(4 * MIB));
-    limit.gone(8L * MIB);
-    assertTrue(limit.arrived(4 * MIB));
+    assertSame(stopLarge, large.arrived(4 * MIB));
+    large.taken(8L * MIB);
+    assertNull(large.arrived(4 * MIB));
   }
 
   @Test
-  void oneMessageForEachLaneIsAskedForHoweverLarge() {
-    limit.arrived(100 * MIB);
-    assertEquals(1, limit.perLane());
+  void theLaneAboveItsShareIsStoppedWhenAnotherReachesTheBound() {
+    large.stoppedBy(stopLarge);
+    small.stoppedBy(() -> {});
+    large.arrived(32 * MIB);
+    assertSame(stopLarge, small.arrived(10));
+    large.ended();
+    assertNull(small.arrived(10));
+  }
+
+  @Test
+  void oneMessageForEachLaneIsAskedForHoweverLargeAndStopsNoOtherLane() {
+    small.stoppedBy(() -> {});
+    assertNull(large.arrived(100 * MIB));
+    assertEquals(1, large.most());
+    assertNull(small.arrived(10));
+  }
+
+  @Test
+  void manyLanesWithTinyMessagesAreBoundedTogether() {
+    Lane lane = new PrefetchLimit(1_000, 2_000, 1_024).lane(0);
+    lane.arrived(0);
+    assertEquals(19, lane.usual());
+    assertEquals(32, lane.most());
+  }
+
+  @Test
+  void moreRedeliveriesAreCollectedWhileThereIsMemory() {
+    assertEquals(4_000, small.mostCollected());
+    large.arrived(16 * MIB);
+    assertEquals(2_000, small.mostCollected());
   }
 }

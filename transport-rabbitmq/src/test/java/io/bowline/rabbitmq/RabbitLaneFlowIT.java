@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.rabbitmq.RabbitScene.Diary;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.BrokerServer.Proxied;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.Transport;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+
+/** Each lane has a prefetch of its own, and what stops one lane stops no other. */
+final class RabbitLaneFlowIT {
+  private static final Duration WAIT = Duration.ofMillis(50);
+  private static final int MAX_UNSETTLED = 32_000;
+
+  private final RabbitScene scene = new RabbitScene();
+  private final Diary diary = new Diary();
+
+  @AfterEach
+  void close() {
+    scene.server().proxied().ifPresent(way -> way.proxy().forward());
+    scene.close();
+  }
+
+  @Test
+  void aLaneWithoutRoomKeepsItsBacklogInTheBrokerAndResumesInOrder() {
+    scene.ensure(2);
+    send(0, 100, 10);
+    send(1, 100, 10);
+    try (Subscription member = subscribe(scene.transport())) {
+      assertEquals(2, member.pausableLanes());
+      List<Delivery> first = take(member, 8, lane -> lane == 0 ? 3 : 0);
+      assertTrue(member.release(first.get(7), Duration.ZERO));
+      assertEquals(ids(1, 0, 100), ids(take(member, 100, lane -> lane == 0 ? 0 : 7)));
+      assertTrue(ready(0) >= 84, "the paused lane has fetched " + (100 - ready(0)));
+      assertEquals(ids(0, 7, 100), ids(take(member, 93, lane -> 5)));
+    }
+  }
+
+  @Test
+  void lanesWithMessagesTakeTurns() {
+    scene.ensure(8);
+    send(0, 2, 10);
+    send(1, 2, 10);
+    try (Subscription member = subscribe(scene.transport())) {
+      // Released messages are certain to be there when the polls start.
+      take(member, 4, lane -> 2).forEach(delivery -> member.release(delivery, Duration.ZERO));
+      List<Integer> lanes =
+          IntStream.range(0, 4).mapToObj(poll -> RabbitScene.next(member).lane()).toList();
+      assertTrue(Set.of(List.of(0, 1, 0, 1), List.of(1, 0, 1, 0)).contains(lanes), "" + lanes);
+    }
+  }
+
+  @Test
+  void largeMessagesOfAPausedLaneNarrowNoOther() {
+    scene.ensure(2);
+    send(0, 3, 4 << 20);
+    try (Subscription member = subscribe(scene.transport())) {
+      assertTrue(take(member, 1, lane -> 1).get(0).size() > 4 << 20);
+      send(1, 300, 10);
+      for (int held = 0; held < 300; held++) {
+        assertEquals(Optional.empty(), member.limitReached(1));
+        take(member, 1, lane -> lane == 0 ? 0 : 1);
+      }
+      assertEquals(Set.of(), diary.lanes("lost"));
+    }
+  }
+
+  @Test
+  void aLaneReportsItsLargestPrefetchUntilAMessageIsAccepted() {
+    scene.ensure(1);
+    send(0, 2_010, 10);
+    try (Subscription member = subscribe(scene.transport())) {
+      int most = isRabbitMq3() ? 1_000 : 2_000;
+      List<Delivery> held = take(member, 500, lane -> 500);
+      assertEquals(Optional.empty(), member.limitReached(0));
+      held.addAll(take(member, most - 500, lane -> 500));
+      assertEquals(
+          Optional.of("its prefetch of " + most / 1_000 + ",000 messages is used up"),
+          member.limitReached(0));
+      assertTrue(member.accept(held.get(most - 1)));
+      assertEquals(Optional.empty(), member.limitReached(0));
+    }
+  }
+
+  @Test
+  void aPrefetchThatCannotChangeDoesNotFollowTheConsumersLimit() throws IOException {
+    scene
+        .plain()
+        .queueDeclare(queue(0), true, false, false, Map.of("x-single-active-consumer", true));
+    scene.ensure(1);
+    Subscription earlier = subscribe(scene.transport());
+    try (Subscription member = subscribe(scene.transport())) {
+      earlier.close();
+      send(0, 1_010, 10);
+      take(member, 1_000, lane -> 500);
+      assertEquals(
+          Optional.of("its fixed prefetch of 1,000 messages is used up"), member.limitReached(0));
+    }
+  }
+
+  @Test
+  void aLostConnectionIsAReadFailureUntilItIsBack() {
+    Assumptions.assumeTrue(scene.server().proxied().isPresent(), "needs a proxy");
+    Proxied way = scene.server().proxied().orElseThrow();
+    scene.ensure(1);
+    try (Subscription member = subscribe(scene.open(Patience.config(way.address())))) {
+      assertEquals(Optional.empty(), member.readFailure());
+      way.proxy().refuseConnections();
+      way.proxy().cutAll();
+      awaitFailure(member, "without a connection");
+      way.proxy().forward();
+      awaitFailure(member, "none");
+    }
+  }
+
+  @Test
+  void aQueueThatCannotBeConsumedIsAReadFailureOfItsLaneOnly() throws IOException {
+    scene.ensure(2);
+    try (Subscription member = subscribe(scene.transport())) {
+      // Another connection's exclusive queue takes the name.
+      scene.plain().queueDelete(queue(1));
+      scene.plain().queueDeclare(queue(1), false, true, false, Map.of());
+      awaitFailure(member, "lanes [1] cannot be consumed: 405");
+      send(0, 1, 10);
+      assertEquals(ids(0, 0, 1), ids(take(member, 1, lane -> 1)));
+      scene.plain().queueDelete(queue(1));
+      awaitFailure(member, "none");
+    }
+  }
+
+  private static void awaitFailure(Subscription member, String part) {
+    Patience.until(
+        "the read failure is: " + part,
+        () -> member.poll(0, WAIT).isEmpty() && member.readFailure().orElse("none").contains(part),
+        member::readFailure);
+  }
+
+  private boolean isRabbitMq3() {
+    return ConsumeChannel.server(scene.plain().getConnection()).major() < 4;
+  }
+
+  private Subscription subscribe(Transport transport) {
+    return transport.subscribe(new SubscriptionSpec(scene.topic(), "g", MAX_UNSETTLED), diary);
+  }
+
+  /** Settles nothing, and checks the room at each poll. */
+  private static List<Delivery> take(Subscription member, int count, IntUnaryOperator room) {
+    List<Delivery> taken = new ArrayList<>();
+    while (taken.size() < count) {
+      List<Delivery> polled = new ArrayList<>();
+      Patience.until(
+          "more arrive",
+          () -> polled.addAll(member.poll(count - taken.size(), room, WAIT)),
+          taken::size);
+      for (Delivery delivery : polled) {
+        long ofLane = polled.stream().filter(other -> other.lane() == delivery.lane()).count();
+        assertTrue(ofLane <= room.applyAsInt(delivery.lane()), "beyond the room: " + delivery);
+      }
+      taken.addAll(polled);
+    }
+    return taken;
+  }
+
+  private void send(int lane, int count, int bytes) {
+    ids(lane, 0, count).stream()
+        .map(id -> new Outgoing(id, scene.topic(), lane, "k", Map.of(), new byte[bytes]))
+        .map(scene.transport()::send)
+        .toList()
+        .forEach(CompletableFuture::join);
+  }
+
+  private static List<String> ids(int lane, int from, int to) {
+    return IntStream.range(from, to).mapToObj(i -> lane + "-" + i).toList();
+  }
+
+  private static List<String> ids(List<Delivery> deliveries) {
+    return deliveries.stream().map(Delivery::nativeId).toList();
+  }
+
+  private String queue(int lane) {
+    return RabbitNames.queue(scene.topic(), "g", lane);
+  }
+
+  private long ready(int lane) {
+    try {
+      return scene.plain().messageCount(queue(lane));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
