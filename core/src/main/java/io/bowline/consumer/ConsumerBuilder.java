@@ -39,9 +39,9 @@ public final class ConsumerBuilder {
   public static final int DEFAULT_CONCURRENCY = 16;
 
   /** The default {@link #maxInMemory} in messages. */
-  public static final int DEFAULT_MAX_MESSAGES = 1_000;
+  public static final int DEFAULT_MAX_MESSAGES = 32_000;
 
-  /** The default {@link #maxInMemory} in bytes of bodies: 64 MiB. */
+  /** The default {@link #maxInMemory} in bytes: 64 MiB. */
   public static final long DEFAULT_MAX_BYTES = 64L << 20;
 
   /** The default {@link #leaveWithin}: 10 s. */
@@ -129,9 +129,12 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * The most that is held in memory: messages (1,000 by default) and bytes of their bodies (64 MiB
-   * by default). At the limit the consumer stops polling. One poll may exceed the bytes, by a body
-   * that is larger than all recent ones.
+   * The most that is held in memory: messages (32,000 by default) and bytes of their bodies, keys
+   * and headers (64 MiB by default). The consumer reads about 1,000 messages ahead, and more only
+   * while handlers lack work, as behind a run of one key or a failing key. Each lane has a share,
+   * and is paused alone when that is used up: half of an equal share is reserved for it, and it may
+   * borrow up to a quarter of the whole. One poll may exceed the bytes, by messages that are larger
+   * than all recent ones of their lane.
    */
   public ConsumerBuilder maxInMemory(int messages, long bytes) {
     int most = Bounds.positive("bound of messages", messages);
@@ -327,9 +330,10 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * How long a call of the handler, a poll, or a period without any acknowledgement may last before
-   * {@link ReliableConsumer#health} reports STUCK, 5 min by default. Nothing is interrupted. With a
-   * {@link #rateLimit} it is at least the time of two calls.
+   * How long a call of the handler or a poll may last before {@link ReliableConsumer#health}
+   * reports STUCK, 5 min by default. Nothing is interrupted. Messages that stand still make it
+   * DEGRADED earlier: after 30 s, or a tenth of this time if that is longer. With a {@link
+   * #rateLimit} it is at least the time of two calls.
    *
    * @throws IllegalArgumentException unless it is above 0
    */

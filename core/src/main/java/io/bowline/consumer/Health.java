@@ -4,8 +4,8 @@ package io.bowline.consumer;
 import java.util.List;
 
 /**
- * The health of a consumer at one moment, with reasons for people; they contain no bodies, keys or
- * secrets.
+ * The health of a consumer at one moment, with reasons for people; they contain no bodies or
+ * secrets, and no key except one that makes its lane wait.
  *
  * @param status the worst of what was found
  * @param reasons what was found, the worst first; empty if UP
@@ -16,9 +16,9 @@ public record Health(Status status, List<String> reasons) {
   public enum Status {
     /** It works, or waits for messages. */
     UP,
-    /** It works with limitations, or is paused: see the reasons. */
+    /** Some or all messages wait, and a restart would not help: see the reasons. */
     DEGRADED,
-    /** It makes no progress, on one message or on all, and will probably not recover by itself. */
+    /** A handler, the client or the consumer itself does not continue, and a restart may help. */
     STUCK,
     /** It was closed. */
     CLOSED

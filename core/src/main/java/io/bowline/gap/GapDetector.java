@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -173,7 +174,12 @@ public final class GapDetector {
    * the broker had until now has arrived.
    */
   public List<Silence> silent(long now) {
-    return watermarkDeadlines.due(now, this::name);
+    return silent(now, lane -> true);
+  }
+
+  /** The same, if only these lanes were read to their ends. */
+  public List<Silence> silent(long now, IntPredicate lanes) {
+    return watermarkDeadlines.due(now, lanes, this::name);
   }
 
   private Gap.Chain name(LaneTrack chain) {

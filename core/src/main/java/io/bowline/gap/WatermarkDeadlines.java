@@ -10,6 +10,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /**
@@ -31,15 +32,15 @@ final class WatermarkDeadlines {
     }
   }
 
-  /** Returns the chains that are overdue. */
-  List<Silence> due(long now, Function<LaneTrack, Chain> name) {
+  /** Returns the chains of these lanes that are overdue. */
+  List<Silence> due(long now, IntPredicate lanes, Function<LaneTrack, Chain> name) {
     List<Silence> due = new ArrayList<>();
     Iterator<Map.Entry<LaneTrack, Long>> all = expectedWithin.entrySet().iterator();
     while (all.hasNext()) {
       Map.Entry<LaneTrack, Long> one = all.next();
       LaneTrack chain = one.getKey();
       long within = one.getValue();
-      if ((now - chain.lastSeen) / PATIENCE >= within) {
+      if ((now - chain.lastSeen) / PATIENCE >= within && lanes.test(chain.lane)) {
         Instant heard = Instant.ofEpochMilli(chain.lastSeen);
         due.add(new Silence(name.apply(chain), heard, Duration.ofMillis(within)));
         all.remove();

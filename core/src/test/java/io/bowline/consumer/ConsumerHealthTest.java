@@ -73,8 +73,8 @@ class ConsumerHealthTest {
     scene.builder.retry(Retry.attempts(1).backoff(Duration.ofDays(1), Duration.ofDays(1)));
     ScriptedSubscription member = scene.start();
     member.deliver("k", "a");
-    awaitHealth(Status.STUCK, "none of the 1 messages in memory was acknowledged");
-    awaitHealth(Status.STUCK, "has been failing for");
+    awaitHealth(Status.DEGRADED, "none of the 1 messages in memory was acknowledged");
+    awaitHealth(Status.DEGRADED, "has been failing for");
   }
 
   @Test

@@ -57,7 +57,7 @@ final class TurnsWorld {
   private @Nullable Member holder;
 
   private final class Member {
-    final HeldMessages held = new HeldMessages(1_000, 1L << 20);
+    final HeldMessages held = new HeldMessages();
     final GapStoreClaims claims = new GapStoreClaims(store, "orders", "billing", clock);
     final GapDetector detector = new GapDetector("orders", "billing", GRACE);
     final RotatingLanes turns = new RotatingLanes(new InTurns(), detector, claims, held);

@@ -5,14 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +34,10 @@ public final class ScriptedSubscription implements Subscription {
   private volatile Predicate<Delivery> ours = delivery -> true;
   private volatile boolean closed;
 
+  private final List<Delivery> fetched = new ArrayList<>();
+  private final Map<Integer, String> limits = new ConcurrentHashMap<>();
+  private volatile int pausable;
+  private volatile @Nullable String readFailure;
   private volatile boolean inTurns;
   private volatile boolean compacts;
   private volatile Runnable closing = () -> {};
@@ -101,6 +109,23 @@ public final class ScriptedSubscription implements Subscription {
     this.inTurns = sharing.inTurns;
     this.listener = listener;
     orders.add(() -> listener.assigned(Set.of(0, 1)));
+  }
+
+  /** One that is never polled. */
+  public static ScriptedSubscription unused() {
+    LaneListener deaf =
+        new LaneListener() {
+          @Override
+          public void assigned(Set<Integer> lanes) {}
+
+          @Override
+          public void revoking(Set<Integer> lanes) {}
+
+          @Override
+          public void lost(Set<Integer> lanes) {}
+        };
+    SubscriptionSpec spec = new SubscriptionSpec("orders", "billing", 1);
+    return new ScriptedSubscription(spec, deaf, new Sharing(true, false, USUAL_LATENESS));
   }
 
   /** What it was asked for. */
@@ -199,6 +224,57 @@ public final class ScriptedSubscription implements Subscription {
     }
     handedOut.addAndGet(taken.size());
     return taken;
+  }
+
+  /** From now on it keeps the limit of each of this many lanes. */
+  public void pausesLanes(int lanes) {
+    pausable = lanes;
+  }
+
+  @Override
+  public int pausableLanes() {
+    return pausable;
+  }
+
+  @Override
+  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
+    if (pausable == 0) {
+      return poll(max, timeout);
+    }
+    poll(0, Duration.ZERO);
+    ready.drainTo(fetched);
+    List<Delivery> taken = new ArrayList<>();
+    Map<Integer, Integer> counts = new HashMap<>();
+    fetched.removeIf(
+        next ->
+            taken.size() < max
+                && counts.merge(next.lane(), 1, Integer::sum) <= room.applyAsInt(next.lane())
+                && taken.add(next));
+    if (taken.isEmpty() && max > 0) {
+      waitForOne(timeout, fetched);
+    }
+    handedOut.addAndGet(taken.size());
+    return taken;
+  }
+
+  /** Says from now on that this lane has reached a limit. */
+  public void limit(int lane, String limit) {
+    limits.put(lane, limit);
+  }
+
+  @Override
+  public Optional<String> limitReached(int lane) {
+    return Optional.ofNullable(limits.get(lane));
+  }
+
+  /** Says from now on why it cannot read; null if it can. */
+  public void readFailure(@Nullable String why) {
+    readFailure = why;
+  }
+
+  @Override
+  public Optional<String> readFailure() {
+    return Optional.ofNullable(readFailure);
   }
 
   private void waitForOne(Duration timeout, List<Delivery> taken) {

@@ -133,8 +133,9 @@ public final class ConsumerAssembly {
 
   private HealthMonitor monitor(SteadyClock clock, Gate gate) {
     long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.perSecond())));
-    long stuck = Math.max(SteadyClock.nanos(settings.stuckAfter()), slowest);
-    return new HealthMonitor(who(), stuck, clock::nanos, gate, this::lostConnections);
+    long stuck = SteadyClock.nanos(settings.stuckAfter());
+    return new HealthMonitor(
+        who(), stuck, slowest, settings.concurrency(), clock::nanos, gate, this::lostConnections);
   }
 
   private List<String> lostConnections() {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param concurrency the most messages at work at once
  * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
- * @param maxBytes the most bytes of bodies in memory
+ * @param maxBytes the most bytes of messages in memory
  * @param leaveWithin how long a revoked lane waits for its running handlers
  * @param failures which failures are retried
  * @param deadLetterTopic null for none

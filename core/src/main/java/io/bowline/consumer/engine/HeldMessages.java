@@ -6,23 +6,16 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/**
- * The messages that a consumer holds in memory, by lane, and how many more it may request. Confined
- * to the polling thread.
- */
+/** The messages that a consumer holds in memory, by lane. Confined to the polling thread. */
 public final class HeldMessages {
-  /** The most messages of one poll. */
-  private static final int MAX_POLL = 500;
-
-  /** The assumed size of a body before any has arrived: 1 MiB. */
+  /** The assumed size of a message before any has arrived: 1 MiB. */
   private static final int FIRST_GUESS = 1 << 20;
 
   /** The most messages that are kept for {@link #takeLeft}. */
   private static final int MOST_LEFT = 1_000;
 
-  private final int maxMessages;
-  private final long maxBytes;
   private final EarlierDeliveries earlier;
   private final Map<Integer, LaneMessages> lanes = new HashMap<>();
   private final List<InFlightMessage> left = new ArrayList<>();
@@ -30,14 +23,17 @@ public final class HeldMessages {
   private long bytes;
   private int largest = FIRST_GUESS;
 
-  public HeldMessages(int maxMessages, long maxBytes) {
-    this(maxMessages, maxBytes, new EarlierDeliveries());
+  public HeldMessages() {
+    this(new EarlierDeliveries());
   }
 
-  public HeldMessages(int maxMessages, long maxBytes, EarlierDeliveries earlier) {
-    this.maxMessages = maxMessages;
-    this.maxBytes = maxBytes;
+  HeldMessages(EarlierDeliveries earlier) {
     this.earlier = earlier;
+  }
+
+  /** A lane; null if nothing has arrived by it during this assignment. */
+  @Nullable LaneMessages find(int lane) {
+    return lanes.get(lane);
   }
 
   public LaneMessages lane(int lane) {
@@ -96,8 +92,10 @@ public final class HeldMessages {
   }
 
   public void arrived(InFlightMessage inFlight) {
-    int size = inFlight.delivery.body().length;
-    largest = Math.max(size, largest - largest / 64);
+    int size = Math.max(0, inFlight.delivery.size());
+    inFlight.size = size;
+    largest = largest(largest, size);
+    inFlight.lane.largest = largest(inFlight.lane.largest, size);
     inFlight.lane.add(inFlight);
     inFlight.lane.messages++;
     inFlight.lane.bytes += size;
@@ -105,9 +103,14 @@ public final class HeldMessages {
     bytes += size;
   }
 
+  /** A large message is forgotten within some hundred smaller ones. */
+  private static int largest(int before, int size) {
+    return Math.max(Math.max(1, size), before - before / 64);
+  }
+
   public void settled(InFlightMessage inFlight) {
     if (lanes.get(inFlight.lane.lane) == inFlight.lane) {
-      int size = inFlight.delivery.body().length;
+      int size = inFlight.size;
       inFlight.lane.remove(inFlight);
       inFlight.lane.messages--;
       inFlight.lane.bytes -= size;
@@ -124,31 +127,8 @@ public final class HeldMessages {
     return bytes;
   }
 
-  /**
-   * How many more messages to request. It is 0 until a fair share of the limit is free, so that a
-   * full consumer requests batches, not single messages.
-   */
-  public int room() {
-    return room(fairShare());
-  }
-
-  /** The same, if this many free places are worth a request. */
-  int room(int fewest) {
-    int free = maxMessages - messages;
-    boolean crowded = free < fewest || bytes >= maxBytes;
-    if (crowded && messages > 0) {
-      return 0;
-    }
-    long byBytes = Math.max(1, (maxBytes - bytes) / Math.max(1, largest));
-    return (int) Math.min(Math.min(free, MAX_POLL), byBytes);
-  }
-
-  private int fairShare() {
-    return Math.max(1, maxMessages / 4);
-  }
-
-  /** How many messages must be acknowledged before there is room; at least 1. */
-  int untilRoom() {
-    return Math.max(1, fairShare() - (maxMessages - messages));
+  /** The size of the largest recent message of any lane; a guess at first. */
+  int largest() {
+    return largest;
   }
 }

@@ -60,6 +60,9 @@ public final class InFlightMessage {
    */
   public boolean failedLast;
 
+  /** The class of what the last failed call threw; null if none has failed. */
+  public @Nullable Class<?> lastFailure;
+
   /** Its handler deferred it behind others of its key, and none of them has succeeded since. */
   public boolean outOfTurn;
 
@@ -102,6 +105,9 @@ public final class InFlightMessage {
 
   boolean listed;
 
+  /** Its bytes, as they were counted at its arrival. */
+  int size;
+
   /** Its position among the messages of this assignment. */
   long number;
 
@@ -131,6 +137,11 @@ public final class InFlightMessage {
 
   public int steps() {
     return steps;
+  }
+
+  /** Whether it has failed or was deferred, and is not done: its key waits for it. */
+  public boolean isFailing() {
+    return (calls > 0 || unrecorded > 0 || deadLetterSends > 0) && !done;
   }
 
   /** Whether its handler is running. */

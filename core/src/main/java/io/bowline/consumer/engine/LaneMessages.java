@@ -2,6 +2,8 @@
 package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.handling.KeyQueue;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,27 @@ public final class LaneMessages {
 
   /** Collects messages without a key for a batch; guarded by the scheduler's lock. */
   public @Nullable KeyQueue gathering;
+
+  /** The queues that wait for a handler; guarded by the lock of {@code ReadyKeys}. */
+  public final Deque<KeyQueue> ready = new ArrayDeque<>();
+
+  /** How many these are. */
+  public final AtomicInteger readyKeys = new AtomicInteger();
+
+  /** How many queues wait at the gate. */
+  public final AtomicInteger gatedKeys = new AtomicInteger();
+
+  /** The size of its largest recent message; 0 before the first one. */
+  int largest;
+
+  /** How many more messages it may take; set by {@link LaneRooms}, as are the next two. */
+  int room;
+
+  /** Whether it has no room because its share of the memory is used up. */
+  public boolean full;
+
+  /** Whether it had no room at some time since this was last reset. */
+  boolean wasPaused;
 
   private volatile boolean open = true;
   private final AtomicInteger running = new AtomicInteger();
@@ -103,5 +126,10 @@ public final class LaneMessages {
 
   public int running() {
     return running.get();
+  }
+
+  /** How many of its keys could run now, and wait for a handler or at the gate. */
+  public int waitingKeys() {
+    return readyKeys.get() + gatedKeys.get();
   }
 }

@@ -42,12 +42,6 @@ import org.slf4j.LoggerFactory;
 public final class PollLoop implements LaneAssignments.Settler {
   private static final Logger log = LoggerFactory.getLogger(PollLoop.class);
 
-  /**
-   * How long a consumer at its memory limit waits for handlers before it polls to keep its
-   * membership.
-   */
-  private static final Duration FULL_WAIT = Duration.ofMillis(100);
-
   /** How often a subscription that prefetches learns what the handlers need. */
   private static final Duration DEMAND_INTERVAL = Duration.ofMillis(50);
 
@@ -56,6 +50,7 @@ public final class PollLoop implements LaneAssignments.Settler {
 
   private final ConsumerSettings settings;
   private final HeldMessages held;
+  private final LaneRooms rooms;
   private final EarlierDeliveries earlier;
   private final GapTracker gaps;
   private final LaneAssignments lanes;
@@ -78,7 +73,10 @@ public final class PollLoop implements LaneAssignments.Settler {
   private final OncePerMinute warnings = new OncePerMinute();
   private final RunnableMessages runnable;
   private Instant nextDemand = Instant.MIN;
-  private boolean starved;
+
+  /** Whether handlers are so quick that a paused lane runs dry while a poll waits. */
+  private boolean quick;
+
   private boolean closed;
   private long settled;
 
@@ -105,8 +103,14 @@ public final class PollLoop implements LaneAssignments.Settler {
     this.machine = crew.machine;
     this.clock = machine.clock();
     this.earlier = crew.earlier;
-    this.held =
-        new HeldMessages(settings.subscription().maxUnsettled(), settings.maxBytes(), crew.earlier);
+    this.held = new HeldMessages(crew.earlier);
+    this.rooms =
+        new LaneRooms(
+            held,
+            settings.subscription().maxUnsettled(),
+            settings.maxBytes(),
+            settings.concurrency(),
+            crew.worker.largestBatch());
     this.gaps = new GapTracker(settings, crew, lost, held);
     this.lanes = new LaneAssignments(settings, held, gaps, this);
     this.runnable = new RunnableMessages(settings.concurrency());
@@ -139,30 +143,44 @@ public final class PollLoop implements LaneAssignments.Settler {
   void turn() {
     settle(finished.takeAll());
     int room = room();
-    if (room == 0) {
-      settle(finished.await(machine, held.untilRoom(), FULL_WAIT));
+    boolean allPaused = room == 0 || rooms.areAllPaused(lanes.owned());
+    quick |= rooms.ranDry();
+    boolean awaits = allPaused || (quick && rooms.anyCatchesUp());
+    if (awaits) {
+      awaitRoom(allPaused ? PollWait.FULL : PollWait.CATCH_UP);
       room = room();
     }
     if (subscription.prefetches()) {
       reportDemand();
     }
-    List<Delivery> deliveries = subscription.poll(room, pollWait.next(room, held.messages()));
-    if (room > 0 && deliveries.isEmpty()) {
-      gaps.caughtUp();
+    Duration wait = awaits ? Duration.ZERO : pollWait.next(held.messages());
+    List<Delivery> deliveries = subscription.poll(room, rooms, wait);
+    if (room > 0 && deliveries.isEmpty() && !awaits) {
+      gaps.caughtUp(this::wasRead);
     }
     take(deliveries);
     gaps.report();
-    if (monitor.turned(held, settled)) {
+    if (monitor.turned(held, settled, subscription)) {
       meters.seen(held);
       heldBacklog.update(held, seesGaps ? lanes.owned() : 0, settled);
     }
   }
 
   private int room() {
-    if (gate.isPaused()) {
-      return 0;
-    }
-    return starved ? held.room(1) : held.room();
+    int room = rooms.update(subscription.pausableLanes());
+    return gate.isPaused() ? 0 : room;
+  }
+
+  private void awaitRoom(Duration longest) {
+    int enough = rooms.untilRoom();
+    int before = held.messages();
+    settle(finished.await(machine, enough, longest));
+    quick &= before - held.messages() >= enough;
+  }
+
+  /** Whether whatever the broker had of this lane could arrive. */
+  private boolean wasRead(int lane) {
+    return rooms.takeUnpaused(lane) && subscription.limitReached(lane).isEmpty();
   }
 
   private void reportDemand() {
@@ -171,9 +189,8 @@ public final class PollLoop implements LaneAssignments.Settler {
       return;
     }
     nextDemand = now.plus(DEMAND_INTERVAL);
-    boolean wanted = held.room(1) > 0 && !isHalted();
+    boolean wanted = rooms.left() > 0 && !isHalted();
     Set<Integer> starvedLanes = wanted ? runnable.starved(held.all(), now) : Set.of();
-    starved = !starvedLanes.isEmpty();
     subscription.demand(wanted && running(held.all()) < settings.concurrency(), starvedLanes);
   }
 
@@ -194,7 +211,7 @@ public final class PollLoop implements LaneAssignments.Settler {
     Instant deadline = in(longest.dividedBy(2));
     Instant graceEnds = in(RETRY_GRACE);
     while (!isHalted() && clock.instant().isBefore(deadline)) {
-      int room = held.room(1);
+      int room = rooms.left();
       take(subscription.pollPrefetched(room));
       List<LaneMessages> left =
           held.all().stream().filter(lane -> leaving.test(lane.lane) && lane.messages > 0).toList();
@@ -223,7 +240,7 @@ public final class PollLoop implements LaneAssignments.Settler {
           works.add(arrived(delivery, message));
         }
       }
-      worker.add(works);
+      worker.add(works, held.messages());
     }
   }
 

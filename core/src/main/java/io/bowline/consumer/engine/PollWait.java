@@ -20,6 +20,12 @@ final class PollWait {
   /** This many polls after a delivery are eager: quick handlers have finished by then. */
   static final int EAGER_POLLS = 20;
 
+  /** The longest wait for quick handlers of a paused lane, during which no other lane is polled. */
+  static final Duration CATCH_UP = Duration.ofMillis(5);
+
+  /** The longest wait for handlers while all lanes are paused; a poll keeps the membership. */
+  static final Duration FULL = Duration.ofMillis(100);
+
   private final boolean handsOutAfterSettling;
   private int eager;
 
@@ -35,13 +41,9 @@ final class PollWait {
   /**
    * The wait of the next poll.
    *
-   * @param room how many messages are requested
-   * @param held how many are in memory
+   * @param held how many messages are in memory
    */
-  Duration next(int room, int held) {
-    if (room == 0) {
-      return Duration.ZERO;
-    }
+  Duration next(int held) {
     if (held == 0) {
       return IDLE;
     }

@@ -148,6 +148,7 @@ public final class ReceiveEngine implements ReliableConsumer {
         log.info("Consumer {} of {} joined anew", settings.group(), settings.topic());
         return loop;
       } catch (RuntimeException | Error failure) {
+        crew.monitor().joinFailed();
         log.warn(
             "Joining group {} of {} failed, attempt {}",
             settings.group(),

@@ -30,14 +30,16 @@ final class RunnableMessages {
 
   /** How many messages of a lane will be finished without a retry, if their handlers succeed. */
   static int in(LaneMessages lane) {
-    return in(lane, inFlight -> false);
+    return in(lane, inFlight -> false, Integer.MAX_VALUE);
   }
 
-  private static int in(LaneMessages lane, Predicate<InFlightMessage> hangs) {
+  private static int in(LaneMessages lane, Predicate<InFlightMessage> hangs, int enough) {
     Set<String> blockedKeys = new HashSet<>();
     Set<InFlightMessage> blockedBatches = new HashSet<>();
     int runnable = 0;
-    for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {
+    for (InFlightMessage inFlight = lane.oldest();
+        inFlight != null && runnable < enough;
+        inFlight = inFlight.next) {
       String key = inFlight.delivery.key();
       if (inFlight.failedLast || hangs.test(inFlight)) {
         if (key == null) {
@@ -52,7 +54,7 @@ final class RunnableMessages {
     return runnable;
   }
 
-  /** The lanes that need more messages although none of theirs was finished. */
+  /** The lanes with room that need more messages although none of theirs was finished. */
   Set<Integer> starved(Collection<LaneMessages> lanes, Instant now) {
     Map<InFlightMessage, Instant> before = calls;
     calls = new HashMap<>();
@@ -68,7 +70,10 @@ final class RunnableMessages {
     boolean few = lanes.stream().mapToInt(lane -> lane.messages).sum() < concurrency;
     Set<Integer> starved = new HashSet<>();
     for (LaneMessages lane : lanes) {
-      int runnable = in(lane, hangs);
+      if (lane.room == 0) {
+        continue;
+      }
+      int runnable = in(lane, hangs, concurrency);
       if (few || runnable < Math.min(concurrency, lane.messages - runnable)) {
         starved.add(lane.lane);
       }

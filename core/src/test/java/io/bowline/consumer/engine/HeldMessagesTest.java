@@ -6,9 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Seed;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.ScriptedSubscription.Written;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -16,7 +19,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @ExtendWith(Seed.class)
 class HeldMessagesTest {
-  private static final long PLENTY = 1L << 40;
 
   private static InFlightMessage arrives(HeldMessages held, int lane, int bytes) {
     InFlightMessage inFlight = Arrivals.of(held.lane(lane), "k", bytes);
@@ -25,51 +27,20 @@ class HeldMessagesTest {
   }
 
   @Test
-  void messagesAreBounded() {
-    HeldMessages held = new HeldMessages(10, PLENTY);
-    assertEquals(10, held.room());
-    for (int i = 0; i < 8; i++) {
-      arrives(held, 0, 1);
-    }
-    assertEquals(2, held.room());
-    arrives(held, 0, 1);
-    assertEquals(0, held.room(), "too little to ask for");
-  }
-
-  @Test
-  void oneAtATimeWorks() {
-    HeldMessages held = new HeldMessages(1, 1);
-    assertEquals(1, held.room());
-    InFlightMessage inFlight = arrives(held, 0, 1_000);
-    assertEquals(0, held.room());
+  void keysAndHeadersAreCountedWithTheBody() {
+    HeldMessages held = new HeldMessages();
+    Delivery delivery = new Written(0, "key", Map.of("name", "x".repeat(996)), new byte[10], "0");
+    InFlightMessage inFlight =
+        new InFlightMessage(delivery, held.lane(0), delivery.asReceived(), done -> {});
+    held.arrived(inFlight);
+    assertEquals(1_013, held.bytes());
     held.settled(inFlight);
-    assertEquals(1, held.room());
-  }
-
-  @Test
-  void bytesAreBounded() {
-    HeldMessages held = new HeldMessages(1_000, 8 << 20);
-    assertEquals(8, held.room(), "bodies not yet seen may be large");
-    InFlightMessage inFlight = arrives(held, 0, 8 << 20);
-    assertEquals(0, held.room());
-    held.settled(inFlight);
-    assertEquals(1, held.room());
-  }
-
-  @Test
-  void smallBodiesAreAskedForInLargerRunsByAndBy() {
-    HeldMessages held = new HeldMessages(1_000, 8 << 20);
-    int before = held.room();
-    for (int i = 0; i < 500; i++) {
-      held.settled(arrives(held, 0, 10));
-    }
-    assertTrue(held.room() > 10 * before, before + " then " + held.room());
-    assertTrue(held.room() <= 500);
+    assertEquals(0, held.bytes());
   }
 
   @Test
   void aRemovedLaneCountsNoMoreAndSettlingItsWorkChangesNothing() {
-    HeldMessages held = new HeldMessages(10, PLENTY);
+    HeldMessages held = new HeldMessages();
     InFlightMessage gone = arrives(held, 1, 5);
     InFlightMessage kept = arrives(held, 2, 5);
     List<LaneMessages> removed = held.remove(Set.of(1, 7));
@@ -89,10 +60,10 @@ class HeldMessagesTest {
   void theAccountsNeverDrift() {
     long seed = Seed.value();
     Random random = new Random(seed);
-    HeldMessages held = new HeldMessages(50, 1_000);
+    HeldMessages held = new HeldMessages();
     List<InFlightMessage> open = new ArrayList<>();
     for (int i = 0; i < 20_000; i++) {
-      if (held.room() > 0 && random.nextBoolean()) {
+      if (held.messages() < 50 && random.nextBoolean()) {
         open.add(arrives(held, random.nextInt(4), random.nextInt(60)));
       } else if (random.nextInt(20) == 0) {
         held.remove(new HashSet<>(List.of(random.nextInt(4))));
@@ -103,6 +74,6 @@ class HeldMessagesTest {
     }
     open.forEach(held::settled);
     assertEquals(0, held.messages(), "seed " + seed);
-    assertTrue(held.room() > 0, "seed " + seed);
+    assertEquals(0, held.bytes(), "seed " + seed);
   }
 }

@@ -42,7 +42,7 @@ public final class MessageDiverter {
   public void divert(KeyQueue queue, InFlightMessage inFlight) {
     if (!inFlight.followers.isEmpty()) {
       scheduler.takeApart(queue); // each message is then diverted or handled by itself
-      runNext(queue);
+      steps.schedule(queue);
     } else if (inFlight.begin()) {
       var unused =
           shed.send(inFlight)
@@ -52,7 +52,7 @@ public final class MessageDiverter {
                           () -> steps.take(queue, () -> sent(queue, inFlight, refused))));
     } else {
       scheduler.done(queue);
-      runNext(queue);
+      steps.schedule(queue);
     }
   }
 
@@ -63,13 +63,9 @@ public final class MessageDiverter {
       inFlight.sifted = InFlightMessage.Sifted.KEPT;
       inFlight.end();
     }
-    runNext(queue);
+    steps.schedule(queue);
     if (refused != null) {
       SafeLogging.run(() -> shed.refused(inFlight, refused));
     }
-  }
-
-  private void runNext(KeyQueue queue) {
-    threads.execute(() -> steps.run(queue));
   }
 }

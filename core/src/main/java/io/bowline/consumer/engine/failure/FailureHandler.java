@@ -99,7 +99,7 @@ public final class FailureHandler {
     if (failure instanceof OutOfTurn) {
       inFlight.end();
       if (scheduler.letPass(queue)) {
-        threads.execute(() -> steps.run(queue));
+        steps.schedule(queue);
         return;
       }
     }
@@ -143,7 +143,7 @@ public final class FailureHandler {
     String first = first(inFlight);
     if (first == null || !inFlight.followers.isEmpty()) { // unparked meanwhile, or part of a batch
       scheduler.takeApart(queue);
-      threads.execute(() -> steps.run(queue));
+      steps.schedule(queue);
     } else if (rules.watch().gate().isPaused()) {
       pause(queue, inFlight, PAUSE_CHECK_INTERVAL);
     } else if (inFlight.begin()) {
@@ -151,7 +151,7 @@ public final class FailureHandler {
       deadLetter(queue, inFlight, new KeyParked(first));
     } else {
       scheduler.done(queue);
-      threads.execute(() -> steps.run(queue));
+      steps.schedule(queue);
     }
   }
 
@@ -184,7 +184,7 @@ public final class FailureHandler {
     int size = 1 + inFlight.followers.size();
     inFlight.end();
     scheduler.takeApart(queue);
-    threads.execute(() -> steps.run(queue));
+    steps.schedule(queue);
     SafeLogging.run(
         () ->
             log.warn(
@@ -197,14 +197,14 @@ public final class FailureHandler {
   }
 
   private void pause(KeyQueue queue, InFlightMessage inFlight, Duration delay) {
-    pause(queue, inFlight, delay, () -> steps.run(queue));
+    pause(queue, inFlight, delay, () -> steps.schedule(queue));
   }
 
   private void pause(KeyQueue queue, InFlightMessage inFlight, Duration delay, Runnable then) {
     inFlight.end();
     OptionalInt pause = scheduler.pause(queue);
     if (pause.isEmpty()) {
-      threads.execute(() -> steps.run(queue));
+      steps.schedule(queue);
       return;
     }
     threads.after(
@@ -241,7 +241,7 @@ public final class FailureHandler {
       inFlight.followed = failure instanceof KeyParked;
       rules.watch().died(inFlight);
       inFlight.finish();
-      threads.execute(() -> steps.run(queue));
+      steps.schedule(queue);
       SafeLogging.run(() -> logDeadLetter(inFlight, failure));
       return;
     }
@@ -282,11 +282,11 @@ public final class FailureHandler {
 
   private void deadLetterAgain(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
     if (failure instanceof KeyParked) { // its key may have been unparked since
-      steps.run(queue);
+      steps.schedule(queue);
     } else if (inFlight.begin()) {
       deadLetter(queue, inFlight, failure);
     } else {
-      steps.run(queue);
+      steps.schedule(queue);
     }
   }
 }

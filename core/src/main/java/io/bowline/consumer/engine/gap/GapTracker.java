@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -163,15 +164,17 @@ public final class GapTracker {
     }
   }
 
-  /** The consumer has received everything that the broker had. */
-  public void caughtUp() {
+  /** The consumer has received everything that the broker had of these lanes. */
+  public void caughtUp(IntPredicate lanes) {
     long asked = clock.nanos();
     // If members take turns, messages that do not arrive here may go to another one.
     if (!looks || turns != null || asked - silenceAsked < LISTEN_AGAIN_NANOS) {
       return;
     }
     silenceAsked = asked;
-    detector.silent(clock.millis()).forEach(reporter::report);
+    Set<Integer> read = new HashSet<>();
+    ours.stream().filter(lanes::test).forEach(read::add);
+    detector.silent(clock.millis(), read::contains).forEach(reporter::report);
   }
 
   private void taken(int lane) {

@@ -77,6 +77,9 @@ public record CallHooks(
    */
   boolean ended(InFlightMessage inFlight, @Nullable Throwable failure) {
     inFlight.failedLast = failure != null;
+    if (failure != null) {
+      inFlight.lastFailure = failure.getClass();
+    }
     if (!(failure instanceof ClaimBusy)) {
       meters.ended(inFlight, failure == null);
     }

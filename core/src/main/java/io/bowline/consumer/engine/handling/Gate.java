@@ -92,6 +92,7 @@ public final class Gate {
       boolean begins = first && begins(inFlight);
       if (!begins) {
         waiting.add(new Waiting(inFlight, resume));
+        inFlight.lane.gatedKeys.incrementAndGet();
         if (first) {
           wakeInTime();
         }
@@ -119,6 +120,7 @@ public final class Gate {
       Waiting first = waiting.peek();
       while (first != null && letsIn(first.inFlight)) {
         next.add(waiting.remove());
+        first.inFlight.lane.gatedKeys.decrementAndGet();
         first = waiting.peek();
       }
       if (first != null) {

@@ -11,6 +11,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,6 +35,7 @@ public final class HandlerThreads {
   private final ThreadPoolExecutor handlers;
   private final ScheduledExecutorService timer;
   private volatile @Nullable ScheduledExecutorService leases;
+  private final AtomicInteger waitingTasks = new AtomicInteger();
   private final OncePerMinute warnings = new OncePerMinute();
 
   /**
@@ -65,6 +67,22 @@ public final class HandlerThreads {
 
   /** Runs a task soon, even if no thread or no memory is available at this moment. */
   public void execute(Runnable task) {
+    Runnable counted =
+        () -> {
+          waitingTasks.decrementAndGet();
+          task.run();
+        };
+    waitingTasks.incrementAndGet();
+    executeYielding(counted);
+  }
+
+  /** Whether a task of {@link #execute} waits for a thread. */
+  boolean anyTaskWaits() {
+    return waitingTasks.get() > 0;
+  }
+
+  /** As {@link #execute}, for a long task that ends as soon as {@link #anyTaskWaits}. */
+  void executeYielding(Runnable task) {
     boolean taken = false;
     while (!taken) {
       try {

@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.handling;
 
 import io.bowline.consumer.engine.InFlightMessage;
+import io.bowline.consumer.engine.LaneMessages;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
@@ -33,11 +34,15 @@ public final class KeyQueue {
   /** Whether that timer expired while new arrivals were processed. */
   private boolean retryDue;
 
-  /** Whether it counts as running; guarded by the lock of {@link AsyncCallLimit}. */
-  boolean entered;
+  /** How many messages it had when its owner last took one; for that thread. */
+  int length;
 
-  public KeyQueue(@Nullable String key) {
+  /** The lane of its newest message, in whose turn it runs. Any thread may read it. */
+  LaneMessages lane;
+
+  KeyQueue(@Nullable String key, LaneMessages lane) {
     this.key = key;
+    this.lane = lane;
   }
 
   /** Drops messages of revoked assignments, except the front, which may be running. */

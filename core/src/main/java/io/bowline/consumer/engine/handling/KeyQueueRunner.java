@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -31,20 +30,15 @@ import org.slf4j.LoggerFactory;
 public final class KeyQueueRunner {
   private static final Logger log = LoggerFactory.getLogger(KeyQueueRunner.class);
 
-  /** How many messages of one key are processed before other keys have their turn. */
-  private static final int RUN_LENGTH = 64;
-
   private final KeyScheduler scheduler;
   private final HandlerThreads threads;
   private final HandlerCall handler;
   private final Rules rules;
-
-  /** Limits the running calls where the number of threads does not; otherwise null. */
-  private final @Nullable AsyncCallLimit open;
-
+  private final ReadyKeys ready;
   private final Steps steps = new Steps();
   private final FailureHandler failureHandler;
   private final @Nullable MessageDiverter shedding;
+  private volatile int inMemory;
 
   /**
    * The parts that decide about messages.
@@ -68,8 +62,12 @@ public final class KeyQueueRunner {
     this.handler = handler;
     this.rules = rules;
     this.scheduler = new KeyScheduler(handler.most());
-    this.open =
-        handler.kind() == HandlerCall.Kind.STAGES ? new AsyncCallLimit(rules.concurrency) : null;
+    Runnable woken = () -> serve(true);
+    this.ready =
+        new ReadyKeys(
+            rules.concurrency,
+            handler.kind() == HandlerCall.Kind.STAGES,
+            () -> threads.executeYielding(woken));
     this.failureHandler = new FailureHandler(scheduler, threads, rules, steps);
     this.shedding =
         rules.shed == null ? null : new MessageDiverter(rules, scheduler, threads, steps);
@@ -80,37 +78,21 @@ public final class KeyQueueRunner {
     return rules.parked;
   }
 
-  /** Adds messages that arrived together; called in the order of arrival. */
-  public void add(List<InFlightMessage> arrived) {
-    List<KeyQueue> idle = scheduler.add(arrived);
-    if (!idle.isEmpty()) {
-      threads.execute(new Arrivals(idle));
-    }
+  /** The most messages of one call of the handler. */
+  public int largestBatch() {
+    return handler.most();
   }
 
   /**
-   * Queues that became ready by the same poll, shared by as many threads as are free. A thread that
-   * takes one starts the next thread first, if there is more work. So waking threads costs the
-   * polling thread nothing, quick handlers wake few threads, and no queue waits for the handler of
-   * another.
+   * Adds messages that arrived together; called in the order of arrival.
+   *
+   * @param held how many messages are in memory, with these
    */
-  private final class Arrivals implements Runnable {
-    private final List<KeyQueue> queues;
-    private final AtomicInteger next = new AtomicInteger();
-
-    Arrivals(List<KeyQueue> queues) {
-      this.queues = queues;
-    }
-
-    @Override
-    public void run() {
-      int mine = next.getAndIncrement();
-      if (mine + 1 < queues.size()) {
-        threads.execute(this);
-      }
-      for (; mine < queues.size(); mine = next.getAndIncrement()) {
-        KeyQueueRunner.this.run(queues.get(mine));
-      }
+  public void add(List<InFlightMessage> arrived, int held) {
+    inMemory = held;
+    List<KeyQueue> idle = scheduler.add(arrived);
+    if (!idle.isEmpty()) {
+      ready.add(idle);
     }
   }
 
@@ -119,9 +101,9 @@ public final class KeyQueueRunner {
    * owner of the queue.
    */
   public final class Steps {
-    /** Continues with the queue. */
-    public void run(KeyQueue queue) {
-      KeyQueueRunner.this.run(queue);
+    /** Continues with the queue in its turn; it no longer belongs to the caller. */
+    public void schedule(KeyQueue queue) {
+      ready.add(List.of(queue));
     }
 
     /** Runs one step; if it throws, the queue continues at its front. */
@@ -130,56 +112,94 @@ public final class KeyQueueRunner {
         step.run();
       } catch (Throwable broken) {
         if (restored(queue, broken)) {
-          run(queue);
+          schedule(queue);
         }
       }
     }
   }
 
-  private void run(KeyQueue queue) {
-    boolean over = false;
-    while (!over) {
+  /** Runs waiting queues on this thread, until there is none or another task needs the thread. */
+  private void serve(boolean woken) {
+    for (KeyQueue queue = ready.take(woken); queue != null; queue = ready.take(false)) {
+      if (run(queue) != Turn.OPEN_STAGE) {
+        ready.ended();
+      }
+      if (mustYield()) {
+        ready.leave();
+        return;
+      }
+    }
+  }
+
+  private boolean mustYield() {
+    return threads.anyTaskWaits() || threads.isStopped();
+  }
+
+  /** How the turn of a queue, or one call in it, has ended. */
+  private enum Turn {
+    /** The message is done, and the queue still belongs to this thread. */
+    DONE,
+    /** The queue is idle, or another thread will continue with it. */
+    OVER,
+    /** The call goes on in a stage, at whose end the queue continues. */
+    OPEN_STAGE
+  }
+
+  private Turn run(KeyQueue queue) {
+    while (true) {
       try {
-        advance(queue);
-        over = true;
-      } catch (
-          Throwable
-              broken) { // out of memory, for example: no other thread would run this queue again
-        over = !restored(queue, broken);
+        return advance(queue);
+      } catch (Throwable broken) { // out of memory, for example: no other thread has this queue
+        if (!restored(queue, broken)) {
+          return Turn.OVER;
+        }
       }
     }
   }
 
   /**
-   * Processes the queue until another thread is to continue with it, which is the last thing done.
+   * Processes one message of the queue, and more while nothing else waits. Passing the queue on to
+   * another thread is the last thing done.
    */
-  private void advance(KeyQueue queue) {
+  private Turn advance(KeyQueue queue) {
     InFlightMessage inFlight = scheduler.front(queue);
-    for (int i = 0; i < RUN_LENGTH && inFlight != null; i++) {
+    while (inFlight != null) {
+      boolean called = false;
       if (!inFlight.isDone()) {
-        if (goesElsewhere(queue, inFlight)
-            || !mayBegin(queue, inFlight)
-            || (inFlight.begin() && !work(queue, inFlight))) {
-          return;
+        if (goesElsewhere(queue, inFlight) || !mayBegin(queue, inFlight)) {
+          return Turn.OVER;
+        }
+        called = inFlight.begin();
+        Turn turn = called ? work(queue, inFlight) : Turn.DONE;
+        if (turn != Turn.DONE) {
+          return turn;
         }
       }
       inFlight = scheduler.next(queue);
+      if (inFlight != null && called && (mustYield() || (ready.anyWaits() && !isHot(queue)))) {
+        steps.schedule(queue);
+        break;
+      }
     }
-    leave(queue);
-    if (inFlight != null) {
-      threads.execute(() -> run(queue));
-    }
+    return Turn.OVER;
+  }
+
+  /**
+   * Whether the key keeps its handler although others wait: its messages take longer than all the
+   * others together, so each of its pauses would delay its lane. That is so for at most half of the
+   * handlers.
+   */
+  private boolean isHot(KeyQueue queue) {
+    return (long) queue.length * rules.concurrency > 2L * inMemory;
   }
 
   /** Whether the message is diverted or parked, so that another thread continues with the queue. */
   private boolean goesElsewhere(KeyQueue queue, InFlightMessage inFlight) {
     if (failureHandler.isParked(inFlight)) {
-      leave(queue);
       failureHandler.follow(queue, inFlight);
       return true;
     }
     if (shedding != null && shedding.wants(inFlight)) {
-      leave(queue);
       shedding.divert(queue, inFlight);
       return true;
     }
@@ -189,27 +209,11 @@ public final class KeyQueueRunner {
   /** Whether the handler may be called now. If not, the queue runs again when it may. */
   private boolean mayBegin(KeyQueue queue, InFlightMessage inFlight) {
     Gate gate = rules.watch.gate();
-    boolean asked = !gate.isFree();
-    if (asked) {
-      leave(queue);
-      if (!gate.admits(inFlight, () -> threads.execute(() -> run(queue)))) {
-        return false;
-      }
+    boolean may = gate.isFree() || gate.admits(inFlight, () -> steps.schedule(queue));
+    if (may) {
+      inFlight.admitted = false;
     }
-    inFlight.admitted = asked && open != null; // also if the queue waits for its turn once more
-    if (open != null && !open.enter(queue)) {
-      return false;
-    }
-    inFlight.admitted = false;
-    return true;
-  }
-
-  /** Frees the place of this queue for another one, before another thread may continue with it. */
-  private void leave(KeyQueue queue) {
-    KeyQueue next = open == null ? null : open.leave(queue);
-    if (next != null) {
-      threads.execute(() -> run(next));
-    }
+    return may;
   }
 
   /**
@@ -232,8 +236,7 @@ public final class KeyQueueRunner {
     return continues;
   }
 
-  /** Whether the queue may continue with the next message at once. */
-  private boolean work(KeyQueue queue, InFlightMessage inFlight) {
+  private Turn work(KeyQueue queue, InFlightMessage inFlight) {
     rules.watch.began(inFlight);
     CompletionStage<?> stage = null;
     Throwable thrown = null;
@@ -244,7 +247,7 @@ public final class KeyQueueRunner {
     }
     Thread.interrupted(); // what a handler leaves set must reach neither a store nor the next one
     if (stage == null || isDone(stage)) {
-      return ended(queue, inFlight, thrown);
+      return ended(queue, inFlight, thrown) ? Turn.DONE : Turn.OVER;
     }
     StageEnd end = new StageEnd(queue, inFlight);
     try {
@@ -252,7 +255,7 @@ public final class KeyQueueRunner {
     } catch (Throwable broken) { // a stage of the user's own making
       end.accept(null, broken);
     }
-    return false;
+    return Turn.OPEN_STAGE;
   }
 
   private static boolean isDone(CompletionStage<?> stage) {
@@ -275,14 +278,18 @@ public final class KeyQueueRunner {
     @Override
     public void accept(@Nullable Object value, @Nullable Throwable failure) {
       if (heard.compareAndSet(false, true)) {
-        threads.execute(() -> steps.take(queue, () -> resume(failure)));
+        threads.execute(
+            () -> {
+              steps.take(queue, () -> resume(failure));
+              ready.ended();
+              serve(false);
+            });
       }
     }
 
     private void resume(@Nullable Throwable failure) {
-      if (ended(queue, inFlight, failure)) {
-        scheduler.done(queue);
-        run(queue);
+      if (ended(queue, inFlight, failure) && scheduler.next(queue) != null) {
+        steps.schedule(queue);
       }
     }
   }
@@ -302,7 +309,6 @@ public final class KeyQueueRunner {
       inFlight.end();
       return true;
     }
-    leave(queue);
     if (failure instanceof Deferral || Deferral.isPostponed(failure)) {
       failureHandler.heldBack(queue, inFlight, failure);
     } else if (against) {

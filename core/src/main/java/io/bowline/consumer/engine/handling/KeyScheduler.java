@@ -57,11 +57,12 @@ public final class KeyScheduler {
       KeyQueue queue = queues.get(key);
       boolean idle = queue == null;
       if (queue == null) {
-        queue = new KeyQueue(key);
+        queue = new KeyQueue(key, inFlight.lane);
         queues.put(key, queue);
       } else if (!queue.works.isEmpty() && queue.works.getLast().lane != inFlight.lane) {
         queue.dropStale();
       }
+      queue.lane = inFlight.lane;
       queue.works.add(inFlight);
       boolean woken = queue.waitsForRevoked() || queue.isWokenByNewest();
       if (woken) {
@@ -74,7 +75,7 @@ public final class KeyScheduler {
   }
 
   private Optional<KeyQueue> addUnkeyed(InFlightMessage inFlight) {
-    KeyQueue fresh = new KeyQueue(null);
+    KeyQueue fresh = new KeyQueue(null, inFlight.lane);
     fresh.works.add(inFlight);
     if (most == 1) {
       return Optional.of(fresh);
@@ -170,6 +171,7 @@ public final class KeyScheduler {
 
   private @Nullable InFlightMessage frontOf(KeyQueue queue) {
     InFlightMessage front = queue.works.peek();
+    queue.length = queue.works.size();
     if (front == null && queue.key != null) {
       queues.remove(queue.key);
     }

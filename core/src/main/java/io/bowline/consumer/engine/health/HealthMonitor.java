@@ -8,8 +8,10 @@ import io.bowline.consumer.engine.HeldMessages;
 import io.bowline.consumer.engine.InFlightMessage;
 import io.bowline.consumer.engine.failure.ClaimBusy;
 import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.consumer.engine.health.HealthSnapshot.Flow;
 import io.bowline.consumer.engine.health.HealthSnapshot.Phase;
 import io.bowline.transport.OncePerMinute;
+import io.bowline.transport.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +44,7 @@ public final class HealthMonitor {
   private volatile String lastFailure = "";
   private volatile HealthSnapshot.@Nullable Shut postponed;
   private final HeldMessageScan sweep = new HeldMessageScan();
+  private final WaitingLanes waitingLanes;
   private final OncePerMinute warnings = new OncePerMinute();
 
   /** Written only by the polling thread, as are the next fields. */
@@ -49,8 +52,11 @@ public final class HealthMonitor {
 
   private volatile String trouble = "";
   private volatile long turned;
+  private volatile long triedToJoin;
   private volatile long settledAt;
   private volatile HealthSnapshot.Held held = HealthSnapshot.Held.NOTHING;
+
+  private volatile Flow flow = Flow.FREE;
 
   /** When lanes were lost recently; replaced, never changed. */
   private volatile List<Long> losses = List.of();
@@ -67,15 +73,23 @@ public final class HealthMonitor {
   /**
    * @param who for the log
    * @param stuckAfter in nanoseconds
+   * @param pace the time of two calls under a rate limit, in nanoseconds; otherwise 0
    * @param lost the lost connections to the broker, a sentence each; called by any thread
    */
   public HealthMonitor(
-      String who, long stuckAfter, LongSupplier nanos, Gate gate, Supplier<List<String>> lost) {
+      String who,
+      long stuckAfter,
+      long pace,
+      int concurrency,
+      LongSupplier nanos,
+      Gate gate,
+      Supplier<List<String>> lost) {
+    this.waitingLanes = new WaitingLanes(concurrency);
     this.who = who;
     this.nanos = nanos;
     this.gate = gate;
     this.lost = lost;
-    diagnosis = new HealthRules(stuckAfter);
+    diagnosis = new HealthRules(stuckAfter, pace);
     period = Math.max(SHORTEST_PERIOD, Math.min(stuckAfter / 4, LONGEST_PERIOD));
     long now = nanos.getAsLong();
     turned = now;
@@ -120,7 +134,7 @@ public final class HealthMonitor {
    * An iteration of the polling thread is done; returns whether the messages in memory were
    * checked.
    */
-  public boolean turned(HeldMessages memory, long settledSoFar) {
+  public boolean turned(HeldMessages memory, long settledSoFar, Subscription subscription) {
     long now = nanos.getAsLong();
     turned = now;
     boolean fresh = phase != Phase.WORKING;
@@ -140,7 +154,21 @@ public final class HealthMonitor {
     sweptAt = now;
     sweep.leaves(memory.takeLeft());
     held = sweep.over(memory, heldSince, now);
+    flow =
+        new Flow(
+            waitingLanes.over(memory, subscription::limitReached, now),
+            subscription.readFailure().map(why -> unreadable(why, now)).orElse(null));
     return true;
+  }
+
+  private HealthSnapshot.Shut unreadable(String why, long now) {
+    HealthSnapshot.Shut before = flow.unreadable();
+    return new HealthSnapshot.Shut(why, before == null ? now : before.since());
+  }
+
+  /** An attempt to join the group again has failed. */
+  public void joinFailed() {
+    triedToJoin = nanos.getAsLong();
   }
 
   /** Messages in memory after the last iteration. */
@@ -148,7 +176,7 @@ public final class HealthMonitor {
     return heldMessages;
   }
 
-  /** Bytes of their bodies. */
+  /** Their bytes, with keys and headers. */
   public long heldBytes() {
     return heldBytes;
   }
@@ -163,7 +191,9 @@ public final class HealthMonitor {
   /** The subscription failed; its messages were dropped. */
   public void broke(Throwable failure, HeldMessages memory) {
     trouble = failure.getClass().getName();
+    triedToJoin = nanos.getAsLong();
     phase = Phase.JOINING;
+    flow = Flow.FREE;
     sweep.leaves(memory.takeLeft());
     held = HealthSnapshot.Held.NOTHING;
     heldMessages = 0;
@@ -195,11 +225,12 @@ public final class HealthMonitor {
     long recent = losses.stream().filter(at -> now - at <= LOSSES_WITHIN).count();
     HealthSnapshot snapshot =
         new HealthSnapshot(
-            new HealthSnapshot.Loop(phase, turned, settledAt, trouble),
+            new HealthSnapshot.Loop(phase, turned, triedToJoin, settledAt, trouble),
             held,
             new HealthSnapshot.Calls(failures.get(), lastFailure, postponed),
             gate.state(),
             lost.get(),
+            flow,
             (int) recent);
     return diagnosis.of(snapshot, now);
   }
@@ -213,6 +244,10 @@ public final class HealthMonitor {
     Health now = health();
     if (now.status() == Status.STUCK && warnings.allows("stuck")) {
       log.warn("{} is STUCK: {}", who, now.reason());
+    } else if (now.status() == Status.DEGRADED && !flow.lanes().isEmpty()) {
+      if (warnings.allows("lanes")) {
+        log.warn("{} is DEGRADED: {}. Logged at most once a minute", who, now.reason());
+      }
     } else if (now.status() != Status.STUCK && isNews(now.status())) {
       log.info("{} is {} {}", who, now.status(), now.reason());
     }

@@ -22,13 +22,25 @@ final class HealthRules {
 
   private static final long SECOND = 1_000_000_000;
 
+  /** A failure to read that is over sooner is not reported: leaders change, connections return. */
+  private static final long UNREADABLE = 3 * SECOND;
+
+  /** An attempt to join, with the back-off before it, normally ends within this time. */
+  private static final long LONGEST_JOIN = 120 * SECOND;
+
   private final long stuckAfter;
+
+  /** How long messages may stand still before that is reported. */
+  private final long standstill;
 
   /**
    * @param stuckAfter in nanoseconds
+   * @param pace the time of two calls under a rate limit, in nanoseconds; otherwise 0
    */
-  HealthRules(long stuckAfter) {
-    this.stuckAfter = stuckAfter;
+  HealthRules(long stuckAfter, long pace) {
+    this.stuckAfter = Math.max(stuckAfter, pace);
+    long usual = Math.max(stuckAfter / 10, Math.min(stuckAfter, 30 * SECOND));
+    this.standstill = Math.max(usual, pace);
   }
 
   Health of(HealthSnapshot snapshot, long now) {
@@ -47,6 +59,7 @@ final class HealthRules {
     }
     List<String> stuck = new ArrayList<>();
     List<String> degraded = new ArrayList<>();
+    flow(snapshot, now, degraded);
     messages(snapshot.held(), now, stuck, degraded);
     polling(loop, now, stuck, degraded);
     progress(snapshot, now, stuck, degraded);
@@ -65,10 +78,24 @@ final class HealthRules {
     return new Health(status, stuck);
   }
 
+  private void flow(HealthSnapshot snapshot, long now, List<String> degraded) {
+    if (snapshot.gate().paused() == null && snapshot.gate().broken() == null) {
+      WaitingLaneText.describe(snapshot.flow().lanes(), now, degraded);
+    }
+    HealthSnapshot.Shut unreadable = snapshot.flow().unreadable();
+    if (unreadable != null && now - unreadable.since() >= Math.min(UNREADABLE, stuckAfter)) {
+      degraded.add(
+          "reading has been failing for "
+              + span(now - unreadable.since())
+              + ": "
+              + unreadable.why());
+    }
+  }
+
   private void messages(
       HealthSnapshot.Held held, long now, List<String> stuck, List<String> degraded) {
     Place atWork = held.atWork();
-    if (atWork != null && isLong(atWork, now)) {
+    if (atWork != null && now - atWork.since() >= stuckAfter) {
       stuck.add(
           "the handler of "
               + atWork.message()
@@ -79,7 +106,7 @@ final class HealthRules {
               + " may take so long");
     }
     Place failing = held.failing();
-    if (failing != null && isLong(failing, now)) {
+    if (failing != null && now - failing.since() >= standstill) {
       degraded.add(
           failing.message()
               + " has been failing for "
@@ -100,10 +127,6 @@ final class HealthRules {
     }
   }
 
-  private boolean isLong(Place place, long now) {
-    return now - place.since() >= stuckAfter;
-  }
-
   private static String behind(Place place) {
     return place.behind() == 0
         ? ""
@@ -118,7 +141,8 @@ final class HealthRules {
       HealthSnapshot.Loop loop, long now, List<String> stuck, List<String> degraded) {
     long silent = now - loop.turned();
     if (loop.phase() == Phase.JOINING) {
-      (silent >= stuckAfter ? stuck : degraded)
+      // While the broker answers each attempt, a new process would get the same answer.
+      (now - loop.triedToJoin() >= Math.max(stuckAfter, LONGEST_JOIN) ? stuck : degraded)
           .add(
               "the subscription broke by "
                   + loop.trouble()
@@ -149,17 +173,31 @@ final class HealthRules {
               + ", since the handler failed again and again by "
               + broken.why()
               + ". One is tried now and then");
-    } else if (paused == null
-        && postponed == null
-        && snapshot.held().undelivered() == 0
-        && snapshot.held().messages() > 0
-        && now - lastProgress(snapshot) >= stuckAfter) {
-      stuck.add(
-          String.format(
-              Locale.ROOT,
-              "none of the %,d messages in memory was acknowledged for %s",
-              snapshot.held().messages(),
-              span(now - lastProgress(snapshot))));
+    } else if (paused == null && postponed == null && snapshot.held().undelivered() == 0) {
+      acknowledgements(snapshot.held(), now - lastProgress(snapshot), stuck, degraded);
+    }
+  }
+
+  /** It is STUCK only if nothing explains the standstill: a restart ends no back-off or outage. */
+  private void acknowledgements(
+      HealthSnapshot.Held held, long still, List<String> stuck, List<String> degraded) {
+    if (held.messages() == 0 || still < standstill) {
+      return;
+    }
+    String none =
+        String.format(
+            Locale.ROOT,
+            "none of the %,d messages in memory was acknowledged for %s",
+            held.messages(),
+            span(still));
+    if (held.unsaved() > 0) {
+      degraded.add(none + ": handled ones wait for the gap store. The WARNs in the log say why");
+    } else if (held.failing() != null) {
+      degraded.add(none + ": they fail, or wait behind one that does");
+    } else if (held.atWork() != null) {
+      degraded.add(none + ": no call of the handler has returned");
+    } else {
+      (still >= stuckAfter ? stuck : degraded).add(none);
     }
   }
 

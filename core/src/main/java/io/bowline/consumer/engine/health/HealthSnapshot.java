@@ -12,10 +12,51 @@ import org.jspecify.annotations.Nullable;
  * @param calls the latest calls of its handler
  * @param gate whether calls may start
  * @param lost the lost connections to the broker, a sentence each
+ * @param flow what keeps messages from arriving
  * @param losses how often lanes were lost within the last 10 min
  */
 public record HealthSnapshot(
-    Loop loop, Held held, Calls calls, GateState gate, List<String> lost, int losses) {
+    Loop loop, Held held, Calls calls, GateState gate, List<String> lost, Flow flow, int losses) {
+
+  /**
+   * What keeps messages from arriving.
+   *
+   * @param lanes the lanes that wait for a key
+   * @param unreadable why the transport cannot read, and since when; null if it can
+   */
+  record Flow(List<WaitingLane> lanes, @Nullable Shut unreadable) {
+    static final Flow FREE = new Flow(List.of(), null);
+  }
+
+  /**
+   * A lane that takes no more messages because of one key.
+   *
+   * @param limit the limit of the transport that it has reached; null for its share of the memory
+   * @param key null for a message without one
+   * @param messages how many messages of the key are in memory
+   * @param id that of the first of them
+   * @param failure the class of what its handler threw; or empty
+   * @param since when the cause was first seen
+   */
+  record WaitingLane(
+      int lane,
+      @Nullable String limit,
+      @Nullable String key,
+      int messages,
+      String id,
+      Cause cause,
+      String failure,
+      long since) {
+
+    /** Why the messages of the key stay in memory. */
+    enum Cause {
+      FAILING,
+      DEAD_LETTER,
+      LONG_CALL,
+      /** They arrive faster than they are handled. */
+      BUSY
+    }
+  }
 
   /** The state of the polling thread. */
   enum Phase {
@@ -32,10 +73,11 @@ public record HealthSnapshot(
    * Polling.
    *
    * @param turned when the last iteration was done
+   * @param triedToJoin when the subscription or an attempt to join again last failed
    * @param settled when a message was last acknowledged
    * @param trouble the class of the exception that ended the subscription or the thread; or empty
    */
-  record Loop(Phase phase, long turned, long settled, String trouble) {}
+  record Loop(Phase phase, long turned, long triedToJoin, long settled, String trouble) {}
 
   /**
    * What is in memory.
@@ -43,12 +85,18 @@ public record HealthSnapshot(
    * @param messages how many messages
    * @param since since when there are any
    * @param atWork the message whose handler has been running for longest
-   * @param failing the message that has been failing for longest
+   * @param failing the message that has been failing, or was deferred, for longest
    * @param undelivered how many messages wait for the confirm of their dead letter
+   * @param unsaved how many are done, and wait for the gap store before they are acknowledged
    */
   record Held(
-      int messages, long since, @Nullable Place atWork, @Nullable Place failing, int undelivered) {
-    static final Held NOTHING = new Held(0, 0, null, null, 0);
+      int messages,
+      long since,
+      @Nullable Place atWork,
+      @Nullable Place failing,
+      int undelivered,
+      int unsaved) {
+    static final Held NOTHING = new Held(0, 0, null, null, 0, 0);
   }
 
   /**

@@ -34,10 +34,12 @@ public final class HeldMessageScan {
     atWork = null;
     failing = null;
     undelivered = 0;
+    int unsaved = 0;
     for (LaneMessages lane : held.all()) {
       for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {
         see(inFlight, now);
         undelivered += inFlight.deadLetterSends > 0 ? 1 : 0;
+        unsaved += inFlight.isDone() ? 1 : 0;
       }
     }
     left.removeIf(inFlight -> !inFlight.isAtWork());
@@ -47,7 +49,8 @@ public final class HeldMessageScan {
         heldSince,
         atWork == null ? null : place(atWork, atWork.callSeen),
         failing == null ? null : place(failing, failing.failureSeen),
-        undelivered);
+        undelivered,
+        unsaved);
   }
 
   private void see(InFlightMessage inFlight, long now) {
@@ -59,7 +62,7 @@ public final class HeldMessageScan {
     if (inFlight.isAtWork() && (atWork == null || inFlight.callSeen < atWork.callSeen)) {
       atWork = inFlight;
     }
-    if (inFlight.calls > 0) {
+    if (inFlight.isFailing()) {
       if (!inFlight.failureWasSeen) {
         inFlight.failureWasSeen = true;
         inFlight.failureSeen = now;
@@ -79,6 +82,7 @@ public final class HeldMessageScan {
             inFlight.message.topic(),
             inFlight.lane.lane,
             inFlight.message.origin().position());
-    return new Place(message, since, inFlight.calls, inFlight.lane.takenAfter(inFlight));
+    return new Place(
+        message, since, inFlight.calls + inFlight.unrecorded, inFlight.lane.takenAfter(inFlight));
   }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a look at the memory sees. */
 class HeldBacklogTest {
-  private final HeldMessages held = new HeldMessages(1_000, 1L << 20);
+  private final HeldMessages held = new HeldMessages();
   private final HeldBacklog heldBacklog = new HeldBacklog(true);
 
   private InFlightMessage arrives(int lane, String key) {

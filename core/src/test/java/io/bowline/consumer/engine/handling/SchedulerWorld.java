@@ -26,13 +26,12 @@ final class SchedulerWorld {
   private static final int LANES = 3;
   private static final int KEYS = 3;
   private static final int MOST_MESSAGES = 8;
-  private static final int MOST_BYTES = 100;
 
   private final Random random;
   private final String name;
   private final StringBuilder story = new StringBuilder();
   private final KeyScheduler scheduler = new KeyScheduler(1);
-  private final HeldMessages held = new HeldMessages(MOST_MESSAGES, MOST_BYTES);
+  private final HeldMessages held = new HeldMessages();
   private final Lane[] lanes = new Lane[LANES];
   private final Map<InFlightMessage, Sent> works = new HashMap<>();
   private final List<KeyQueue> runnable = new ArrayList<>();
@@ -123,13 +122,7 @@ final class SchedulerWorld {
   }
 
   private void poll() {
-    int room = held.room();
-    int bytes =
-        works.keySet().stream()
-            .filter(inFlight -> inFlight.lane.isOpen())
-            .mapToInt(inFlight -> inFlight.delivery.body().length)
-            .sum();
-    must(bytes < MOST_BYTES || held.messages() == 0 || room == 0, "bytes are bounded");
+    int room = MOST_MESSAGES - held.messages();
     for (int i = 0; i < room; i++) {
       Lane lane = lanes[random.nextInt(LANES)];
       if (lane.ours && lane.next < lane.log.size()) {
@@ -139,7 +132,6 @@ final class SchedulerWorld {
         }
       }
     }
-    must(held.messages() <= MOST_MESSAGES, "messages are bounded");
   }
 
   private void arrive(Sent sent) {

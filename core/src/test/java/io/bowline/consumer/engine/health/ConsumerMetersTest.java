@@ -165,7 +165,7 @@ class ConsumerMetersTest {
     member.deliver("k", "held");
     member.deliver("k", "next");
     Await.until("it shows", () -> gauge("bowline.consumer.held.messages") == 2);
-    assertEquals(8, gauge("bowline.consumer.held.bytes"));
+    assertEquals(10, gauge("bowline.consumer.held.bytes"));
     assertEquals(10, gauge("bowline.consumer.bound.messages"));
     assertEquals(1_000, gauge("bowline.consumer.bound.bytes"));
     hold.countDown();
@@ -228,7 +228,7 @@ class ConsumerMetersTest {
     none.parkedKeys(() -> 1);
     none.lag(() -> 1);
     none.age(Clock.systemUTC());
-    none.seen(new HeldMessages(1, 1));
+    none.seen(new HeldMessages());
     none.acknowledged(Arrivals.of(new LaneMessages(0), "k", 1));
     none.lost();
     none.arrived(2);

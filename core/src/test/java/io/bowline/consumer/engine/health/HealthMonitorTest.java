@@ -9,6 +9,8 @@ import io.bowline.consumer.engine.Arrivals;
 import io.bowline.consumer.engine.HeldMessages;
 import io.bowline.consumer.engine.InFlightMessage;
 import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.transport.ScriptedSubscription;
+import io.bowline.transport.Subscription;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,10 +20,11 @@ class HealthMonitorTest {
   private static final long MINUTE = 60_000_000_000L;
 
   private long now = MINUTE;
-  private final HeldMessages held = new HeldMessages(1_000, 1 << 20);
+  private final HeldMessages held = new HeldMessages();
   private final Gate gate = new Gate("test", null, null, () -> now, (delay, task) -> {});
   private final HealthMonitor monitor =
-      new HealthMonitor("test", 5 * MINUTE, () -> now, gate, List::of);
+      new HealthMonitor("test", 5 * MINUTE, 0, 4, () -> now, gate, List::of);
+  private final Subscription member = ScriptedSubscription.unused();
   private long settled;
 
   private InFlightMessage arrives() {
@@ -32,7 +35,7 @@ class HealthMonitorTest {
 
   private Status after(long nanos) {
     now += nanos;
-    monitor.turned(held, settled);
+    monitor.turned(held, settled, member);
     monitor.check();
     return monitor.health().status();
   }
@@ -42,30 +45,30 @@ class HealthMonitorTest {
     assertEquals(Duration.ofSeconds(1), monitor.period());
     assertEquals(
         Duration.ofMillis(25),
-        new HealthMonitor("t", 100_000_000, () -> now, gate, List::of).period());
+        new HealthMonitor("t", 100_000_000, 0, 4, () -> now, gate, List::of).period());
     assertEquals(
-        Duration.ofMillis(5), new HealthMonitor("t", 1, () -> now, gate, List::of).period());
+        Duration.ofMillis(5), new HealthMonitor("t", 1, 0, 4, () -> now, gate, List::of).period());
   }
 
   @Test
   void aHandlerThatHangsIsFoundAndForgottenWhenItReturns() {
     InFlightMessage work = arrives();
     monitor.began(work);
-    assertEquals(Status.UP, after(MINUTE));
+    assertEquals(Status.UP, after(MINUTE / 4));
     assertEquals(Status.STUCK, after(5 * MINUTE));
     monitor.ended(work, null);
     held.settled(work);
     settled++;
-    assertEquals(Status.UP, after(MINUTE));
+    assertEquals(Status.UP, after(MINUTE / 4));
   }
 
   @Test
   void messagesThatWaitForNothingAreFound() {
     arrives();
-    assertEquals(Status.UP, after(MINUTE));
+    assertEquals(Status.UP, after(MINUTE / 4));
     assertEquals(Status.STUCK, after(5 * MINUTE));
     settled++;
-    assertEquals(Status.UP, after(MINUTE));
+    assertEquals(Status.UP, after(MINUTE / 4));
   }
 
   @Test
@@ -74,7 +77,7 @@ class HealthMonitorTest {
     gate.pause("for a test");
     assertEquals(Status.DEGRADED, after(60 * MINUTE));
     gate.resume();
-    assertEquals(Status.UP, after(MINUTE));
+    assertEquals(Status.UP, after(MINUTE / 4));
     assertEquals(Status.STUCK, after(5 * MINUTE));
   }
 
@@ -107,10 +110,13 @@ class HealthMonitorTest {
   }
 
   @Test
-  void aSubscriptionThatBreaksAgainAndAgainIsStuckInTheEnd() {
+  void aBrokenSubscriptionIsStuckOnlyIfAnAttemptToJoinDoesNotReturn() {
     arrives();
-    assertEquals(Status.UP, after(MINUTE));
+    assertEquals(Status.UP, after(MINUTE / 4));
     monitor.broke(new IllegalStateException("fenced"), held);
+    assertEquals(Status.DEGRADED, monitor.health().status());
+    now += 60 * MINUTE;
+    monitor.joinFailed();
     assertEquals(Status.DEGRADED, monitor.health().status());
     now += 5 * MINUTE;
     assertEquals(Status.STUCK, monitor.health().status());
@@ -133,7 +139,7 @@ class HealthMonitorTest {
     }
     assertEquals(Status.DEGRADED, monitor.health().status());
     now += 11 * MINUTE;
-    monitor.turned(held, 0);
+    monitor.turned(held, 0, member);
     assertEquals(Status.UP, monitor.health().status());
   }
 }

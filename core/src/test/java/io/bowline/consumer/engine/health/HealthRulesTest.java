@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.engine.health.HealthSnapshot.Calls;
+import io.bowline.consumer.engine.health.HealthSnapshot.Flow;
 import io.bowline.consumer.engine.health.HealthSnapshot.GateState;
 import io.bowline.consumer.engine.health.HealthSnapshot.Held;
 import io.bowline.consumer.engine.health.HealthSnapshot.Loop;
@@ -23,16 +24,18 @@ class HealthRulesTest {
   private static final long MINUTE = 60 * SECOND;
   private static final Calls WELL = new Calls(0, "", null);
   private static final GateState OPEN = new GateState(null, null, 0);
-  private static final Loop TURNING = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, "");
+  private static final Loop TURNING =
+      new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 60 * MINUTE, "");
 
-  private final HealthRules diagnosis = new HealthRules(5 * MINUTE);
+  private final HealthRules diagnosis = new HealthRules(5 * MINUTE, 0);
 
   private Health at60Min(Loop loop, Held held, Calls calls, GateState gate) {
-    return diagnosis.of(new HealthSnapshot(loop, held, calls, gate, List.of(), 0), 60 * MINUTE);
+    return diagnosis.of(
+        new HealthSnapshot(loop, held, calls, gate, List.of(), Flow.FREE, 0), 60 * MINUTE);
   }
 
   private static Held held(@Nullable Place atWork, @Nullable Place failing) {
-    return new Held(3, 0, atWork, failing, 0);
+    return new Held(3, 0, atWork, failing, 0, 0);
   }
 
   private static Place place(long sinceMinute, int calls) {
@@ -41,22 +44,25 @@ class HealthRulesTest {
 
   @Test
   void anIdleConsumerIsUpHoweverLong() {
-    Loop idle = new Loop(Phase.WORKING, 60 * MINUTE, 0, "");
+    Loop idle = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
     assertEquals(new Health(Status.UP, List.of()), at60Min(idle, Held.NOTHING, WELL, OPEN));
   }
 
   @Test
   void aLostConnectionIsReportedAlsoWhileNothingIsHeld() {
     List<String> lost = List.of("the connection 'consuming' is lost");
-    HealthSnapshot snapshot = new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, lost, 0);
+    HealthSnapshot snapshot =
+        new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, lost, Flow.FREE, 0);
     assertEquals(new Health(Status.DEGRADED, lost), diagnosis.of(snapshot, 60 * MINUTE));
   }
 
   @Test
   void lanesThatAreLostAgainAndAgainAreReported() {
-    HealthSnapshot once = new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), 2);
+    HealthSnapshot once =
+        new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), Flow.FREE, 2);
     assertEquals(Status.UP, diagnosis.of(once, 60 * MINUTE).status());
-    HealthSnapshot often = new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), 3);
+    HealthSnapshot often =
+        new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), Flow.FREE, 3);
     Health health = diagnosis.of(often, 60 * MINUTE);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(health.reason().contains("lost 3 times"), health::reason);
@@ -65,14 +71,14 @@ class HealthRulesTest {
   @Test
   void aBusyOneIsUp() {
     Health health =
-        at60Min(TURNING, held(place(58, 0), place(59, 2)), new Calls(9, "E", null), OPEN);
+        at60Min(TURNING, held(place(58, 0), place(60, 2)), new Calls(9, "E", null), OPEN);
     assertEquals(Status.UP, health.status());
   }
 
   @Test
   void aHandlerThatDoesNotReturnIsStuckAndNamed() {
     Place hung = new Place("message 7 of orders (lane 3, position 42)", 53 * MINUTE, 0, 1_234);
-    Health health = at60Min(TURNING, new Held(3, 0, hung, null, 0), WELL, OPEN);
+    Health health = at60Min(TURNING, new Held(3, 0, hung, null, 0, 0), WELL, OPEN);
     assertEquals(Status.STUCK, health.status());
     assertTrue(
         health
@@ -87,14 +93,15 @@ class HealthRulesTest {
   void itIsStuckFromTheLimitOnAndNotBefore() {
     Place hung = place(55, 0);
     HealthSnapshot snapshot =
-        new HealthSnapshot(TURNING, new Held(1, 0, hung, null, 0), WELL, OPEN, List.of(), 0);
+        new HealthSnapshot(
+            TURNING, new Held(1, 0, hung, null, 0, 0), WELL, OPEN, List.of(), Flow.FREE, 0);
     assertEquals(Status.UP, diagnosis.of(snapshot, 60 * MINUTE - 1).status());
     assertEquals(Status.STUCK, diagnosis.of(snapshot, 60 * MINUTE).status());
   }
 
   @Test
   void aMessageThatFailsForLongDegradesWhileOthersGoOn() {
-    Health health = at60Min(TURNING, new Held(3, 0, null, place(50, 21), 0), WELL, OPEN);
+    Health health = at60Min(TURNING, new Held(3, 0, null, place(50, 21), 0, 0), WELL, OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(
         health.reason().contains("has been failing for 10 min 0 s, in 21 calls"), health.reason());
@@ -102,8 +109,8 @@ class HealthRulesTest {
 
   @Test
   void deadLettersThatAreNotConfirmedDegradeAtOnceAndAreNoLackOfProgress() {
-    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, "");
-    Health health = at60Min(none, new Held(12, 0, null, null, 2), WELL, OPEN);
+    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
+    Health health = at60Min(none, new Held(12, 0, null, null, 2, 0), WELL, OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(
         health.reason().startsWith("the dead letters of 2 messages are not"), health::reason);
@@ -111,11 +118,11 @@ class HealthRulesTest {
 
   @Test
   void nothingAcknowledgedForLongIsStuck() {
-    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 54 * MINUTE, "");
+    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 54 * MINUTE, "");
     Health health =
         at60Min(
             none,
-            new Held(12, 0, null, null, 0),
+            new Held(12, 0, null, null, 0, 0),
             new Calls(40, "java.sql.SQLException", null),
             OPEN);
     assertEquals(Status.STUCK, health.status());
@@ -127,13 +134,53 @@ class HealthRulesTest {
 
   @Test
   void itCountsFromWhenTheFirstMessageCameAndFromTheEndOfAPause() {
-    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, "");
-    Held came = new Held(12, 56 * MINUTE, null, null, 0);
-    assertEquals(Status.UP, at60Min(none, came, WELL, OPEN).status());
+    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
+    Held came = new Held(12, 56 * MINUTE, null, null, 0, 0);
+    assertEquals(Status.DEGRADED, at60Min(none, came, WELL, OPEN).status());
     GateState resumed = new GateState(null, null, 56 * MINUTE);
-    Held longAgo = new Held(12, 0, null, null, 0);
-    assertEquals(Status.UP, at60Min(none, longAgo, WELL, resumed).status());
+    Held longAgo = new Held(12, 0, null, null, 0, 0);
+    assertEquals(Status.DEGRADED, at60Min(none, longAgo, WELL, resumed).status());
     assertEquals(Status.STUCK, at60Min(none, longAgo, WELL, OPEN).status());
+  }
+
+  @Test
+  void aBackOffOfAnyLengthOnAQuietTopicIsDegradedAndNotStuck() {
+    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, 0, "");
+    Health health = at60Min(none, new Held(1, 0, null, place(1, 3), 0, 0), WELL, OPEN);
+    assertEquals(Status.DEGRADED, health.status());
+    assertTrue(health.reason().contains("has been failing for 59 min"), health::reason);
+  }
+
+  @Test
+  void aGapStoreThatIsDownIsDegradedAndNotStuck() {
+    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, 0, "");
+    Health health = at60Min(none, new Held(9, 0, null, null, 0, 9), WELL, OPEN);
+    assertEquals(Status.DEGRADED, health.status());
+    assertTrue(health.reason().contains("wait for the gap store"), health::reason);
+  }
+
+  @Test
+  void messagesThatStandStillAreNotUpUntilTheyAreStuck() {
+    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, 59 * MINUTE, "");
+    Held held = new Held(500, 0, place(59, 0), null, 0, 0);
+    Health health = at60Min(none, held, WELL, OPEN);
+    assertEquals(Status.DEGRADED, health.status());
+    assertTrue(health.reason().endsWith("no call of the handler has returned"), health::reason);
+    HealthSnapshot same = new HealthSnapshot(none, held, WELL, OPEN, List.of(), Flow.FREE, 0);
+    assertEquals(Status.UP, new HealthRules(60 * MINUTE, 0).of(same, 60 * MINUTE).status());
+    assertEquals(Status.UP, new HealthRules(MINUTE, 2 * MINUTE).of(same, 60 * MINUTE).status());
+  }
+
+  @Test
+  void aFailureToReadIsReportedOnceItLasts() {
+    Flow flow = new Flow(List.of(), new Shut("lane 2 has no leader", 60 * MINUTE));
+    HealthSnapshot snapshot =
+        new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), flow, 0);
+    assertEquals(Status.UP, diagnosis.of(snapshot, 60 * MINUTE + 2 * SECOND).status());
+    assertEquals(
+        new Health(
+            Status.DEGRADED, List.of("reading has been failing for 3 s: lane 2 has no leader")),
+        diagnosis.of(snapshot, 60 * MINUTE + 3 * SECOND));
   }
 
   @Test
@@ -146,10 +193,10 @@ class HealthRulesTest {
 
   @Test
   void whatIsPostponedDegradesAtOnceAndIsNoLackOfProgress() {
-    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, "");
+    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
     Shut since = new Shut("java.sql.SQLException", 50 * MINUTE);
     Health health =
-        at60Min(none, new Held(12, 0, null, null, 0), new Calls(1, "Postponed", since), OPEN);
+        at60Min(none, new Held(12, 0, null, null, 0, 0), new Calls(1, "Postponed", since), OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals(
         "its handler has been postponing messages for 10 min 0 s by java.sql.SQLException. They are"
@@ -159,19 +206,19 @@ class HealthRulesTest {
 
   @Test
   void aPauseDegradesAndSaysWhy() {
-    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, "");
+    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
     GateState paused =
         new GateState(new Shut("the till is counted", 60 * MINUTE - 12 * SECOND), null, 0);
-    Health health = at60Min(none, new Held(5, 0, null, null, 0), WELL, paused);
+    Health health = at60Min(none, new Held(5, 0, null, null, 0, 0), WELL, paused);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals("paused for 12 s: the till is counted", health.reason());
   }
 
   @Test
   void anOpenCircuitDegradesAndIsNoLackOfProgress() {
-    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, "");
+    Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
     GateState broken = new GateState(null, new Shut("x.Down", 50 * MINUTE), 0);
-    Health health = at60Min(none, new Held(5, 0, null, null, 0), WELL, broken);
+    Health health = at60Min(none, new Held(5, 0, null, null, 0, 0), WELL, broken);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals(
         "messages have been held back for 10 min 0 s, since the handler failed again and again by"
@@ -182,42 +229,44 @@ class HealthRulesTest {
   @Test
   void aHandlerThatHangsInAPauseIsStuckAllTheSame() {
     GateState paused = new GateState(new Shut("the till is counted", 0), null, 0);
-    Health health = at60Min(TURNING, new Held(5, 0, place(1, 0), null, 0), WELL, paused);
+    Health health = at60Min(TURNING, new Held(5, 0, place(1, 0), null, 0, 0), WELL, paused);
     assertEquals(Status.STUCK, health.status());
     assertTrue(health.reason().endsWith("paused for 1 h 0 min: the till is counted"));
   }
 
   @Test
   void aPollThatDoesNotReturnIsStuck() {
-    Loop silent = new Loop(Phase.WORKING, 55 * MINUTE, 60 * MINUTE, "");
+    Loop silent = new Loop(Phase.WORKING, 55 * MINUTE, 55 * MINUTE, 60 * MINUTE, "");
     Health health = at60Min(silent, Held.NOTHING, WELL, OPEN);
     assertEquals(Status.STUCK, health.status());
     assertTrue(health.reason().contains("has not returned from a poll for 5 min 0 s"));
   }
 
   @Test
-  void joiningAnewDegradesAndIsStuckIfItLasts() {
-    Loop joining = new Loop(Phase.JOINING, 59 * MINUTE, 0, "x.Fenced");
+  void joiningAnewDegradesAndIsStuckOnlyIfAnAttemptDoesNotReturn() {
+    Loop joining = new Loop(Phase.JOINING, 59 * MINUTE, 59 * MINUTE, 0, "x.Fenced");
     Health health = at60Min(joining, Held.NOTHING, WELL, OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(health.reason().startsWith("the subscription broke by x.Fenced"), health.reason());
-    Loop lasting = new Loop(Phase.JOINING, 50 * MINUTE, 0, "x.Fenced");
+    Loop refused = new Loop(Phase.JOINING, 0, 59 * MINUTE, 0, "x.Fenced");
+    assertEquals(Status.DEGRADED, at60Min(refused, Held.NOTHING, WELL, OPEN).status());
+    Loop lasting = new Loop(Phase.JOINING, 50 * MINUTE, 50 * MINUTE, 0, "x.Fenced");
     assertEquals(Status.STUCK, at60Min(lasting, Held.NOTHING, WELL, OPEN).status());
   }
 
   @Test
   void aThreadThatDiedIsStuckAndAClosedConsumerIsClosed() {
-    Loop died = new Loop(Phase.DIED, 60 * MINUTE, 0, "java.lang.OutOfMemoryError");
+    Loop died = new Loop(Phase.DIED, 60 * MINUTE, 60 * MINUTE, 0, "java.lang.OutOfMemoryError");
     Health health = at60Min(died, Held.NOTHING, WELL, OPEN);
     assertEquals(Status.STUCK, health.status());
     assertTrue(health.reason().contains("java.lang.OutOfMemoryError"), health.reason());
-    Loop closed = new Loop(Phase.CLOSED, 0, 0, "");
+    Loop closed = new Loop(Phase.CLOSED, 0, 0, 0, "");
     assertEquals(Status.CLOSED, at60Min(closed, Held.NOTHING, WELL, OPEN).status());
   }
 
   @Test
   void aConsumerThatClosesIsNotBlamedForNotPolling() {
-    Loop closing = new Loop(Phase.CLOSING, 0, 60 * MINUTE, "");
+    Loop closing = new Loop(Phase.CLOSING, 0, 0, 60 * MINUTE, "");
     assertEquals(Status.UP, at60Min(closing, Held.NOTHING, WELL, OPEN).status());
   }
 

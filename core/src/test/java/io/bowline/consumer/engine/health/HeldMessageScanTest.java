@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** What is found in memory, look by look. */
 class HeldMessageScanTest {
-  private final HeldMessages held = new HeldMessages(1_000, 1 << 20);
+  private final HeldMessages held = new HeldMessages();
   private final HeldMessageScan sweep = new HeldMessageScan();
 
   private InFlightMessage arrives(int lane) {

@@ -24,7 +24,7 @@ class OldestMessageAgeTest {
 
   private final AtomicLong nanos = new AtomicLong();
   private final OldestMessageAge age = new OldestMessageAge(new SteadyClock(NOW, nanos::get));
-  private final HeldMessages held = new HeldMessages(1_000, 1 << 20);
+  private final HeldMessages held = new HeldMessages();
 
   private static String idOf(Instant time) {
     return new UuidV7Ids(Clock.fixed(time, ZoneOffset.UTC), new Random(1)).next();

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.health;
+
+import io.bowline.consumer.engine.health.HealthSnapshot.WaitingLane;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Says of lanes that wait for a key: the lane, the key, the cause, and what to do. Pure. */
+final class WaitingLaneText {
+  /** The most lanes with a reason of their own. */
+  private static final int MOST_LANES = 5;
+
+  /** The most characters of a key or an id. */
+  private static final int LONGEST = 100;
+
+  private WaitingLaneText() {}
+
+  /** Adds the reasons for these lanes. */
+  static void describe(List<WaitingLane> lanes, long now, List<String> reasons) {
+    lanes.stream().limit(MOST_LANES).forEach(lane -> reasons.add(of(lane, now)));
+    if (lanes.size() > MOST_LANES) {
+      reasons.add((lanes.size() - MOST_LANES) + " more lanes wait for a key");
+    }
+  }
+
+  private static String of(WaitingLane lane, long now) {
+    String id = shown(lane.id());
+    String span = HealthRules.span(now - lane.since());
+    String cause =
+        switch (lane.cause()) {
+          case FAILING ->
+              "Message %s has been failing for %s, at last by %s. Fix the cause, which the log has,"
+                      .formatted(id, span, lane.failure())
+                  + " or let such messages go to the dead letters sooner: deadLetters(topic), fewer"
+                  + " attempts, parkKey()";
+          case DEAD_LETTER ->
+              "The dead letter of message %s is not confirmed. The WARNs in the log say why"
+                  .formatted(id);
+          case LONG_CALL ->
+              "The handler of message %s has been running for %s. See what it waits for in a thread"
+                      .formatted(id, span)
+                  + " dump, and give that call a timeout";
+          case BUSY ->
+              "For %s it has had more messages than one handler finishes. Make the handler faster,"
+                      .formatted(span)
+                  + " handle batches, or use finer keys";
+        };
+    return String.format(
+        Locale.ROOT,
+        "lane %d waits for %s, of which %,d %s in memory: %s, so other keys of this lane wait too."
+            + " %s",
+        lane.lane(),
+        key(lane.key()),
+        lane.messages(),
+        lane.messages() == 1 ? "message is" : "messages are",
+        lane.limit() == null ? "the lane's share of maxInMemory is used up" : lane.limit(),
+        cause);
+  }
+
+  private static String key(@Nullable String key) {
+    return key == null ? "messages without a key" : "key '" + shown(key) + "'";
+  }
+
+  /** Users' text, cut and on one line. */
+  private static String shown(String text) {
+    String start =
+        text.codePoints()
+            .limit(LONGEST)
+            .mapToObj(
+                point ->
+                    Character.isISOControl(point)
+                        ? String.format(Locale.ROOT, "\\u%04x", point)
+                        : Character.toString(point))
+            .collect(Collectors.joining());
+    return text.codePointCount(0, text.length()) > LONGEST ? start + "…" : start;
+  }
+}

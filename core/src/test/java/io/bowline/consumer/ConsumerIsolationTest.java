@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.Health.Status;
+import io.bowline.retry.Retry;
+import io.bowline.transport.Await;
+import io.bowline.transport.ScriptedSubscription;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What holds up one key or lane does not reach the others. */
+class ConsumerIsolationTest {
+  private final Scene scene = new Scene();
+
+  @AfterEach
+  void close() {
+    scene.close();
+  }
+
+  private ScriptedSubscription start() throws InterruptedException {
+    ScriptedSubscription member = scene.start();
+    member.pausesLanes(2);
+    Scene.turns(member, 1);
+    return member;
+  }
+
+  private static void deliver(ScriptedSubscription member, int lane, String key, int count) {
+    for (int i = 0; i < count; i++) {
+      member.deliver(lane, key, key + i, Map.of());
+    }
+  }
+
+  private Health awaitHealth(Status status) {
+    Await.until("it is " + status, () -> scene.consumer().health().status() == status);
+    return scene.consumer().health();
+  }
+
+  @Test
+  void behindAFailingKeyWithMoreMessagesThanFitOtherLanesGoOnAndHealthNamesIt() throws Exception {
+    Duration hour = Duration.ofHours(1);
+    scene.builder.retry(Retry.attempts(3).backoff(hour, hour));
+    scene.fail("big0", new IllegalStateException("its account is locked"));
+    ScriptedSubscription member = start();
+    deliver(member, 0, "big", ConsumerBuilder.DEFAULT_MAX_MESSAGES + 1_000);
+    String reason = awaitHealth(Status.DEGRADED).reason();
+    assertTrue(reason.startsWith("lane 0 waits for key 'big'"), reason);
+    assertTrue(reason.contains("java.lang.IllegalStateException"), reason);
+    deliver(member, 1, "other", 2_000);
+    Await.until("the other lane is handled", () -> member.accepted().size() == 2_000);
+    assertTrue(member.handedOut() - 2_000 <= ConsumerBuilder.DEFAULT_MAX_MESSAGES / 2);
+  }
+
+  @Test
+  void otherKeysOfTheLaneGoOnBehindThousandsOfMessagesOfABlockedKey() throws Exception {
+    scene.hold("big0");
+    ScriptedSubscription member = start();
+    deliver(member, 0, "big", 5_000);
+    deliver(member, 0, "other", 1);
+    Scene.awaitAccepted(member, "other0");
+  }
+
+  @Test
+  void runsOfOneKeyKeepAllHandlersBusy() throws Exception {
+    scene.builder.concurrency(64);
+    ScriptedSubscription member = start();
+    for (int key = 0; key < 64; key++) {
+      scene.hold(key + "-0");
+      deliver(member, key / 32, key + "-", 250);
+    }
+    Await.until("all handlers are at work", () -> scene.atWork.get() == 64);
+  }
+
+  @Test
+  void aBacklogOfManyKeysIsNotReadFarAhead() throws Exception {
+    scene.builder.concurrency(1);
+    scene.hold("k0-0");
+    ScriptedSubscription member = start();
+    for (int key = 0; key < 5_000; key++) {
+      deliver(member, 0, "k" + key + "-", 1);
+    }
+    Await.until("it has read ahead", () -> member.handedOut() > 750);
+    Scene.turns(member, 3);
+    assertTrue(member.handedOut() <= 1_500, "read " + member.handedOut());
+  }
+
+  @Test
+  void aKeyWithALongQueueTakesTurnsWithOtherKeysAndLanes() throws Exception {
+    scene.builder.concurrency(1);
+    scene.hold("hot0");
+    ScriptedSubscription member = start();
+    deliver(member, 0, "hot", 100);
+    scene.awaitBegun("hot0");
+    deliver(member, 0, "a", 1);
+    deliver(member, 0, "b", 1);
+    deliver(member, 1, "x", 1);
+    Await.until("all have arrived", () -> member.handedOut() == 103);
+    Scene.turns(member, 1);
+    scene.release("hot0");
+    scene.awaitBegun("hot1");
+    assertEquals(List.of("hot0", "a0", "x0", "b0", "hot1"), List.copyOf(scene.begun).subList(0, 5));
+  }
+
+  @Test
+  void aKeyWithMostOfTheMessagesKeepsItsHandlerWhileOthersShareTheRest() throws Exception {
+    scene.builder.concurrency(4);
+    scene.hold("hot0");
+    ScriptedSubscription member = start();
+    deliver(member, 0, "hot", 100);
+    scene.awaitBegun("hot0");
+    for (int key = 0; key < 10; key++) {
+      scene.hold(key + "-0");
+      deliver(member, 0, key + "-", 1);
+    }
+    Await.until("all have arrived", () -> member.handedOut() == 110 && scene.atWork.get() == 4);
+    Scene.turns(member, 1);
+    scene.release("hot0");
+    scene.awaitBegun("hot50");
+  }
+
+  @Test
+  void aLimitOfTheTransportIsNamedIfAKeyCausesIt() throws Exception {
+    Duration hour = Duration.ofHours(1);
+    scene.builder.retry(Retry.attempts(3).backoff(hour, hour));
+    scene.fail("k0", new Postponed("later"));
+    ScriptedSubscription member = start();
+    member.limit(1, "its batch is not settled");
+    deliver(member, 1, "k", 1);
+    Await.until(
+        "the limit is named",
+        () -> scene.consumer().health().reason().contains("its batch is not settled"));
+    assertEquals(Status.DEGRADED, scene.consumer().health().status());
+  }
+
+  @Test
+  void aLastingFailureToReadShowsInHealthUntilItIsOver() throws Exception {
+    scene.builder.stuckAfter(Duration.ofSeconds(2));
+    ScriptedSubscription member = start();
+    member.readFailure("no codec for lane 1");
+    Await.until(
+        "the failure is named",
+        () -> scene.consumer().health().reason().contains(": no codec for lane 1"));
+    member.readFailure(null);
+    awaitHealth(Status.UP);
+  }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.health;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.engine.Arrivals;
+import io.bowline.consumer.engine.HeldMessages;
+import io.bowline.consumer.engine.InFlightMessage;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class WaitingLanesTest {
+  private static final long SECOND = 1_000_000_000;
+
+  private final HeldMessages held = new HeldMessages();
+  private final HeldMessageScan scan = new HeldMessageScan();
+  private final WaitingLanes lanes = new WaitingLanes(4);
+  private Optional<String> limit = Optional.empty();
+
+  /** Adds messages of a key; returns the first. */
+  private InFlightMessage arrive(int lane, String key, int count) {
+    InFlightMessage first = Arrivals.of(held.lane(lane), key, 1);
+    held.arrived(first);
+    for (int i = 1; i < count; i++) {
+      held.arrived(Arrivals.of(held.lane(lane), key, 1));
+    }
+    return first;
+  }
+
+  private static void fail(InFlightMessage inFlight) {
+    inFlight.failed();
+    inFlight.lastFailure = IOException.class;
+  }
+
+  private String at(int second) {
+    long now = second * SECOND;
+    scan.over(held, 0, now);
+    List<String> reasons = new ArrayList<>();
+    WaitingLaneText.describe(lanes.over(held, lane -> limit, now), now, reasons);
+    return String.join("\n", reasons);
+  }
+
+  private static void assertSays(String start, String reasons) {
+    assertTrue(reasons.startsWith(start), reasons);
+  }
+
+  @Test
+  void aFailingKeyThatFillsItsLaneIsNamedWithCauseAndRemedy() {
+    fail(arrive(3, "small", 2));
+    InFlightMessage first = arrive(3, "big", 1_500);
+    fail(first);
+    held.lane(3).full = true;
+    assertEquals("", at(0));
+    assertEquals(
+        "lane 3 waits for key 'big', of which 1,500 messages are in memory: the lane's share of"
+            + " maxInMemory is used up, so other keys of this lane wait too. Message "
+            + first.message.id()
+            + " has been failing for 2 s, at last by java.io.IOException. Fix the cause, which the"
+            + " log has, or let such messages go to the dead letters sooner: deadLetters(topic),"
+            + " fewer attempts, parkKey()",
+        at(2));
+  }
+
+  @Test
+  void aFailingKeyIsReportedOnlyOnceItsLaneReachesALimit() {
+    fail(arrive(0, "k", 1));
+    at(0);
+    assertEquals("", at(5));
+    limit = Optional.of("its span is used up");
+    assertSays("lane 0 waits for key 'k', of which 1 message is in memory: its span is", at(6));
+  }
+
+  @Test
+  void anOrdinaryBacklogIsNotReportedAlsoIfOneOfItsMessagesFails() {
+    fail(arrive(0, "k", 1));
+    for (int i = 0; i < 100; i++) {
+      arrive(0, "k" + i, 1);
+    }
+    held.lane(0).readyKeys.set(100);
+    held.lane(0).full = true;
+    at(0);
+    assertEquals("", at(60));
+  }
+
+  @Test
+  void aCallThatDoesNotReturnIsTheCause() {
+    arrive(0, "k", 50).step();
+    held.lane(0).full = true;
+    at(0);
+    assertEquals("", at(9));
+    assertTrue(at(10).contains("has been running for 10 s. See what it waits for"));
+  }
+
+  @Test
+  void aKeyThatIsMerelyBusyIsReportedOnlyWhileHandlersAreIdle() {
+    arrive(0, "hot", 50);
+    held.lane(0).full = true;
+    at(0);
+    assertTrue(at(10).contains("For 10 s it has had more messages than one handler finishes"));
+    for (int i = 0; i < 4; i++) {
+      arrive(1, "k" + i, 1).begin();
+    }
+    assertEquals("", at(11));
+  }
+
+  @Test
+  void keysStayShortTextAndLanesFew() {
+    for (int lane = 0; lane < 8; lane++) {
+      fail(arrive(lane, "a\nb" + "c".repeat(500), 1));
+      held.lane(lane).full = true;
+    }
+    at(0);
+    List<String> reasons = at(2).lines().toList();
+    assertSays("lane 0 waits for key 'a\\u000ab" + "c".repeat(97) + "…',", reasons.get(0));
+    assertEquals(List.of("3 more lanes wait for a key"), reasons.subList(5, reasons.size()));
+  }
+}
