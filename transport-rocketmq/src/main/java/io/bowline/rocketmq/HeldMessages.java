@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
+import java.util.function.IntUnaryOperator;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.jspecify.annotations.Nullable;
 
@@ -63,10 +63,14 @@ final class HeldMessages {
     /** Whether it is unsettled. */
     boolean counted = true;
 
-    @Nullable RocketDelivery delivery;
+    /** The latest delivery, or the first one that it will have. */
+    RocketDelivery delivery;
+
     private Batch batch;
 
-    private Held(MessagePosition.Popped popped, MessageView view, Batch batch) {
+    private Held(
+        MessagePosition.Popped popped, MessageView view, RocketDelivery delivery, Batch batch) {
+      this.delivery = delivery;
       place = popped.place();
       ordered = popped.ordered();
       this.view = view;
@@ -75,13 +79,15 @@ final class HeldMessages {
   }
 
   private static final class Batch {
+    private final String queue;
     private final String popTime;
     private final TreeMap<Long, Held> open = new TreeMap<>();
 
     /** The first message of its batch that may never be acknowledged. */
     private long lostFrom = Long.MAX_VALUE;
 
-    private Batch(String popTime) {
+    private Batch(String queue, String popTime) {
+      this.queue = queue;
       this.popTime = popTime;
     }
   }
@@ -99,7 +105,7 @@ final class HeldMessages {
   private final Map<MessagePosition, Held> held = new HashMap<>();
   private final Map<String, Batch> batches = new HashMap<>();
   private final List<Batch> superseded = new ArrayList<>();
-  private final Deque<Held> fresh = new ArrayDeque<>();
+  private final WaitingLanes waiting = new WaitingLanes();
   private final PriorityQueue<Held> released =
       new PriorityQueue<>(Comparator.comparingLong((Held each) -> each.readyAt));
   private final RecentPositions<Boolean> accepted = new RecentPositions<>(REMEMBERED);
@@ -141,7 +147,7 @@ final class HeldMessages {
   }
 
   /** Adds a received message; {@link #at} returns its state. */
-  Arrival arrived(MessagePosition.Popped popped, MessageView view) {
+  Arrival arrived(MessagePosition.Popped popped, MessageView view, RocketDelivery read, long now) {
     MessagePosition place = popped.place();
     Batch batch = batchOf(popped);
     Held known = held.get(place);
@@ -154,7 +160,7 @@ final class HeldMessages {
       batch.open.put(place.offset(), known);
       return Arrival.KNOWN;
     }
-    Held one = new Held(popped, view, batch);
+    Held one = new Held(popped, view, read, batch);
     held.put(place, one);
     batch.open.put(place.offset(), one);
     if (accepted.get(place) != null) {
@@ -163,7 +169,7 @@ final class HeldMessages {
     }
     Integer before = attempts.get(place);
     one.attempt = Math.max(view.getDeliveryAttempt(), before == null ? 1 : before + 1);
-    fresh.add(one);
+    waiting.addFresh(one, now);
     return Arrival.NEW;
   }
 
@@ -178,7 +184,7 @@ final class HeldMessages {
       if (current != null) {
         superseded.add(current);
       }
-      current = new Batch(popped.popTime());
+      current = new Batch(queue, popped.popTime());
       batches.put(queue, current);
     }
     return current;
@@ -218,21 +224,34 @@ final class HeldMessages {
     return one.state == State.OUT || one.state == State.LOST ? one : null;
   }
 
-  /** Returns the next messages to hand out, oldest first, and marks them as handed out. */
-  List<Held> next(int max, long now) {
-    List<Held> next = new ArrayList<>();
-    while (next.size() < max) {
-      Held due = released.peek();
-      Held one = due != null && due.readyAt - now <= 0 ? released.poll() : fresh.poll();
-      if (one == null) {
-        break;
-      }
-      if (one.state == State.WAITING) {
-        one.state = State.OUT;
-        next.add(one);
+  /** Returns the next messages of the lanes with room, and marks them as handed out. */
+  List<Held> next(int max, IntUnaryOperator room, long now) {
+    while (untilReady(now) == 0) {
+      Held due = released.remove();
+      if (due.state == State.WAITING) {
+        waiting.addReleased(due, now);
       }
     }
+    List<Held> next = waiting.next(max, room, now);
+    for (Held one : next) {
+      one.state = State.OUT;
+      one.delivery = one.delivery.withAttempt(one.attempt);
+    }
     return next;
+  }
+
+  /** The messages that wait for a poll. */
+  WaitingLanes waiting() {
+    return waiting;
+  }
+
+  /** An ordered queue that delivers nothing more until a message of this lane is settled. */
+  Optional<String> queueHeldBy(int lane) {
+    return held.values().stream()
+        .filter(each -> each.ordered && each.state != State.ACCEPTED)
+        .filter(each -> each.delivery.lane() == lane)
+        .map(each -> each.place.queue())
+        .findAny();
   }
 
   /**
@@ -276,17 +295,21 @@ final class HeldMessages {
 
   /** The broker has acknowledged it, or will redeliver it. */
   void end(Held one) {
+    if (one.state == State.WAITING) {
+      waiting.remove(one);
+    }
     one.state = State.GONE;
     held.remove(one.place, one);
     one.batch.open.remove(one.place.offset(), one);
     if (one.batch.open.isEmpty()) {
-      batches.values().remove(one.batch);
+      batches.remove(one.batch.queue, one.batch);
     }
   }
 
   /**
    * Its lease has expired: the broker will redeliver it, and all later messages of its batch.
-   * Accepted ones among these are dropped, because they would keep the queue blocked.
+   * Accepted ones among these are dropped, because they would keep the queue blocked, and so are
+   * waiting ones, which would overtake it.
    *
    * @return the dropped messages
    */
@@ -295,6 +318,9 @@ final class HeldMessages {
     List<Held> ended = new ArrayList<>();
     for (Held each : one.batch.open.tailMap(one.place.offset()).values()) {
       if (each.state == State.ACCEPTED) {
+        ended.add(each);
+      } else if (each.state == State.WAITING && each != one && each.batch == one.batch) {
+        attempts.put(each.place, each.attempt);
         ended.add(each);
       }
     }

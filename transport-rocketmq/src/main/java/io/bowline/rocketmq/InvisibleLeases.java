@@ -3,8 +3,10 @@ package io.bowline.rocketmq;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Tracks which received messages are still invisible to other members, and when each has to be
@@ -19,7 +21,14 @@ import java.util.List;
 final class InvisibleLeases<T> {
   private static final long NEVER = Long.MAX_VALUE;
 
+  /** The most renewals in flight: more would use up their time limit in the proxy's queue. */
+  static final int MOST_RENEWING = 1_000;
+
+  /** When a renewal that had to wait is considered again. */
+  private static final long AGAIN_NANOS = 50_000_000;
+
   private final long span;
+  private final long renewAfter;
   private final IdentityHashMap<T, Lease> leases = new IdentityHashMap<>();
   private long nextDue = NEVER;
   private long nextLook = Long.MIN_VALUE;
@@ -32,6 +41,12 @@ final class InvisibleLeases<T> {
 
   InvisibleLeases(Duration span) {
     this.span = span.toNanos();
+    renewAfter = renewAfter(span).toNanos();
+  }
+
+  /** The time from one renewal to the next. */
+  static Duration renewAfter(Duration span) {
+    return span.dividedBy(3);
   }
 
   /** Starts a lease, or restarts it with a new handle, which replaces the old one. */
@@ -39,7 +54,7 @@ final class InvisibleLeases<T> {
     Lease lease = new Lease();
     lease.since = now;
     leases.put(held, lease);
-    nextDue = Math.min(nextDue, now + span / 3);
+    nextDue = Math.min(nextDue, now + renewAfter);
   }
 
   /** Whether the message is certainly still invisible to others. */
@@ -54,26 +69,33 @@ final class InvisibleLeases<T> {
     return lease != null && lease.renewing;
   }
 
-  /** Returns the leases to renew now, and marks them as being renewed. */
+  /** Returns the leases to renew now, oldest first, and marks them as being renewed. */
   List<T> due(long now) {
     if (now < nextDue) {
       return List.of();
     }
-    List<T> due = new ArrayList<>();
+    List<Map.Entry<T, Lease>> due = new ArrayList<>();
+    int free = MOST_RENEWING;
     nextDue = NEVER;
-    leases.forEach(
-        (held, lease) -> {
-          if (lease.renewing || lease.failed || now - lease.since >= span) {
-            return;
-          }
-          if (now - lease.since >= span / 3) {
-            lease.renewing = true;
-            due.add(held);
-          } else {
-            nextDue = Math.min(nextDue, lease.since + span / 3);
-          }
-        });
-    return due;
+    for (Map.Entry<T, Lease> each : leases.entrySet()) {
+      Lease lease = each.getValue();
+      if (lease.renewing) {
+        free--;
+      } else if (!lease.failed && now - lease.since < span) {
+        if (now - lease.since >= renewAfter) {
+          due.add(Map.entry(each.getKey(), lease));
+        } else {
+          nextDue = Math.min(nextDue, lease.since + renewAfter);
+        }
+      }
+    }
+    due.sort(Comparator.comparingLong(each -> each.getValue().since - now));
+    if (due.size() > free) {
+      due = due.subList(0, free);
+      nextDue = Math.min(nextDue, now + AGAIN_NANOS);
+    }
+    due.forEach(each -> each.getValue().renewing = true);
+    return due.stream().map(Map.Entry::getKey).toList();
   }
 
   /** The time until the next renewal, in nanoseconds; 0 if one is due. */
@@ -87,7 +109,7 @@ final class InvisibleLeases<T> {
     if (lease != null && lease.renewing) {
       lease.renewing = false;
       lease.since = asked;
-      nextDue = Math.min(nextDue, asked + span / 3);
+      nextDue = Math.min(nextDue, asked + renewAfter);
     }
   }
 

@@ -7,19 +7,16 @@ import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageView;
-import org.apache.rocketmq.client.java.exception.BadRequestException;
-import org.apache.rocketmq.client.java.exception.ForbiddenException;
-import org.apache.rocketmq.client.java.exception.UnauthorizedException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 final class Receivers {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
-  private static final Duration ROOM_WAIT = Duration.ofMillis(200);
 
   /** The result of one receive. */
   record Batch(List<MessageView> views, long receivedAt) {}
@@ -54,7 +50,7 @@ final class Receivers {
 
   private final SimpleConsumer consumer;
   private final Plan plan;
-  private final Semaphore room;
+  private final ReceivePermits permits = new ReceivePermits();
   private final ThrottledWarnings warnings;
   private final ConsumingConnection connection;
 
@@ -66,18 +62,17 @@ final class Receivers {
   private final AtomicInteger failures = new AtomicInteger();
   private volatile long failedAt = System.nanoTime();
   private volatile @Nullable TransportException broken;
+  private volatile @Nullable String failure;
 
   Receivers(
       SimpleConsumer consumer,
       Plan plan,
-      int maxUnsettled,
       ThrottledWarnings warnings,
       ConsumingConnection connection) {
     this.consumer = consumer;
     this.plan = plan;
     this.warnings = warnings;
     this.connection = connection;
-    room = new Semaphore(maxUnsettled);
   }
 
   void start() {
@@ -104,9 +99,14 @@ final class Receivers {
     inbox.add(new Batch(List.of(), System.nanoTime()));
   }
 
-  /** Returns permits for this many settled messages. */
-  void leave(int settled) {
-    room.release(settled);
+  /** See {@link ReceivePermits#allow}. */
+  void allow(int more, int counted) {
+    permits.allow(more, counted);
+  }
+
+  /** Why the latest receive failed; empty if it was answered. */
+  Optional<String> failure() {
+    return Optional.ofNullable(failure);
   }
 
   /** Why no more messages can arrive; null if they can. */
@@ -122,6 +122,7 @@ final class Receivers {
   /** Stops fetching. A running receive may still return messages, until {@link #ended}. */
   void stop() {
     stopping.countDown();
+    permits.close();
     connection.answered(this);
   }
 
@@ -142,7 +143,7 @@ final class Receivers {
     try {
       Duration pause = FIRST_PAUSE;
       while (stopping.getCount() > 0) {
-        int wanted = roomForSome();
+        int wanted = permits.take(plan.batch);
         if (wanted > 0) {
           pause = received(wanted) ? FIRST_PAUSE : paused(pause);
         }
@@ -155,17 +156,6 @@ final class Receivers {
     }
   }
 
-  private int roomForSome() throws InterruptedException {
-    if (!room.tryAcquire(ROOM_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
-      return 0;
-    }
-    int wanted = 1;
-    while (wanted < plan.batch && room.tryAcquire()) {
-      wanted++;
-    }
-    return wanted;
-  }
-
   private boolean received(int wanted) throws InterruptedException {
     int got = 0;
     try {
@@ -173,7 +163,8 @@ final class Receivers {
           consumer
               .receiveAsync(wanted, plan.invisible)
               .get(plan.answerWithin.toMillis(), TimeUnit.MILLISECONDS);
-      got = Math.min(wanted, views.size());
+      got = views.size();
+      failure = null;
       if (failures.getAndSet(0) != 0) {
         connection.answered(this);
       }
@@ -188,20 +179,19 @@ final class Receivers {
       failed(e);
       return false;
     } finally {
-      room.release(wanted - got);
+      permits.unused(wanted - got);
     }
   }
 
   private void failed(Throwable cause) {
-    boolean forGood =
-        cause instanceof BadRequestException
-            || cause instanceof UnauthorizedException
-            || cause instanceof ForbiddenException;
-    if (forGood) {
+    if (RocketVerdicts.endsReceiving(cause)) {
       broken = unusable(RocketVerdicts.described(cause), cause);
       stop();
     } else if (stopping.getCount() > 0) {
       failedAt = System.nanoTime();
+      failure =
+          "receiving for %s fails in all lanes and is retried: %s; check the proxy, the brokers and the group"
+              .formatted(plan.who, RocketVerdicts.described(cause));
       if (RocketVerdicts.isGroupMissing(cause)) {
         plan.whenGroupMissing.run();
       }

@@ -4,8 +4,11 @@ package io.bowline.rocketmq;
 import io.bowline.transport.Delivery;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntUnaryOperator;
 
 /**
  * Consecutive messages of a retry topic, from their receipt to their acceptance. The polling thread
@@ -36,11 +39,18 @@ final class RetryBatch {
     entries = deliveries.stream().map(each -> new Entry(each, now)).toList();
   }
 
-  /** Returns the messages that are due, oldest first, and marks them as handed out. */
-  synchronized List<Delivery> next(int max, long now) {
+  /**
+   * Returns the messages that are due and have room, oldest first, and marks them as handed out.
+   */
+  synchronized List<Delivery> next(int max, IntUnaryOperator room, long now) {
     List<Delivery> next = new ArrayList<>();
+    Map<Integer, Integer> due = new HashMap<>();
     for (Entry entry : entries) {
-      if (next.size() < max && entry.state == State.WAITING && now - entry.readyAt >= 0) {
+      int lane = entry.delivery.lane();
+      if (next.size() < max
+          && entry.state == State.WAITING
+          && now - entry.readyAt >= 0
+          && due.merge(lane, 1, Integer::sum) <= room.applyAsInt(lane)) {
         entry.state = State.OUT;
         next.add(entry.delivery);
       }
@@ -48,13 +58,21 @@ final class RetryBatch {
     return next;
   }
 
-  /** The time until a message is due, in nanoseconds; the largest number if none waits. */
-  synchronized long untilReady(long now) {
+  /**
+   * The time until a message with room is due, in nanoseconds; the largest number if none waits.
+   */
+  synchronized long untilReady(IntUnaryOperator room, long now) {
     return entries.stream()
-        .filter(entry -> entry.state == State.WAITING)
+        .filter(entry -> entry.state == State.WAITING && room.applyAsInt(entry.delivery.lane()) > 0)
         .mapToLong(entry -> Math.max(0, entry.readyAt - now))
         .min()
         .orElse(Long.MAX_VALUE);
+  }
+
+  /** Whether it has a message of this lane that is not accepted. */
+  synchronized boolean waitsFor(int lane) {
+    return entries.stream()
+        .anyMatch(entry -> entry.state != State.ACCEPTED && entry.delivery.lane() == lane);
   }
 
   /** False if this is not an unsettled delivery of this batch. */

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param lane from the message group
  * @param headers as the producer set them; unmodifiable
  * @param properties what else the message has: see {@link RocketMessages}
+ * @param size of body, key and headers, in bytes
  */
 record RocketDelivery(
     String topic,
@@ -23,12 +24,20 @@ record RocketDelivery(
     byte[] body,
     Map<String, String> properties,
     MessagePosition place,
-    int attempt)
+    int attempt,
+    int size)
     implements Delivery {
 
   /** The next delivery of the same message. */
   RocketDelivery again() {
-    return new RocketDelivery(topic, lane, key, headers, body, properties, place, attempt + 1);
+    return withAttempt(attempt + 1);
+  }
+
+  /** A delivery of the same message with this number. */
+  RocketDelivery withAttempt(int number) {
+    return number == attempt
+        ? this
+        : new RocketDelivery(topic, lane, key, headers, body, properties, place, number, size);
   }
 
   @Override

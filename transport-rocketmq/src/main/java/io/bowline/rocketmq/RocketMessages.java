@@ -186,25 +186,31 @@ final class RocketMessages {
       beside.put(KEYS, String.join(" ", content.keys));
     }
     Map<String, String> properties = content.properties;
-    properties.forEach(
-        (name, value) -> {
-          if (!name.equals(KEY) && !name.equals(EMPTY_BODY) && !name.startsWith(BROKERS)) {
-            headers.put(plainName(name), plainValue(value));
-            if (!name.startsWith(ESCAPED_NAME) && !escapedName(name).equals(name)) {
-              beside.put(name, value); // other clients may use this name, and a copy keeps it
-            }
-          }
-        });
+    int size = 0;
+    for (Map.Entry<String, String> property : properties.entrySet()) {
+      String name = property.getKey();
+      String value = property.getValue();
+      if (!name.equals(KEY) && !name.equals(EMPTY_BODY) && !name.startsWith(BROKERS)) {
+        headers.put(plainName(name), plainValue(value));
+        size += name.length() + value.length();
+        if (!name.startsWith(ESCAPED_NAME) && !escapedName(name).equals(name)) {
+          beside.put(name, value); // other clients may use this name, and a copy keeps it
+        }
+      }
+    }
     String group = content.group;
+    String key = key(properties.get(KEY), group);
+    byte[] body = properties.containsKey(EMPTY_BODY) ? NOTHING : content.body;
     return new RocketDelivery(
         topic.name(),
         lane(group, place, topic.lanes()),
-        key(properties.get(KEY), group),
+        key,
         Collections.unmodifiableMap(headers),
-        properties.containsKey(EMPTY_BODY) ? NOTHING : content.body,
+        body,
         beside,
         place,
-        attempt);
+        attempt,
+        size + body.length + (key == null ? 0 : key.length()));
   }
 
   /**

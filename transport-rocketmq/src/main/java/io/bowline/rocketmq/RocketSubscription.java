@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.rocketmq.client.apis.message.MessageView;
@@ -30,9 +32,12 @@ import org.slf4j.LoggerFactory;
 final class RocketSubscription implements Subscription {
   private static final Logger log = LoggerFactory.getLogger(RocketSubscription.class);
   private static final int REMEMBERED_LOSSES = 256;
+  private static final String HELD_RETRIES =
+      "its RocketMQ retry topic delivers nothing more until its batch is settled";
 
   private final RocketMember member;
   private final Receivers receivers;
+  private final Intake intake;
   private final GroupNews news;
   private final LaneListener lanes;
   private final RocketMessages messages;
@@ -40,6 +45,12 @@ final class RocketSubscription implements Subscription {
   private final InvisibleLeases<Held> leases;
   private final Settlements settlements;
   private boolean assigned;
+
+  /** The held messages that are not accepted. */
+  private int unsettled;
+
+  /** The messages taken from the receivers since their permits were last set. */
+  private int takenIn;
 
   /**
    * Whether all messages so far were delivered in order; RocketMQ does not report it for a group.
@@ -57,11 +68,13 @@ final class RocketSubscription implements Subscription {
   RocketSubscription(
       RocketMember member,
       Receivers receivers,
+      Intake intake,
       GroupNews news,
       RocketMessages messages,
       LaneListener lanes) {
     this.member = member;
     this.receivers = receivers;
+    this.intake = intake;
     this.news = news;
     this.messages = messages;
     this.lanes = lanes;
@@ -70,19 +83,25 @@ final class RocketSubscription implements Subscription {
   }
 
   void start() {
+    allowMore(0);
     receivers.start();
     log.info("Reading {} with {}", member.who(), member.invisible());
   }
 
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
+    return poll(max, lane -> Integer.MAX_VALUE, timeout);
+  }
+
+  @Override
+  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
     assignLanes();
     long end = System.nanoTime() + timeout.toNanos();
     tend();
-    List<Delivery> deliveries = handedOut(max);
-    while (max > 0 && deliveries.isEmpty() && awaitSomething(end)) {
+    List<Delivery> deliveries = handedOut(max, room);
+    while (max > 0 && deliveries.isEmpty() && awaitSomething(room, end)) {
       tend();
-      deliveries = handedOut(max);
+      deliveries = handedOut(max, room);
     }
     if (deliveries.isEmpty()) {
       settlements.flush();
@@ -113,13 +132,16 @@ final class RocketSubscription implements Subscription {
    * Waits until a message arrives, or a released one or a renewal is due; false if the time is
    * over.
    */
-  private boolean awaitSomething(long end) {
+  private boolean awaitSomething(IntUnaryOperator room, long end) {
     long now = System.nanoTime();
     long left = end - now;
     if (left <= 0 || receivers.broken() != null || Thread.currentThread().isInterrupted()) {
       return false;
     }
-    long ready = Math.min(heldMessages.untilReady(now), news.retries().untilReady(now));
+    long ready = Math.min(heldMessages.untilReady(now), news.retries().untilReady(room, now));
+    if (heldMessages.waiting().size() > 0) {
+      ready = Math.min(ready, WaitingLanes.STALLED_AFTER.toNanos());
+    }
     long due = Math.min(ready, leases.untilDue(now));
     try {
       long wait = Math.max(1, Math.min(left, Math.min(due, settlements.untilAgain(now))));
@@ -179,6 +201,7 @@ final class RocketSubscription implements Subscription {
   private void takeIn(Receivers.Batch batch) {
     List<Held> accepted = new ArrayList<>();
     Set<String> queues = new HashSet<>();
+    takenIn += batch.views().size();
     for (MessageView view : batch.views()) {
       MessagePosition.Popped popped = MessagePosition.of(view);
       if (ordered && !popped.ordered()) {
@@ -189,14 +212,16 @@ final class RocketSubscription implements Subscription {
         checkSkipped(popped);
       }
       checkAcknowledged(popped.place(), batch.receivedAt());
-      HeldMessages.Arrival arrival = heldMessages.arrived(popped, view);
+      RocketDelivery read =
+          messages.read(view, popped.place(), view.getDeliveryAttempt(), member.topic());
+      HeldMessages.Arrival arrival = heldMessages.arrived(popped, view, read, batch.receivedAt());
       Held held = heldMessages.at(popped.place());
       if (held == null) {
         throw new IllegalStateException("Not held after its arrival: " + popped.place());
       }
       leases.granted(held, batch.receivedAt());
-      if (arrival == HeldMessages.Arrival.KNOWN) {
-        receivers.leave(1);
+      if (arrival != HeldMessages.Arrival.KNOWN) {
+        unsettled++;
       }
       if (held.state == State.ACCEPTED) {
         accepted.add(held);
@@ -238,15 +263,53 @@ final class RocketSubscription implements Subscription {
     }
   }
 
-  private List<Delivery> handedOut(int max) {
+  private List<Delivery> handedOut(int max, IntUnaryOperator room) {
     long now = System.nanoTime();
-    List<Delivery> deliveries = new ArrayList<>(news.retries().next(max, now));
-    retried |= !deliveries.isEmpty();
-    for (Held held : heldMessages.next(max - deliveries.size(), now)) {
-      held.delivery = messages.read(held.view, held.place, held.attempt, member.topic());
-      deliveries.add(held.delivery);
+    List<Delivery> deliveries = news.retries().next(max, room, now);
+    if (deliveries.isEmpty()) {
+      heldMessages.next(max, room, now).forEach(held -> deliveries.add(held.delivery));
+    } else {
+      retried = true;
     }
+    allowMore(max == 0 ? 0 : toReadPast(room, now));
     return deliveries;
+  }
+
+  /** The messages of stalled lanes, if another lane could take what lies behind them. */
+  private int toReadPast(IntUnaryOperator room, long now) {
+    int stalled = heldMessages.waiting().stalled(room, now);
+    return stalled > 0 && IntStream.range(0, pausableLanes()).map(room).anyMatch(free -> free > 0)
+        ? stalled
+        : 0;
+  }
+
+  private void allowMore(int stalled) {
+    receivers.allow(intake.allowed(unsettled, heldMessages.waiting(), stalled), takenIn);
+    takenIn = 0;
+  }
+
+  @Override
+  public int pausableLanes() {
+    return member.topic().lanes();
+  }
+
+  @Override
+  public Optional<String> limitReached(int lane) {
+    return intake
+        .limitReached(unsettled, heldMessages.waiting())
+        .or(() -> heldMessages.queueHeldBy(lane).map(RocketSubscription::heldQueue))
+        .or(() -> news.retries().waitsFor(lane) ? Optional.of(HELD_RETRIES) : Optional.empty());
+  }
+
+  private static String heldQueue(String queue) {
+    return "its RocketMQ queue "
+        + queue
+        + " delivers nothing more, also of its other lanes, until its batch is settled";
+  }
+
+  @Override
+  public Optional<String> readFailure() {
+    return receivers.failure();
   }
 
   @Override
@@ -300,7 +363,7 @@ final class RocketSubscription implements Subscription {
     for (Held each : settled) {
       if (each.counted) {
         each.counted = false;
-        receivers.leave(1);
+        unsettled--;
       }
     }
   }

@@ -134,7 +134,7 @@ final class RocketTransport implements Transport {
     Receivers.Plan plan =
         new Receivers.Plan(
             member.who(), threads, batch, settings.invisible(), client.receiveWithin(), correction);
-    Receivers receivers = new Receivers(consumer, plan, spec.maxUnsettled(), warnings, connection);
+    Receivers receivers = new Receivers(consumer, plan, warnings, connection);
     GroupNews news = new GroupNews(receivers::wake);
     try {
       admin.watch(member, messages, news);
@@ -142,8 +142,9 @@ final class RocketTransport implements Transport {
       member.close();
       throw closedMeanwhile;
     }
+    Intake intake = Intake.of(spec.maxUnsettled(), settings.invisible(), threads);
     RocketSubscription subscription =
-        new RocketSubscription(member, receivers, news, messages, listener);
+        new RocketSubscription(member, receivers, intake, news, messages, listener);
     subscription.start();
     return subscription;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import apache.rocketmq.v2.Code;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
@@ -91,6 +92,21 @@ final class RocketVerdicts {
     String text = String.valueOf(unwrapped(failure).getMessage());
     return (text.contains("subscription group") && text.contains("does not exist"))
         || text.contains("\"settings\" is null");
+  }
+
+  /**
+   * Whether no later receive can succeed. A request that waited so long in the proxy that too
+   * little of its time is left is refused as invalid, although the proxy is only slow.
+   */
+  static boolean endsReceiving(Throwable cause) {
+    return (cause instanceof BadRequestException && !hasCode(cause, Code.ILLEGAL_POLLING_TIME))
+        || cause instanceof UnauthorizedException
+        || cause instanceof ForbiddenException;
+  }
+
+  /** The client has the code of an answer only in the text of its exception. */
+  private static boolean hasCode(Throwable cause, Code code) {
+    return says(cause, "response-code=" + code.getNumber());
   }
 
   /** Whether a request timed out. */

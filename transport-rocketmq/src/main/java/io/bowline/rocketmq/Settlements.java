@@ -25,7 +25,7 @@ final class Settlements {
   private static final Duration FLUSH_WITHIN = Duration.ofSeconds(3);
   private static final Duration AGAIN_AFTER = Duration.ofMillis(200);
 
-  /** The most acknowledgements in flight: as many as a member holds unsettled by default. */
+  /** The most acknowledgements in flight. */
   private static final int MOST_FLYING = 1_000;
 
   /** Practically at once; some proxies treat zero as missing. */

@@ -15,10 +15,13 @@ import apache.rocketmq.v2.Permission;
 import apache.rocketmq.v2.Publishing;
 import apache.rocketmq.v2.QueryRouteRequest;
 import apache.rocketmq.v2.QueryRouteResponse;
+import apache.rocketmq.v2.ReceiveMessageRequest;
+import apache.rocketmq.v2.ReceiveMessageResponse;
 import apache.rocketmq.v2.RetryPolicy;
 import apache.rocketmq.v2.SendMessageRequest;
 import apache.rocketmq.v2.SendMessageResponse;
 import apache.rocketmq.v2.SendResultEntry;
+import apache.rocketmq.v2.Settings;
 import apache.rocketmq.v2.Status;
 import apache.rocketmq.v2.TelemetryCommand;
 import java.io.IOException;
@@ -34,14 +37,16 @@ import org.apache.rocketmq.shaded.io.grpc.Server;
 import org.apache.rocketmq.shaded.io.grpc.stub.StreamObserver;
 
 /**
- * As much of a proxy as a producer needs, made of the client's own generated classes: it answers a
- * send as a test says, or not at all, and keeps the requests that came. Each topic exists.
+ * As much of a proxy as a producer and an idle consumer need, made of the client's own generated
+ * classes: it answers a send as a test says, or not at all, and keeps the requests that came. Each
+ * topic exists.
  */
 final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable {
   private final Server server;
   private final List<SendMessageRequest> sends = new CopyOnWriteArrayList<>();
   private volatile Function<SendMessageRequest, Optional<Code>> answer =
       request -> Optional.of(Code.OK);
+  private volatile Code receiveAnswer = Code.MESSAGE_NOT_FOUND;
 
   FakeProxy() throws IOException {
     server =
@@ -58,6 +63,11 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
   /** From now on this is the answer to a send; none if empty. */
   void answers(Function<SendMessageRequest, Optional<Code>> how) {
     answer = how;
+  }
+
+  /** From now on this is the answer to a receive. */
+  void answersReceives(Code code) {
+    receiveAnswer = code;
   }
 
   /** What was asked to be sent, in the order of arrival. */
@@ -108,14 +118,11 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
             RetryPolicy.newBuilder().setMaxAttempts(3).setExponentialBackoff(backoff).build();
         Publishing publishing =
             Publishing.newBuilder().setMaxBodySize(4_194_304).setValidateMessageType(true).build();
-        to.onNext(
-            command.toBuilder()
-                .setStatus(status(Code.OK))
-                .setSettings(
-                    command.getSettings().toBuilder()
-                        .setBackoffPolicy(retries)
-                        .setPublishing(publishing))
-                .build());
+        Settings.Builder settings = command.getSettings().toBuilder().setBackoffPolicy(retries);
+        if (settings.hasPublishing()) {
+          settings.setPublishing(publishing);
+        }
+        to.onNext(command.toBuilder().setStatus(status(Code.OK)).setSettings(settings).build());
       }
 
       @Override
@@ -128,6 +135,12 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
         to.onCompleted();
       }
     };
+  }
+
+  @Override
+  public void receiveMessage(
+      ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> to) {
+    reply(to, ReceiveMessageResponse.newBuilder().setStatus(status(receiveAnswer)).build());
   }
 
   @Override

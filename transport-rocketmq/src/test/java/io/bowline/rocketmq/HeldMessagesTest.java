@@ -10,10 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.rocketmq.HeldMessages.Arrival;
 import io.bowline.rocketmq.HeldMessages.Held;
 import io.bowline.rocketmq.HeldMessages.State;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntUnaryOperator;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.message.Message;
 import org.apache.rocketmq.client.apis.message.MessageId;
@@ -21,13 +23,15 @@ import org.apache.rocketmq.client.apis.message.MessageView;
 import org.junit.jupiter.api.Test;
 
 final class HeldMessagesTest {
+  private static final IntUnaryOperator ANY_ROOM = lane -> Integer.MAX_VALUE;
+
   private final HeldMessages heldMessages = new HeldMessages();
   private final List<MessageId> ids =
       List.of(Views.newId(), Views.newId(), Views.newId(), Views.newId());
 
   private Arrival arrive(int offset, long popTime) {
     MessageView view = Views.popped(ids.get(offset), offset, popTime);
-    return heldMessages.arrived(MessagePosition.of(view), view);
+    return arrive(view);
   }
 
   private Held at(int offset) {
@@ -40,14 +44,19 @@ final class HeldMessagesTest {
     for (int i = 0; i < many; i++) {
       assertEquals(Arrival.NEW, arrive(i, 1));
     }
-    for (Held held : heldMessages.next(many, 0)) {
-      held.delivery = delivery(held);
-    }
+    assertEquals(many, heldMessages.next(many, ANY_ROOM, 0).size());
   }
 
-  private static RocketDelivery delivery(Held held) {
-    return new RocketDelivery(
-        "topic", 0, null, Map.of(), new byte[0], Map.of(), held.place, held.attempt);
+  private Arrival arrive(MessageView view) {
+    return arrive(view, 0);
+  }
+
+  private Arrival arrive(MessageView view, int lane) {
+    MessagePosition.Popped popped = MessagePosition.of(view);
+    RocketDelivery read =
+        new RocketDelivery(
+            "topic", lane, null, Map.of(), new byte[0], Map.of(), popped.place(), 1, 10);
+    return heldMessages.arrived(popped, view, read, 0);
   }
 
   private static List<Long> offsets(List<Held> some) {
@@ -80,12 +89,12 @@ final class HeldMessagesTest {
   @Test
   void whatIsHeldGoesOnUnderItsNewHandle() {
     handOut(2);
-    RocketDelivery first = Objects.requireNonNull(at(0).delivery);
+    RocketDelivery first = at(0).delivery;
     assertEquals(Arrival.KNOWN, arrive(0, 2));
     assertEquals(Arrival.KNOWN, arrive(1, 2));
     assertEquals(List.of(), heldMessages.leftOut());
     assertNotNull(heldMessages.out(first), "the same delivery settles it");
-    assertEquals(List.of(), heldMessages.next(10, 0), "nobody sees it twice");
+    assertEquals(List.of(), heldMessages.next(10, ANY_ROOM, 0), "nobody sees it twice");
     heldMessages.accept(at(0));
     assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
   }
@@ -109,7 +118,7 @@ final class HeldMessagesTest {
     heldMessages.accept(at(0));
     heldMessages.end(at(0));
     MessageView other = Views.popped(Views.newId(), 0, 2);
-    assertEquals(Arrival.NEW, heldMessages.arrived(MessagePosition.of(other), other));
+    assertEquals(Arrival.NEW, arrive(other));
   }
 
   @Test
@@ -143,20 +152,57 @@ final class HeldMessagesTest {
   void aLostOneThatNobodySawIsForgotten() {
     assertEquals(Arrival.NEW, arrive(0, 1));
     assertEquals(List.of(0L), offsets(heldMessages.lose(at(0))));
-    assertEquals(List.of(), heldMessages.next(10, 0));
+    assertEquals(List.of(), heldMessages.next(10, ANY_ROOM, 0));
     assertEquals(Arrival.NEW, arrive(0, 2));
-    assertEquals(1, heldMessages.next(10, 0).size());
+    assertEquals(1, heldMessages.next(10, ANY_ROOM, 0).size());
+  }
+
+  @Test
+  void waitingOnesDoNotOvertakeALostOne() {
+    for (int i = 0; i < 3; i++) {
+      arrive(i, 1);
+    }
+    heldMessages.lose(at(1));
+    assertEquals(List.of(0L), offsets(heldMessages.next(10, ANY_ROOM, 0)));
+    assertEquals(0, heldMessages.waiting().bytes());
+  }
+
+  @Test
+  void lanesTakeTurnsWithinTheirRoom() {
+    for (int i = 0; i < 9; i++) {
+      arrive(Views.popped(Views.newId(), i, 1), i / 3);
+    }
+    IntUnaryOperator room = lane -> lane; // 0, 1 and 2
+    assertEquals(List.of(3L), offsets(heldMessages.next(1, room, 0)));
+    assertEquals(List.of(6L, 4L, 7L), offsets(heldMessages.next(10, room, 0)));
+    assertEquals(List.of(0L, 1L, 2L), offsets(heldMessages.next(10, lane -> lane == 0 ? 9 : 0, 0)));
+  }
+
+  @Test
+  void onlyStalledLanesAreReadPast() {
+    for (int i = 0; i < 300; i++) {
+      arrive(Views.popped(Views.newId(), i, 1));
+    }
+    WaitingLanes waiting = heldMessages.waiting();
+    long later = WaitingLanes.STALLED_AFTER.toNanos();
+    assertEquals(0, waiting.stalled(lane -> 0, later - 1));
+    assertEquals(0, waiting.stalled(lane -> 1, later));
+    assertEquals(300, waiting.stalled(lane -> 0, later));
+    Intake intake = Intake.of(32_000, Duration.ofSeconds(30), 4);
+    assertEquals(0, intake.allowed(300, waiting, 0));
+    assertEquals(256, intake.allowed(300, waiting, 300));
+    assertEquals(1, intake.allowed(3_999, waiting, 300));
   }
 
   @Test
   void aReleasedOneWaitsForItsTime() {
     handOut(2);
-    RocketDelivery first = Objects.requireNonNull(at(0).delivery);
+    RocketDelivery first = at(0).delivery;
     heldMessages.release(at(0), 500);
     assertNull(heldMessages.out(first), "it is settled");
-    assertEquals(List.of(), heldMessages.next(10, 499));
+    assertEquals(List.of(), heldMessages.next(10, ANY_ROOM, 499));
     assertEquals(1, heldMessages.untilReady(499));
-    List<Held> again = heldMessages.next(10, 500);
+    List<Held> again = heldMessages.next(10, ANY_ROOM, 500);
     assertEquals(List.of(0L), offsets(again));
     assertEquals(2, again.get(0).attempt);
   }
@@ -166,13 +212,13 @@ final class HeldMessagesTest {
     handOut(1);
     for (int i = 0; i < 4; i++) {
       heldMessages.release(at(0), 0);
-      assertEquals(1, heldMessages.next(1, 0).size());
+      assertEquals(1, heldMessages.next(1, ANY_ROOM, 0).size());
     }
     heldMessages.release(at(0), 0);
     assertEquals(6, at(0).attempt);
     assertEquals(List.of(0L), offsets(heldMessages.lose(at(0))));
     MessageView again = Views.popped(ids.get(0), 0, 2, 2);
-    assertEquals(Arrival.NEW, heldMessages.arrived(MessagePosition.of(again), again));
+    assertEquals(Arrival.NEW, arrive(again));
     assertEquals(7, at(0).attempt);
   }
 
@@ -180,9 +226,9 @@ final class HeldMessagesTest {
   void outsideOrderEachIsAcknowledgedByItself() {
     MessageView plain = Views.of(message());
     MessageView other = Views.of(message());
-    heldMessages.arrived(MessagePosition.of(plain), plain);
-    heldMessages.arrived(MessagePosition.of(other), other);
-    assertEquals(2, heldMessages.next(10, 0).size());
+    arrive(plain);
+    arrive(other);
+    assertEquals(2, heldMessages.next(10, ANY_ROOM, 0).size());
     Held later = Objects.requireNonNull(heldMessages.at(MessagePosition.of(other).place()));
     heldMessages.accept(later);
     assertEquals(List.of(later), heldMessages.acknowledgeable(later));

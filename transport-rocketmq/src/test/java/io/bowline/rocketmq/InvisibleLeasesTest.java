@@ -18,6 +18,19 @@ final class InvisibleLeasesTest {
   }
 
   @Test
+  void renewalsInFlightAreLimitedAndTheOldestComeFirst() {
+    for (int i = 0; i < InvisibleLeases.MOST_RENEWING; i++) {
+      leases.granted("old" + i, at(0));
+    }
+    leases.granted("young", at(1));
+    List<String> first = leases.due(at(11));
+    assertEquals(InvisibleLeases.MOST_RENEWING, first.size());
+    assertEquals(List.of(), leases.due(at(12)));
+    leases.renewed(first.get(0), at(11));
+    assertEquals(List.of("young"), leases.due(at(13)));
+  }
+
+  @Test
   void isRenewedAtAThirdAndOnlyOnce() {
     leases.granted("a", at(0));
     assertEquals(List.of(), leases.due(at(9)));
