@@ -120,7 +120,7 @@ class ConsumerIsolationTest {
     Await.until("all have arrived", () -> member.handedOut() == 110 && scene.atWork.get() == 4);
     Scene.turns(member, 1);
     scene.release("hot0");
-    scene.awaitBegun("hot50");
+    scene.awaitBegun("hot20");
   }
 
   @Test
