@@ -204,6 +204,19 @@ public final class FaultProxy implements AutoCloseable {
     state.refuse(false);
   }
 
+  /**
+   * Limits what all connections together carry in each direction; 0 for no limit.
+   *
+   * @throws IllegalArgumentException if it is negative
+   */
+  public void bandwidth(long bytesPerSecond) {
+    if (bytesPerSecond < 0) {
+      throw new IllegalArgumentException(
+          "bandwidth must be at least 0, but it was " + bytesPerSecond);
+    }
+    state.bandwidth(bytesPerSecond);
+  }
+
   /** Delays each read of at most 64 KiB by this time, one after another; zero for no delay. */
   public void latency(Duration eachWay) {
     state.latency(eachWay);

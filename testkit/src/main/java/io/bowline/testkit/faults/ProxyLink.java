@@ -73,7 +73,8 @@ final class ProxyLink {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
       byte[] buffer = new byte[BUFFER];
-      for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+      for (int read = read(in, buffer); read >= 0; read = read(in, buffer)) {
+        state.carry(this, direction, read);
         if (state.admits(this, direction)) {
           forward(out, buffer, read, direction);
         } else if (direction == Direction.TO_CLIENT) {
@@ -93,6 +94,10 @@ final class ProxyLink {
     } finally {
       pumpEnded();
     }
+  }
+
+  private int read(InputStream in, byte[] buffer) throws IOException {
+    return in.read(buffer, 0, state.largestRead(buffer.length));
   }
 
   private void forward(OutputStream out, byte[] buffer, int bytes, Direction direction)

@@ -3,6 +3,8 @@ package io.bowline.testkit.faults;
 
 import io.bowline.testkit.faults.ProxyLink.Direction;
 import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -10,12 +12,20 @@ import java.util.function.BooleanSupplier;
 
 /** The present faults of a proxy, and its counts. Thread-safe. */
 final class ProxyState {
+  /** A thread that wakes late by up to this time does not lower the bandwidth: 20 ms. */
+  private static final long SLACK_NANOS = 20_000_000;
+
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private boolean frozen;
   private boolean dropsAnswers;
   private boolean refuses;
   private long latencyNanos;
+  private long bytesPerSecond;
+
+  /** When the link has carried everything that it was given, in each direction. */
+  private final Map<Direction, Long> freeAt = new EnumMap<>(Direction.class);
+
   private long connections;
   private long toServer;
   private long beingWrittenToServer;
@@ -47,6 +57,40 @@ final class ProxyState {
     change(() -> latencyNanos = eachWay.toNanos());
   }
 
+  void bandwidth(long bytes) {
+    change(
+        () -> {
+          bytesPerSecond = bytes;
+          freeAt.clear();
+        });
+  }
+
+  /** The most bytes of one read, so that a limited link carries them evenly. */
+  int largestRead(int buffer) {
+    long limit = read(() -> bytesPerSecond);
+    return limit == 0 ? buffer : (int) Math.max(1, Math.min(buffer, limit / 50));
+  }
+
+  /** Waits for as long as these bytes take, behind those of all connections. */
+  void carry(ProxyLink link, Direction direction, int bytes) throws InterruptedException {
+    lock.lock();
+    try {
+      if (bytesPerSecond == 0) {
+        return;
+      }
+      long earliest = System.nanoTime() - SLACK_NANOS;
+      long free = freeAt.getOrDefault(direction, earliest + SLACK_NANOS);
+      long until =
+          (free - earliest > 0 ? free : earliest) + bytes * 1_000_000_000L / bytesPerSecond;
+      freeAt.put(direction, until);
+      while (until - System.nanoTime() > 0 && bytesPerSecond > 0 && !link.over()) {
+        changed.awaitNanos(until - System.nanoTime());
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
   void forward() {
     change(
         () -> {
@@ -54,6 +98,7 @@ final class ProxyState {
           dropsAnswers = false;
           refuses = false;
           latencyNanos = 0;
+          bytesPerSecond = 0;
         });
   }
 

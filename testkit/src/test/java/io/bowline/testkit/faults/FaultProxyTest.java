@@ -244,6 +244,21 @@ class FaultProxyTest {
   }
 
   @Test
+  void connectionsShareTheBandwidth() throws IOException {
+    proxy.bandwidth(1_000);
+    long start = System.nanoTime();
+    try (Socket one = client();
+        Socket other = client()) {
+      one.getOutputStream().write(new byte[200]);
+      other.getOutputStream().write(new byte[200]);
+      assertEquals(200, one.getInputStream().readNBytes(200).length);
+      assertEquals(200, other.getInputStream().readNBytes(200).length);
+    }
+    long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+    assertTrue(took >= 400, "400 bytes in " + took + " ms");
+  }
+
+  @Test
   void latencyDelaysEachWay() throws IOException {
     proxy.latency(ofMillis(100));
     long start = System.nanoTime();
