@@ -23,8 +23,6 @@ import org.apache.rocketmq.client.apis.message.MessageView;
 import org.junit.jupiter.api.Test;
 
 final class HeldMessagesTest {
-  private static final IntUnaryOperator ANY_ROOM = lane -> Integer.MAX_VALUE;
-
   private final HeldMessages heldMessages = new HeldMessages();
   private final List<MessageId> ids =
       List.of(Views.newId(), Views.newId(), Views.newId(), Views.newId());
@@ -44,7 +42,7 @@ final class HeldMessagesTest {
     for (int i = 0; i < many; i++) {
       assertEquals(Arrival.NEW, arrive(i, 1));
     }
-    assertEquals(many, heldMessages.next(many, ANY_ROOM, 0).size());
+    assertEquals(many, heldMessages.next(many, lane -> 99, 0).size());
   }
 
   private Arrival arrive(MessageView view) {
@@ -94,7 +92,7 @@ final class HeldMessagesTest {
     assertEquals(Arrival.KNOWN, arrive(1, 2));
     assertEquals(List.of(), heldMessages.leftOut());
     assertNotNull(heldMessages.out(first), "the same delivery settles it");
-    assertEquals(List.of(), heldMessages.next(10, ANY_ROOM, 0), "nobody sees it twice");
+    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 0), "nobody sees it twice");
     heldMessages.accept(at(0));
     assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
   }
@@ -152,9 +150,9 @@ final class HeldMessagesTest {
   void aLostOneThatNobodySawIsForgotten() {
     assertEquals(Arrival.NEW, arrive(0, 1));
     assertEquals(List.of(0L), offsets(heldMessages.lose(at(0))));
-    assertEquals(List.of(), heldMessages.next(10, ANY_ROOM, 0));
+    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 0));
     assertEquals(Arrival.NEW, arrive(0, 2));
-    assertEquals(1, heldMessages.next(10, ANY_ROOM, 0).size());
+    assertEquals(1, heldMessages.next(10, lane -> 99, 0).size());
   }
 
   @Test
@@ -163,7 +161,7 @@ final class HeldMessagesTest {
       arrive(i, 1);
     }
     heldMessages.lose(at(1));
-    assertEquals(List.of(0L), offsets(heldMessages.next(10, ANY_ROOM, 0)));
+    assertEquals(List.of(0L), offsets(heldMessages.next(10, lane -> 99, 0)));
     assertEquals(0, heldMessages.waiting().bytes());
   }
 
@@ -200,9 +198,9 @@ final class HeldMessagesTest {
     RocketDelivery first = at(0).delivery;
     heldMessages.release(at(0), 500);
     assertNull(heldMessages.out(first), "it is settled");
-    assertEquals(List.of(), heldMessages.next(10, ANY_ROOM, 499));
+    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 499));
     assertEquals(1, heldMessages.untilReady(499));
-    List<Held> again = heldMessages.next(10, ANY_ROOM, 500);
+    List<Held> again = heldMessages.next(10, lane -> 99, 500);
     assertEquals(List.of(0L), offsets(again));
     assertEquals(2, again.get(0).attempt);
   }
@@ -212,7 +210,7 @@ final class HeldMessagesTest {
     handOut(1);
     for (int i = 0; i < 4; i++) {
       heldMessages.release(at(0), 0);
-      assertEquals(1, heldMessages.next(1, ANY_ROOM, 0).size());
+      assertEquals(1, heldMessages.next(1, lane -> 99, 0).size());
     }
     heldMessages.release(at(0), 0);
     assertEquals(6, at(0).attempt);
@@ -228,7 +226,7 @@ final class HeldMessagesTest {
     MessageView other = Views.of(message());
     arrive(plain);
     arrive(other);
-    assertEquals(2, heldMessages.next(10, ANY_ROOM, 0).size());
+    assertEquals(2, heldMessages.next(10, lane -> 99, 0).size());
     Held later = Objects.requireNonNull(heldMessages.at(MessagePosition.of(other).place()));
     heldMessages.accept(later);
     assertEquals(List.of(later), heldMessages.acknowledgeable(later));

@@ -34,8 +34,6 @@ import org.junit.jupiter.api.Test;
 final class RocketLanesIT {
   private static final String ADDRESS = Servers.rocketmq().address();
   private static final int LANES = 32;
-  private static final IntUnaryOperator ALL_BUT_FIRST = lane -> lane == 0 ? 0 : 10;
-  private static final IntUnaryOperator ALL = lane -> 100;
 
   private static Transport transport;
   private static Operator operator;
@@ -97,6 +95,10 @@ final class RocketLanesIT {
         got::size);
   }
 
+  private static int allButFirst(int lane) {
+    return lane == 0 ? 0 : 10;
+  }
+
   private static String queue(Delivery delivery) {
     return ((RocketDelivery) delivery).place().queue();
   }
@@ -111,7 +113,7 @@ final class RocketLanesIT {
     try (Subscription member = subscribe(transport, 32_000)) {
       assertEquals(LANES, member.pausableLanes());
       send(LANES, i -> i, 1);
-      acceptUntil(member, ALL, () -> got.size() == LANES);
+      acceptUntil(member, lane -> 100, () -> got.size() == LANES);
       String held = queue(got.stream().filter(each -> each.lane() == 0).findAny().orElseThrow());
       Set<Integer> elsewhere =
           lanes(got.stream().filter(each -> !queue(each).equals(held)).toList());
@@ -123,13 +125,13 @@ final class RocketLanesIT {
       send(LANES - 1, i -> i + 1, 1);
       acceptUntil(
           member,
-          ALL_BUT_FIRST,
+          RocketLanesIT::allButFirst,
           () -> got.size() >= elsewhere.size() && member.limitReached(0).isPresent());
       assertEquals(elsewhere, lanes(got));
       assertTrue(member.limitReached(0).orElseThrow().contains("queue " + held));
       assertEquals(Optional.empty(), member.limitReached(elsewhere.iterator().next()));
 
-      acceptUntil(member, ALL, () -> got.size() == 100 + LANES - 1);
+      acceptUntil(member, lane -> 100, () -> got.size() == 100 + LANES - 1);
       List<Long> offsets =
           got.stream()
               .filter(each -> each.lane() == 0)
@@ -146,11 +148,11 @@ final class RocketLanesIT {
     try (Subscription member = subscribe(transport, 100)) {
       send(400, i -> 0, 1);
       send(LANES - 1, i -> i + 1, 1);
-      acceptUntil(member, ALL_BUT_FIRST, () -> got.size() >= LANES - 1);
+      acceptUntil(member, RocketLanesIT::allButFirst, () -> got.size() >= LANES - 1);
       assertEquals(IntStream.range(1, LANES).boxed().collect(Collectors.toSet()), lanes(got));
       assertEquals(Optional.empty(), member.limitReached(0));
 
-      acceptUntil(member, ALL, () -> got.size() == 400 + LANES - 1);
+      acceptUntil(member, lane -> 100, () -> got.size() == 400 + LANES - 1);
       assertTrue(got.stream().allMatch(each -> each.attempt() == 1));
     }
   }
@@ -162,10 +164,11 @@ final class RocketLanesIT {
     try (Transport brief = open("15s");
         Subscription member = subscribe(brief, 32_000)) {
       send(2_100, i -> 0, 1);
-      acceptUntil(member, ALL_BUT_FIRST, () -> member.limitReached(0).isPresent());
+      acceptUntil(member, RocketLanesIT::allButFirst, () -> member.limitReached(0).isPresent());
       assertTrue(member.limitReached(0).orElseThrow().contains("2,000 RocketMQ leases"));
       try (Subscription other = subscribe(transport, 32_000)) {
-        acceptUntil(other, ALL, () -> member.poll(0, Duration.ZERO).isEmpty() && got.size() >= 100);
+        acceptUntil(
+            other, lane -> 100, () -> member.poll(0, Duration.ZERO).isEmpty() && got.size() >= 100);
       }
     }
   }
@@ -176,9 +179,9 @@ final class RocketLanesIT {
     create(false);
     try (Subscription member = subscribe(transport, 32_000)) {
       send(40, i -> 0, 1 << 20);
-      acceptUntil(member, ALL_BUT_FIRST, () -> member.limitReached(0).isPresent());
+      acceptUntil(member, RocketLanesIT::allButFirst, () -> member.limitReached(0).isPresent());
       assertTrue(member.limitReached(0).orElseThrow().contains("32 MiB"));
-      acceptUntil(member, ALL, () -> got.size() == 40);
+      acceptUntil(member, lane -> 100, () -> got.size() == 40);
       assertEquals(Optional.empty(), member.limitReached(0));
     }
   }
@@ -190,7 +193,7 @@ final class RocketLanesIT {
         .send(new Outgoing("id", topic, 0, "key", Map.of("name", "value"), "body".getBytes(UTF_8)))
         .join();
     try (Subscription member = subscribe(transport, 10)) {
-      acceptUntil(member, ALL, () -> !got.isEmpty());
+      acceptUntil(member, lane -> 100, () -> !got.isEmpty());
       assertEquals("keynamevaluebody".length(), got.get(0).size());
     }
   }
