@@ -2,56 +2,148 @@
 package io.bowline.kafka;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Records that the client has fetched but that were not handed out. If their lane moves, another
- * member gets them. There are at most {@code max.poll.records} more than were wanted. Confined to
- * the polling thread.
+ * Records that the client has returned but that were not handed out, by lane, within the bounds of
+ * {@link ReadAhead}. If their lane moves, another member gets them. Confined to the polling thread.
  */
 final class FetchedRecords {
-  private final Deque<ConsumerRecord<byte[], byte[]>> records = new ArrayDeque<>();
+  private final HeldLanes held;
+  private final ReadAhead bounds;
 
-  /** The client's position in each lane, for gaps at the end of what it fetched. */
-  private final Map<Integer, OffsetAndMetadata> next = new HashMap<>();
+  /** The lanes that have a position. */
+  private final Map<Integer, FetchedLane> lanes = new HashMap<>();
 
-  void add(ConsumerRecords<byte[], byte[]> fetched) {
-    fetched.forEach(records::add);
+  /** The lanes that have records, in the order of their turns. */
+  private final Deque<FetchedLane> turns = new ArrayDeque<>();
+
+  FetchedRecords(HeldLanes held, ReadAhead bounds) {
+    this.held = held;
+    this.bounds = bounds;
   }
 
-  /** Sets the client's position in a lane, after all added records. */
+  /** Sets the position of a lane, after all added records. */
   void continuesAt(int lane, OffsetAndMetadata position) {
-    next.put(lane, position);
-  }
-
-  int size() {
-    return records.size();
-  }
-
-  @Nullable ConsumerRecord<byte[], byte[]> take() {
-    return records.poll();
-  }
-
-  /** The client's positions in the lanes it has fetched since, once all records are handed out. */
-  Map<Integer, OffsetAndMetadata> takeEnds() {
-    if (!records.isEmpty() || next.isEmpty()) {
-      return Map.of();
+    FetchedLane fetched = lanes.computeIfAbsent(lane, number -> new FetchedLane(number, position));
+    fetched.continuesAt(position);
+    if (fetched.isEmpty()) {
+      held.nothingBefore(lane, position);
     }
-    Map<Integer, OffsetAndMetadata> ends = Map.copyOf(next);
-    next.clear();
-    return ends;
   }
 
-  /** Drops the records of these lanes. */
-  void drop(Set<Integer> lanes) {
-    records.removeIf(record -> lanes.contains(record.partition()));
-    next.keySet().removeAll(lanes);
+  /** The next offset to fetch of a lane that has a position. */
+  OffsetAndMetadata position(int lane) {
+    return of(lane).position();
+  }
+
+  /**
+   * Adds records, at least one, to a lane that has a position.
+   *
+   * @return their bytes
+   */
+  long add(int lane, List<ConsumerRecord<byte[], byte[]>> records) {
+    FetchedLane fetched = of(lane);
+    if (fetched.isEmpty()) {
+      turns.add(fetched);
+    }
+    long before = fetched.bytes();
+    fetched.add(records);
+    return fetched.bytes() - before;
+  }
+
+  /** Whether a lane has records. */
+  boolean has(int lane) {
+    FetchedLane fetched = lanes.get(lane);
+    return fetched != null && !fetched.isEmpty();
+  }
+
+  /** Whether nothing more should be fetched for a lane that has a position. */
+  boolean isFull(int lane) {
+    return of(lane).isFull(share());
+  }
+
+  /** Whether {@link #handOut} would find a record. */
+  boolean anyReady(IntUnaryOperator room) {
+    for (FetchedLane fetched : turns) {
+      if (room.applyAsInt(fetched.lane()) > 0 && !held.atSpanLimit(fetched.lane())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Hands out at most {@code max} records. A lane that had its turn comes last the next time. */
+  void handOut(int max, IntUnaryOperator room, List<? super KafkaDelivery> found) {
+    int left = max;
+    for (int i = turns.size(); i > 0 && left > 0; i--) {
+      FetchedLane fetched = turns.remove();
+      left -= handOut(fetched, Math.min(left, room.applyAsInt(fetched.lane())), found);
+      if (fetched.isEmpty()) {
+        held.nothingBefore(fetched.lane(), fetched.position());
+      } else {
+        turns.add(fetched);
+      }
+    }
+  }
+
+  private int handOut(FetchedLane fetched, int max, List<? super KafkaDelivery> found) {
+    long most = Math.min(max, held.untilSpanLimit(fetched.lane()));
+    int count = 0;
+    for (; count < most && !fetched.isEmpty(); count++) {
+      found.add(Objects.requireNonNull(held.handOut(fetched.take())));
+    }
+    return count;
+  }
+
+  /**
+   * If the records exceed their bound, cuts the largest lanes back to their share.
+   *
+   * @param spared lanes that cannot be fetched again
+   * @return the lanes whose position has moved back
+   */
+  List<Integer> trim(Set<Integer> spared) {
+    long excess = -bounds.mostBytes();
+    for (FetchedLane fetched : turns) {
+      excess += fetched.bytes();
+    }
+    if (excess <= 0) {
+      return List.of();
+    }
+    List<FetchedLane> largestFirst = new ArrayList<>(turns);
+    largestFirst.sort(Comparator.comparingLong(FetchedLane::bytes).reversed());
+    List<Integer> trimmed = new ArrayList<>();
+    for (FetchedLane fetched : largestFirst) {
+      long before = fetched.bytes();
+      if (excess > 0 && !spared.contains(fetched.lane()) && fetched.trim(share())) {
+        excess -= before - fetched.bytes();
+        trimmed.add(fetched.lane());
+      }
+    }
+    return trimmed;
+  }
+
+  /** Drops the records and positions of these lanes. */
+  void drop(Set<Integer> gone) {
+    lanes.keySet().removeAll(gone);
+    turns.removeIf(fetched -> gone.contains(fetched.lane()));
+  }
+
+  private long share() {
+    return Math.max(1, bounds.sharedBytes() / Math.max(1, turns.size()));
+  }
+
+  private FetchedLane of(int lane) {
+    return Objects.requireNonNull(lanes.get(lane));
   }
 }

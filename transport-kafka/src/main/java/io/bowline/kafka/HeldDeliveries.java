@@ -3,57 +3,92 @@ package io.bowline.kafka;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
 
 /**
  * Released deliveries until their delay is over. Times are those of {@code System.nanoTime}, passed
  * by the caller. Confined to the polling thread.
  */
 final class HeldDeliveries {
-  private static final Comparator<KafkaDelivery> ORDER_OF_THE_BROKER =
-      Comparator.comparingInt(KafkaDelivery::lane).thenComparingLong(KafkaDelivery::offset);
-
   /** Times are compared by their difference, since nanoTime may wrap around. */
   private final PriorityQueue<Held> waiting =
       new PriorityQueue<>((a, b) -> Long.compare(a.due - b.due, 0));
 
-  private final PriorityQueue<KafkaDelivery> due = new PriorityQueue<>(ORDER_OF_THE_BROKER);
+  /** By lane, in the broker's order. A lane that had its turn is put last. */
+  private final Map<Integer, PriorityQueue<KafkaDelivery>> due = new LinkedHashMap<>();
+
+  /** How many are held of each lane, and of all. */
+  private final Map<Integer, Integer> counts = new HashMap<>();
+
+  private int size;
 
   private record Held(KafkaDelivery delivery, long due) {}
 
   /** Holds a delivery until this time. */
   void hold(KafkaDelivery delivery, long dueNanos) {
     waiting.add(new Held(delivery, dueNanos));
+    counts.merge(delivery.lane(), 1, Integer::sum);
+    size++;
   }
 
   /** How many are held. */
   int size() {
-    return waiting.size() + due.size();
+    return size;
   }
 
-  /** How many are due now. */
-  int due(long nowNanos) {
+  /** How many are held of a lane. */
+  int size(int lane) {
+    return counts.getOrDefault(lane, 0);
+  }
+
+  /** Whether one is due in a lane that has room. */
+  boolean anyDue(long nowNanos, IntUnaryOperator room) {
+    sortOut(nowNanos);
+    return !due.isEmpty() && due.keySet().stream().anyMatch(lane -> room.applyAsInt(lane) > 0);
+  }
+
+  private void sortOut(long nowNanos) {
     for (Held first = waiting.peek();
         first != null && first.due - nowNanos <= 0;
         first = waiting.peek()) {
-      due.add(first.delivery);
+      due.computeIfAbsent(
+              first.delivery.lane(),
+              lane -> new PriorityQueue<>(Comparator.comparingLong(KafkaDelivery::offset)))
+          .add(first.delivery);
       waiting.remove();
     }
-    return due.size();
   }
 
   /**
-   * Removes and returns due deliveries, those of a lane in the broker's order, at most {@code max}.
+   * Removes and returns due deliveries, those of a lane in the broker's order: at most {@code max},
+   * and of each lane at most its room.
    */
-  List<KafkaDelivery> take(long nowNanos, int max) {
-    int count = Math.min(due(nowNanos), max);
-    List<KafkaDelivery> taken = new ArrayList<>(count);
-    while (taken.size() < count) {
-      taken.add(due.remove());
+  List<KafkaDelivery> take(long nowNanos, int max, IntUnaryOperator room) {
+    sortOut(nowNanos);
+    List<KafkaDelivery> taken = new ArrayList<>();
+    for (int lane : List.copyOf(due.keySet())) {
+      if (taken.size() == max) {
+        break;
+      }
+      PriorityQueue<KafkaDelivery> ofLane = Objects.requireNonNull(due.remove(lane));
+      int count = Math.min(ofLane.size(), Math.min(max - taken.size(), room.applyAsInt(lane)));
+      for (int i = 0; i < count; i++) {
+        taken.add(ofLane.remove());
+      }
+      counts.merge(lane, -count, Integer::sum);
+      if (!ofLane.isEmpty()) {
+        due.put(lane, ofLane);
+      }
     }
+    size -= taken.size();
     return taken;
   }
 
@@ -68,6 +103,8 @@ final class HeldDeliveries {
   /** Drops the deliveries of these lanes. */
   void drop(Set<Integer> lanes) {
     waiting.removeIf(held -> lanes.contains(held.delivery.lane()));
-    due.removeIf(delivery -> lanes.contains(delivery.lane()));
+    due.keySet().removeAll(lanes);
+    lanes.forEach(lane -> size -= size(lane));
+    counts.keySet().removeAll(lanes);
   }
 }

@@ -87,6 +87,11 @@ final class HeldLanes {
     return new HashSet<>(held.keySet());
   }
 
+  /** Whether a lane is assigned. */
+  boolean holds(int lane) {
+    return held.containsKey(lane);
+  }
+
   /** Hands out a fetched record; null if its lane was revoked. */
   @Nullable KafkaDelivery handOut(ConsumerRecord<byte[], byte[]> record) {
     PartitionProgress progress = held.get(record.partition());
@@ -145,8 +150,13 @@ final class HeldLanes {
 
   /** Whether a lane has reached its span limit. */
   boolean atSpanLimit(int lane) {
+    return untilSpanLimit(lane) <= 0;
+  }
+
+  /** How many more offsets of a lane may be handed out. */
+  long untilSpanLimit(int lane) {
     PartitionProgress progress = held.get(lane);
-    return progress != null && progress.span() >= maxSpan;
+    return maxSpan - (progress == null ? 0 : progress.span());
   }
 
   /** Nothing is committed from now on, not even where a lane starts. */

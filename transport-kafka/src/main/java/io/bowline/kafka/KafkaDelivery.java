@@ -6,6 +6,7 @@ import io.bowline.transport.Delivery;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /** A delivered record. Key and headers are decoded by the first thread that reads them. */
@@ -60,6 +61,27 @@ final class KafkaDelivery implements Delivery {
   @Override
   public byte[] body() {
     return KafkaRecords.body(record);
+  }
+
+  @Override
+  public int size() {
+    return size(record);
+  }
+
+  /**
+   * The bytes of body, key and headers. Reading a header also makes the client copy it: until then,
+   * it keeps the whole response of the broker in memory.
+   */
+  static int size(ConsumerRecord<byte[], byte[]> record) {
+    int size = length(record.key()) + length(record.value());
+    for (Header header : record.headers()) {
+      size += header.key().length() + length(header.value());
+    }
+    return size;
+  }
+
+  private static int length(byte @Nullable [] bytes) {
+    return bytes == null ? 0 : bytes.length;
   }
 
   @Override

@@ -11,15 +11,18 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
@@ -62,7 +65,9 @@ final class KafkaSubscription implements Subscription {
 
   private final String who;
   private final HeldLanes lanes;
-  private final FetchedRecords fetched = new FetchedRecords();
+  private final ReadAhead readAhead;
+  private final FetchedRecords fetched;
+  private final FetchPace pace = new FetchPace();
   private final HeldDeliveries released = new HeldDeliveries();
   private OffsetCommits commits;
   private final StartPositions positions;
@@ -83,6 +88,7 @@ final class KafkaSubscription implements Subscription {
   KafkaSubscription(
       Supplier<Consumer<byte[], byte[]>> clients,
       SubscriptionSpec spec,
+      ReadAhead readAhead,
       LaneListener listener,
       Duration patience,
       TopicWatch watch,
@@ -97,6 +103,8 @@ final class KafkaSubscription implements Subscription {
     who = "topic " + spec.topic() + " group " + spec.group();
     lanes = new HeldLanes(spec.topic(), spec.maxSpan());
     lanes.note(watch.commit(read));
+    this.readAhead = readAhead;
+    fetched = new FetchedRecords(lanes, readAhead);
     positions = new StartPositions(lookups, watch, who);
     rebalances = new Rebalances(this, listener, who);
     use(clients.get());
@@ -105,7 +113,7 @@ final class KafkaSubscription implements Subscription {
   private void use(Consumer<byte[], byte[]> client) {
     consumer = client;
     commits = new OffsetCommits(client, lanes, who, spec.commitInterval());
-    paused = new PausedLanes(client, lanes, positions::waits);
+    paused = new PausedLanes(client, lanes, fetched, readAhead);
   }
 
   /**
@@ -129,6 +137,11 @@ final class KafkaSubscription implements Subscription {
 
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
+    return poll(max, lane -> max, timeout);
+  }
+
+  @Override
+  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
     if (failure != null) {
       throw failure;
     }
@@ -142,11 +155,11 @@ final class KafkaSubscription implements Subscription {
     long now = System.nanoTime();
     long end = now + timeout.toNanos();
     if (max > 0 && !commits.areDue(now) && !Thread.currentThread().isInterrupted()) {
-      gather(max, now, found);
+      gather(max, room, now, found);
     }
     while (found.isEmpty() && !Thread.currentThread().isInterrupted()) {
       settleWithBroker(commits::commit);
-      gather(max, end, found);
+      gather(max, room, end, found);
       if (end - System.nanoTime() <= 0) {
         break;
       }
@@ -156,6 +169,31 @@ final class KafkaSubscription implements Subscription {
       settleWithBroker(commits::commit);
     }
     return found;
+  }
+
+  @Override
+  public int pausableLanes() {
+    return Math.max(readAhead.lanes(), watch.lanes());
+  }
+
+  @Override
+  public Optional<String> limitReached(int lane) {
+    if (lanes.atSpanLimit(lane)) {
+      return Optional.of(
+          String.format(
+              Locale.ROOT,
+              "it was read %,d offsets beyond its oldest unsettled message (maxSpan)",
+              spec.maxSpan()));
+    }
+    return holdsTooMany(lane)
+        ? Optional.of("its released messages use up its share of maxUnsettled")
+        : Optional.empty();
+  }
+
+  /** Released messages are kept here, so a lane with more than its share gets no new ones. */
+  private boolean holdsTooMany(int lane) {
+    return released.size() >= spec.maxUnsettled()
+        && released.size(lane) >= Math.max(1, spec.maxUnsettled() / pausableLanes());
   }
 
   @Override
@@ -196,9 +234,38 @@ final class KafkaSubscription implements Subscription {
     join();
   }
 
-  private void gather(int max, long end, List<Delivery> found) {
-    fetch(max, end);
-    collect(max, found);
+  private void gather(int max, IntUnaryOperator room, long end, List<Delivery> found) {
+    IntUnaryOperator forFetched = lane -> holdsTooMany(lane) ? 0 : room.applyAsInt(lane);
+    long now = System.nanoTime();
+    long wait = Math.max(0, end - now);
+    if (max > 0) {
+      boolean ready = fetched.anyReady(forFetched) || released.anyDue(now, room);
+      wait = ready ? 0 : Math.min(wait, released.untilNext(now).orElse(Long.MAX_VALUE));
+    }
+    long rest = max == 0 ? 0 : pace.rest(now, fetched::has);
+    if (rest == 0) {
+      fetch(max > 0, wait);
+    } else if (wait > 0) {
+      LockSupport.parkNanos(Math.min(rest, wait));
+    }
+    if (released.size() == 0) {
+      fetched.handOut(max, room, found);
+    } else {
+      Map<Integer, Integer> again = handOutReleased(max, room, found);
+      IntUnaryOperator left = lane -> forFetched.applyAsInt(lane) - again.getOrDefault(lane, 0);
+      fetched.handOut(max - found.size(), left, found);
+    }
+  }
+
+  /** Returns how many of each lane were handed out. */
+  private Map<Integer, Integer> handOutReleased(
+      int max, IntUnaryOperator room, List<Delivery> found) {
+    Map<Integer, Integer> counts = new HashMap<>();
+    for (KafkaDelivery delivery : released.take(System.nanoTime(), max, room)) {
+      found.add(lanes.handOutAgain(delivery));
+      counts.merge(delivery.lane(), 1, Integer::sum);
+    }
+    return counts;
   }
 
   private void settleWithBroker(Runnable commit) {
@@ -212,87 +279,77 @@ final class KafkaSubscription implements Subscription {
   /**
    * Polls the client, which also lets it take part in the group, and stores the fetched records.
    */
-  private void fetch(int max, long end) {
+  private void fetch(boolean wanted, long waitNanos) {
     try {
       followTopic();
-      positions.decide(System.nanoTime()).forEach(this::continueAt);
-      long now = System.nanoTime();
-      int ready = fetched.size() + released.due(now);
+      positions.decide(System.nanoTime(), fetched::has).forEach(this::continueAt);
       long longest = positions.anyWaits() ? WAITING_POLL_NANOS : LONGEST_POLL_NANOS;
-      long wait = Math.min(longest, Math.max(0, end - now));
-      if (max > 0) {
-        wait = ready > 0 ? 0 : Math.min(wait, released.untilNext(now).orElse(Long.MAX_VALUE));
-      }
-      paused.update(ready >= max || released.size() >= spec.maxUnsettled());
-      store(consumer.poll(Duration.ofNanos(wait)));
+      paused.update(positions::waits, lane -> !wanted || fetched.isFull(lane));
+      store(consumer.poll(Duration.ofNanos(Math.min(longest, waitNanos))));
     } catch (InterruptException e) {
       // The exception has set the interrupt flag, which ends the caller's loop.
       LOG.debug("A poll was interrupted: {}", who);
     } catch (OffsetOutOfRangeException e) {
       e.offsetOutOfRangePartitions().forEach(this::rejected);
     } catch (RuntimeException e) {
-      trouble(e, end);
+      trouble(e, waitNanos);
     }
   }
 
   private void store(ConsumerRecords<byte[], byte[]> records) {
-    fetched.add(records);
+    long now = System.nanoTime();
+    pace.polled(now);
+    paused.polled(records);
+    for (TopicPartition partition : records.partitions()) {
+      int lane = partition.partition();
+      if (isRead(lane)) {
+        pace.returned(lane, fetched.add(lane, records.records(partition)));
+      }
+    }
     ReadPositions.after(records, consumer)
         .forEach(
             (partition, next) -> {
               int lane = partition.partition();
-              if (!positions.waits(lane)) {
-                fetched.continuesAt(lane, next);
-                int count = records.records(partition).size();
-                compaction.fetched(lane, count, next.offset(), System.nanoTime());
+              if (isRead(lane)) {
+                if (next.offset() > fetched.position(lane).offset()) {
+                  fetched.continuesAt(lane, next);
+                }
+                compaction.fetched(lane, records.records(partition).size(), next.offset(), now);
               }
             });
+    for (int lane : fetched.trim(positions.waiting())) {
+      paused.rewind(lane);
+      compaction.startsAt(lane, fetched.position(lane).offset());
+    }
   }
 
-  private void collect(int max, List<Delivery> found) {
-    for (KafkaDelivery delivery : released.take(System.nanoTime(), max)) {
-      found.add(lanes.handOutAgain(delivery));
-    }
-    while (found.size() < max) {
-      ConsumerRecord<byte[], byte[]> record = fetched.take();
-      if (record == null) {
-        break;
-      }
-      KafkaDelivery delivery = lanes.handOut(record);
-      if (delivery != null) {
-        found.add(delivery);
-      }
-    }
-    fetched.takeEnds().forEach(lanes::nothingBefore);
+  /** Otherwise the client's position in the lane means nothing. */
+  private boolean isRead(int lane) {
+    return lanes.holds(lane) && paused.isRead(lane);
   }
 
   private void rejected(TopicPartition partition, long position) {
-    if (held().contains(partition.partition())) { // a rebalance may have revoked it
-      positions.rejected(partition.partition(), position, System.nanoTime());
-      park(partition.partition());
+    int lane = partition.partition();
+    // A rebalance may have revoked the lane.
+    if (lanes.holds(lane) && !(position == PausedLanes.NOWHERE && paused.evicted(lane))) {
+      positions.rejected(lane, position, System.nanoTime());
+      paused.park(Set.of(lane));
     }
-  }
-
-  /**
-   * Gives a waiting lane a position that is never read, since the lane is paused. Without one, the
-   * client would fetch the commit itself.
-   */
-  private void park(int lane) {
-    uninterrupted(() -> consumer.seek(lanes.partition(lane), 0));
   }
 
   /** A position that differs from the commit is committed, so a loss is not reported again. */
   private void continueAt(StartPositions.Start start) {
     int lane = start.lane();
     long offset = start.position().offset();
-    uninterrupted(() -> consumer.seek(lanes.partition(lane), start.position()));
+    Uninterrupted.run(() -> consumer.seek(lanes.partition(lane), start.position()));
     compaction.startsAt(lane, offset);
     switch (start.kind()) {
       case COMMITTED -> lanes.startsAt(lane, offset, true);
       case FIRST -> lanes.startsAt(lane, offset, false);
-      case AHEAD -> fetched.continuesAt(lane, start.position());
+      case AHEAD -> {}
       case BACK -> startOver(lane, offset);
     }
+    fetched.continuesAt(lane, start.position());
     Loss loss = start.loss();
     if (loss != null) {
       rebalances.missed(loss);
@@ -310,30 +367,7 @@ final class KafkaSubscription implements Subscription {
     rebalances.startOver(lane);
   }
 
-  /**
-   * With {@code group.protocol=consumer}, seeking and pausing wait for the client's thread. If an
-   * interrupt ended that, a lane would be read at a wrong position.
-   */
-  private static void uninterrupted(Runnable call) {
-    boolean interrupted = false;
-    try {
-      while (true) {
-        interrupted |= Thread.interrupted();
-        try {
-          call.run();
-          return;
-        } catch (InterruptException e) {
-          LOG.debug("Positioning a lane was interrupted, and is repeated");
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
-  }
-
-  private void trouble(RuntimeException seen, long end) {
+  private void trouble(RuntimeException seen, long waitNanos) {
     if (KafkaVerdicts.endsSubscription(seen)) {
       throw ended(seen);
     }
@@ -343,7 +377,7 @@ final class KafkaSubscription implements Subscription {
           who,
           seen.toString());
     }
-    LockSupport.parkNanos(Math.min(AFTER_TROUBLE_NANOS, Math.max(0, end - System.nanoTime())));
+    LockSupport.parkNanos(Math.min(AFTER_TROUBLE_NANOS, waitNanos));
   }
 
   private TransportException ended(RuntimeException seen) {
@@ -380,8 +414,7 @@ final class KafkaSubscription implements Subscription {
     lanes.assign(fresh);
     long now = System.nanoTime();
     fresh.forEach(lane -> positions.assigned(lane, now));
-    uninterrupted(() -> paused.fresh(fresh));
-    fresh.forEach(this::park);
+    paused.park(fresh);
   }
 
   /** The assigned lanes. */
@@ -412,6 +445,7 @@ final class KafkaSubscription implements Subscription {
     lanes.drop(gone);
     fetched.drop(gone);
     released.drop(gone);
+    pace.drop(gone);
     paused.gone(gone);
     positions.drop(gone);
   }

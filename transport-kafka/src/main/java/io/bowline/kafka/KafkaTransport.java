@@ -208,13 +208,16 @@ final class KafkaTransport implements Transport {
     requireOpen("Subscribing to topic " + spec.topic());
     lanes.remove(spec.topic());
     ReadingRequests requests = new ReadingRequests(client, spec);
+    TopicDescription topic = admin.described(spec.topic());
+    int count = topic.partitions().size();
     KafkaSubscription subscription =
         new KafkaSubscription(
-            () -> made(config, settings, () -> new KafkaConsumer<>(settings.consumer(spec))),
+            () -> made(config, settings, () -> new KafkaConsumer<>(settings.consumer(spec, count))),
             spec,
+            settings.readAhead(count),
             listener,
             config.connectTimeout(),
-            watch(admin.described(spec.topic()), requests),
+            watch(topic, requests),
             requests::lanes,
             new Compaction(requests::cleanupPolicy, requests::hasTransactions, spec.topic()));
     try {

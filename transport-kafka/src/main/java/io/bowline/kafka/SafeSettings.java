@@ -39,6 +39,9 @@ final class SafeSettings {
 
   private static final int MAX_POLL_RECORDS = 500;
 
+  /** A lane that is resumed waits this long for a fetch of idle lanes that is in flight. */
+  private static final Duration FETCH_WAIT = Duration.ofMillis(50);
+
   /** The client's default. */
   private static final int MAX_REQUEST_SIZE = 1 << 20;
 
@@ -135,8 +138,25 @@ final class SafeSettings {
     return Integer.parseInt(size.toString().trim());
   }
 
-  Map<String, Object> consumer(SubscriptionSpec spec) {
+  /** The bounds grow with a larger {@code fetch.max.bytes}. */
+  ReadAhead readAhead(int lanes) {
+    long bytes = ReadAhead.FETCH_BYTES;
+    try {
+      bytes = Math.max(bytes, Long.parseLong(user.getOrDefault("fetch.max.bytes", "0").trim()));
+    } catch (NumberFormatException e) {
+      LOG.debug("fetch.max.bytes is not a number, which the client reports");
+    }
+    return new ReadAhead(lanes, bytes);
+  }
+
+  /** For a topic with so many lanes. */
+  Map<String, Object> consumer(SubscriptionSpec spec, int lanes) {
     Map<String, Object> settings = common(ConsumerConfig.configNames());
+    settings.putIfAbsent("fetch.max.bytes", ReadAhead.FETCH_BYTES);
+    settings.putIfAbsent("max.partition.fetch.bytes", ReadAhead.partitionBytes(lanes));
+    if (!settings.containsKey("fetch.min.bytes")) { // otherwise the user wants fetches to wait
+      settings.putIfAbsent("fetch.max.wait.ms", millis(FETCH_WAIT));
+    }
     settings.putIfAbsent("max.poll.records", Math.min(MAX_POLL_RECORDS, spec.maxUnsettled()));
     // For their sender, messages of an aborted transaction were never sent.
     settings.putIfAbsent("isolation.level", "read_committed");

@@ -16,6 +16,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -120,6 +121,11 @@ final class StartPositions {
     return !waiting.isEmpty() && waiting.containsKey(lane);
   }
 
+  /** The lanes that have no position, as a view. */
+  Set<Integer> waiting() {
+    return waiting.keySet();
+  }
+
   /** Whether any lane has no position. */
   boolean anyWaits() {
     return !waiting.isEmpty();
@@ -128,9 +134,11 @@ final class StartPositions {
   /**
    * Sends the look-ups that are due, and returns the lanes that have a position now. Does not wait.
    *
+   * @param hasRecords whether a lane has fetched records: it skips ahead only after them, so that
+   *     the loss is reported where it occurs
    * @throws RuntimeException if the subscription can never work again
    */
-  List<Start> decide(long now) {
+  List<Start> decide(long now, IntPredicate hasRecords) {
     if (waiting.isEmpty()) {
       return List.of();
     }
@@ -139,7 +147,9 @@ final class StartPositions {
     waiting.forEach(
         (lane, state) -> {
           try {
-            decide(lane, state, now).ifPresent(starts::add);
+            decide(lane, state, now)
+                .filter(start -> start.kind() != Kind.AHEAD || !hasRecords.test(lane))
+                .ifPresent(starts::add);
           } catch (CompletionException e) {
             failed(lane, state, e, now);
           }

@@ -145,6 +145,11 @@ final class TopicWatch {
     return id;
   }
 
+  /** The number of lanes; 0 if it is not known yet. */
+  synchronized int lanes() {
+    return lanes;
+  }
+
   /** Whether a topic with this lane was deleted while it was watched. */
   synchronized boolean sawDeletionOf(int lane) {
     return lane < previous.lanes();

@@ -183,7 +183,7 @@ final class CommitWorld {
   }
 
   private void comeBack() {
-    for (KafkaDelivery delivery : waiting.take(0, Integer.MAX_VALUE)) {
+    for (KafkaDelivery delivery : waiting.take(0, Integer.MAX_VALUE, lane -> Integer.MAX_VALUE)) {
       handedOut(lanes[delivery.lane()], held.handOutAgain(delivery));
     }
   }

@@ -2,6 +2,8 @@
 package io.bowline.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.OptionalLong;
@@ -10,13 +12,14 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 
 final class HeldDeliveriesTest {
+
   private final HeldDeliveries held = new HeldDeliveries();
 
   @Test
   void nothingComesBeforeItsTime() {
     held.hold(delivery(0, 1), 100);
-    assertEquals(List.of(), held.take(99, 10));
-    assertEquals(1, held.take(100, 10).size());
+    assertEquals(List.of(), held.take(99, 10, lane -> 10));
+    assertEquals(1, held.take(100, 10, lane -> 10).size());
     assertEquals(0, held.size());
   }
 
@@ -34,17 +37,18 @@ final class HeldDeliveriesTest {
     held.hold(delivery(1, 3), 10);
     held.hold(delivery(0, 9), 20);
     held.hold(delivery(1, 2), 30);
-    List<String> order = held.take(30, 10).stream().map(KafkaDelivery::nativeId).toList();
-    assertEquals(List.of("orders/0/9", "orders/1/2", "orders/1/3"), order);
+    List<String> order =
+        held.take(30, 10, lane -> 10).stream().map(KafkaDelivery::nativeId).toList();
+    assertEquals(List.of("orders/1/2", "orders/1/3", "orders/0/9"), order);
   }
 
   @Test
   void noMoreThanWantedAreTakenAndTheRestStays() {
     held.hold(delivery(0, 1), 10);
     held.hold(delivery(0, 2), 10);
-    assertEquals(1, held.take(10, 1).size());
+    assertEquals(1, held.take(10, 1, lane -> 10).size());
     assertEquals(1, held.size());
-    assertEquals(1, held.due(10));
+    assertTrue(held.anyDue(10, lane -> 10));
   }
 
   @Test
@@ -52,17 +56,17 @@ final class HeldDeliveriesTest {
     held.hold(delivery(0, 1), 10);
     held.hold(delivery(1, 1), 10);
     held.hold(delivery(0, 2), 99);
-    held.due(10);
+    assertTrue(held.anyDue(10, lane -> 10));
     held.drop(Set.of(0));
     assertEquals(1, held.size());
-    assertEquals("orders/1/1", held.take(10, 9).get(0).nativeId());
+    assertEquals("orders/1/1", held.take(10, 9, lane -> 10).get(0).nativeId());
   }
 
   @Test
   void timesMayWrapAround() {
     held.hold(delivery(0, 1), Long.MIN_VALUE + 5);
-    assertEquals(0, held.due(Long.MAX_VALUE - 5));
-    assertEquals(1, held.due(Long.MIN_VALUE + 5));
+    assertFalse(held.anyDue(Long.MAX_VALUE - 5, lane -> 10));
+    assertTrue(held.anyDue(Long.MIN_VALUE + 5, lane -> 10));
   }
 
   private static KafkaDelivery delivery(int lane, long offset) {

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -43,6 +44,10 @@ final class KafkaSubscriptionTest {
   private static final TopicPartition LANE_1 = new TopicPartition("orders", 1);
 
   private static final int MAX_SPAN = 1_000;
+
+  /** With its objects, a record with this body takes a 256th of what the lanes share. */
+  private static final byte[] LARGE =
+      new byte[ReadAhead.FETCH_BYTES / 256 - FetchedLane.OVERHEAD_BYTES];
 
   /** How long a poll continues that finds nothing. */
   private static final Duration SHORT = Duration.ofMillis(20);
@@ -69,6 +74,7 @@ final class KafkaSubscriptionTest {
     return new KafkaSubscription(
         List.of(clients).iterator()::next,
         spec,
+        new ReadAhead(2, ReadAhead.FETCH_BYTES),
         listener,
         Duration.ofSeconds(1),
         watch,
@@ -90,11 +96,15 @@ final class KafkaSubscriptionTest {
   }
 
   private void store(TopicPartition lane, int from, int to) {
+    store(lane, from, to, new byte[0]);
+  }
+
+  private void store(TopicPartition lane, int from, int to, byte[] body) {
     IntStream.range(from, to)
         .forEach(
             offset ->
                 consumer.addRecord(
-                    new ConsumerRecord<>("orders", lane.partition(), offset, null, new byte[0])));
+                    new ConsumerRecord<>("orders", lane.partition(), offset, null, body)));
   }
 
   private Map<TopicPartition, OffsetAndMetadata> offset(TopicPartition lane, long offset) {
@@ -190,11 +200,88 @@ final class KafkaSubscriptionTest {
     store(LANE_0, far, far + 1);
     List<Delivery> two = subscription.poll(10, PATIENCE);
     subscription.accept(two.get(1));
-    subscription.poll(10, Duration.ZERO);
-    assertEquals(Set.of(LANE_0), consumer.paused());
+    store(LANE_0, far + 1, far + 2);
+    store(LANE_1, 0, 1);
+    assertEquals(List.of("1/0"), places(subscription.poll(10, PATIENCE)));
+    assertEquals(
+        Optional.of("it was read 1,000 offsets beyond its oldest unsettled message (maxSpan)"),
+        subscription.limitReached(0));
+    assertEquals(Optional.empty(), subscription.limitReached(1));
     subscription.accept(two.get(0));
-    subscription.poll(10, Duration.ZERO);
-    assertEquals(Set.of(), consumer.paused());
+    assertEquals(Optional.empty(), subscription.limitReached(0));
+    assertEquals(List.of("0/1001"), places(subscription.poll(10, PATIENCE)));
+  }
+
+  private static List<String> places(List<Delivery> deliveries) {
+    return deliveries.stream().map(one -> one.lane() + "/" + one.position()).toList();
+  }
+
+  @Test
+  void lanesTakeTurnsWithinTheirRoom() {
+    store(LANE_0, 0, 9);
+    assertEquals(List.of("0/0"), places(subscription.poll(1, PATIENCE)));
+    store(LANE_1, 0, 9);
+    assertEquals(List.of("0/1", "0/2"), places(subscription.poll(2, PATIENCE)));
+    assertEquals(List.of("1/0", "1/1"), places(subscription.poll(2, PATIENCE)));
+    assertEquals(
+        List.of("0/3", "1/2", "1/3"), places(subscription.poll(9, lane -> lane + 1, PATIENCE)));
+    assertEquals(2, subscription.pausableLanes());
+  }
+
+  @Test
+  void aReleasedMessageUsesTheRoomOfItsLane() {
+    store(LANE_0, 0, 4);
+    subscription.poll(2, PATIENCE).forEach(one -> subscription.release(one, Duration.ZERO));
+    assertEquals(List.of(), subscription.poll(9, lane -> 0, SHORT));
+    assertEquals(List.of("0/0"), places(subscription.poll(9, lane -> 1, PATIENCE)));
+    assertEquals(List.of("0/1", "0/2"), places(subscription.poll(9, lane -> 2, PATIENCE)));
+  }
+
+  @Test
+  void releasedMessagesAtTheirBoundStopOnlyTheirLane() {
+    store(LANE_0, 0, 101);
+    subscription.poll(100, PATIENCE).forEach(one -> subscription.release(one, Duration.ofHours(1)));
+    store(LANE_1, 0, 1);
+    assertEquals(List.of("1/0"), places(subscription.poll(9, PATIENCE)));
+    assertTrue(subscription.limitReached(0).isPresent());
+  }
+
+  @Test
+  void aLaneIsPausedAloneAtItsShareUntilAQuarterOfItIsHandedOut() {
+    store(LANE_0, 0, 256, LARGE);
+    pollWithoutRoomUntil(() -> consumer.paused().equals(Set.of(LANE_0)));
+    subscription.poll(63, PATIENCE);
+    subscription.poll(9, lane -> 0, SHORT);
+    assertEquals(Set.of(LANE_0), consumer.paused());
+    subscription.poll(1, PATIENCE);
+    pollWithoutRoomUntil(() -> consumer.paused().isEmpty());
+  }
+
+  @Test
+  void recordsBeyondTheBoundAreFetchedAgainAndNotCommitted() {
+    store(LANE_0, 0, 800, LARGE);
+    pollWithoutRoomUntil(() -> consumer.paused().equals(Set.of(LANE_0)));
+    assertEquals(256, consumer.position(LANE_0));
+    subscription.poll(1_000, PATIENCE).forEach(subscription::accept);
+    subscription.poll(0, Duration.ZERO);
+    assertEquals(offset(LANE_0, 256), consumer.lastCommit);
+  }
+
+  private void pollWithoutRoomUntil(BooleanSupplier holds) {
+    PlainKafka.await(
+        () -> {
+          assertEquals(List.of(), subscription.poll(9, lane -> 0, Duration.ZERO));
+          return holds.getAsBoolean();
+        });
+  }
+
+  @Test
+  void theSizeOfADeliveryCountsBodyKeyAndHeaders() {
+    ConsumerRecord<byte[], byte[]> record =
+        new ConsumerRecord<>("orders", 0, 0, new byte[1], new byte[10]);
+    record.headers().add("name", new byte[100]).add("null", null);
+    consumer.addRecord(record);
+    assertEquals(119, subscription.poll(1, PATIENCE).get(0).size());
   }
 
   @Test
@@ -277,6 +364,20 @@ final class KafkaSubscriptionTest {
     store(LANE_0, 5, 6);
     assertEquals("5", subscription.poll(10, PATIENCE).get(0).position());
     assertEquals(List.of("assigned [0, 1]", "RETENTION 0"), lanes.heard, "no delivery is void");
+  }
+
+  @Test
+  void aLossByRetentionIsReportedAfterTheRecordsBeforeIt() {
+    store(LANE_0, 0, 1);
+    subscription.poll(9, lane -> 0, SHORT);
+    broker.oldest = 5;
+    consumer.setPollException(new OffsetOutOfRangeException(Map.of(LANE_0, 1L)));
+    subscription.poll(9, lane -> 0, Duration.ZERO);
+    subscription.poll(9, lane -> 0, Duration.ZERO);
+    assertEquals(List.of("0/0"), places(subscription.poll(9, PATIENCE)));
+    assertEquals(List.of("assigned [0, 1]"), lanes.heard);
+    subscription.poll(9, Duration.ZERO);
+    assertEquals(List.of("assigned [0, 1]", "RETENTION 0"), lanes.heard);
   }
 
   /** A rebalance may take the partition away between the complaint and its answer. */

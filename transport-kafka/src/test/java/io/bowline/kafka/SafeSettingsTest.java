@@ -89,10 +89,10 @@ final class SafeSettingsTest {
   void whatBreaksNothingIsPassedOn(String name, String value) {
     SafeSettings settings = SafeSettings.of(config("kafka://h").properties(Map.of(name, value)));
     assertDoesNotThrow(() -> new ProducerConfig(settings.producer()));
-    assertDoesNotThrow(() -> new ConsumerConfig(settings.consumer(SPEC)));
+    assertDoesNotThrow(() -> new ConsumerConfig(settings.consumer(SPEC, 1)));
     assertDoesNotThrow(() -> new AdminClientConfig(settings.admin()));
     assertPassedOn(ProducerConfig.configNames(), settings.producer(), name, value);
-    assertPassedOn(ConsumerConfig.configNames(), settings.consumer(SPEC), name, value);
+    assertPassedOn(ConsumerConfig.configNames(), settings.consumer(SPEC, 1), name, value);
     assertPassedOn(AdminClientConfig.configNames(), settings.admin(), name, value);
   }
 
@@ -109,7 +109,7 @@ final class SafeSettingsTest {
   void aPropertyThatNoClientKnowsGoesToAllOfThem() {
     SafeSettings settings = SafeSettings.of(config("kafka://h?my.plugin=on"));
     assertEquals("on", settings.producer().get("my.plugin"));
-    assertEquals("on", settings.consumer(SPEC).get("my.plugin"));
+    assertEquals("on", settings.consumer(SPEC, 1).get("my.plugin"));
     assertEquals("on", settings.admin().get("my.plugin"));
   }
 
@@ -175,7 +175,7 @@ final class SafeSettingsTest {
 
   @Test
   void aGroupCommitsOnlyWhatIsAcceptedAndResetsNothing() {
-    Map<String, Object> consumer = SafeSettings.of(config("kafka://h")).consumer(SPEC);
+    Map<String, Object> consumer = SafeSettings.of(config("kafka://h")).consumer(SPEC, 1);
     assertEquals("billing", consumer.get("group.id"));
     assertEquals(false, consumer.get("enable.auto.commit"));
     assertEquals("none", consumer.get("auto.offset.reset"));
@@ -188,7 +188,7 @@ final class SafeSettingsTest {
   @Test
   void theConsumerProtocolGetsNoAssignor() {
     Map<String, Object> consumer =
-        SafeSettings.of(config("kafka://h?group.protocol=consumer")).consumer(SPEC);
+        SafeSettings.of(config("kafka://h?group.protocol=consumer")).consumer(SPEC, 1);
     assertFalse(consumer.containsKey("partition.assignment.strategy"));
   }
 

@@ -32,7 +32,7 @@ final class StartPositionsTest {
 
   private List<Start> next() {
     now += TopicWatch.DOUBT_NANOS;
-    return positions.decide(now);
+    return positions.decide(now, lane -> false);
   }
 
   private void createAgain() {

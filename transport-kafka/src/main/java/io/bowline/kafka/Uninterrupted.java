@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka;
+
+import org.apache.kafka.common.errors.InterruptException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * With {@code group.protocol=consumer}, seeking and pausing wait for the client's thread. If an
+ * interrupt ended that, a lane would be read at a wrong position.
+ */
+final class Uninterrupted {
+  private static final Logger LOG = LoggerFactory.getLogger(Uninterrupted.class);
+
+  private Uninterrupted() {}
+
+  /** Repeats a call of the client until no interrupt ends it, and leaves the flag set. */
+  static void run(Runnable call) {
+    boolean interrupted = false;
+    try {
+      while (true) {
+        interrupted |= Thread.interrupted();
+        try {
+          call.run();
+          return;
+        } catch (InterruptException e) {
+          LOG.debug("Positioning a lane was interrupted, and is repeated");
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.JavaCommand;
+import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import io.bowline.transport.Transports;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Lanes without room beside lanes that are read, with backlogs beyond all bounds of memory. */
+final class KafkaLanesIT {
+  private final String address = Servers.kafka().address();
+  private final PlainKafka kafka = new PlainKafka(address);
+  private final String topic = PlainKafka.name();
+
+  @AfterEach
+  void close() {
+    kafka.delete(topic);
+    kafka.close();
+  }
+
+  private void store(int lanes, int messages, int bytes, String codec, int batchBytes) {
+    try (Transport transport = Transports.open(Patience.config(address))) {
+      transport.admin().ensure(TopicSpec.of(topic).lanes(lanes));
+    }
+    byte[] body = new byte[bytes];
+    try (KafkaProducer<byte[], byte[]> producer =
+        kafka.producer(
+            Map.of("compression.type", codec, "batch.size", batchBytes, "linger.ms", 100))) {
+      for (int lane = 0; lane < lanes; lane++) {
+        for (int i = 0; i < messages; i++) {
+          ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, lane, null, body);
+          record.headers().add("h", new byte[1]);
+          var unused = producer.send(record);
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  void aLaneWithoutRoomDelaysNoOtherAndContinuesInOrder(String protocol) {
+    store(2, 2_500, 10_240, "none", 100_000);
+    var config = Patience.config(address).properties(Map.of("group.protocol", protocol));
+    try (Transport transport = Transports.open(config);
+        Member member = new Member(transport, topic, topic)) {
+      new StallingReader(member, 2, 2_500).run();
+    }
+    for (int lane = 0; lane < 2; lane++) {
+      assertEquals(2_500, Objects.requireNonNull(kafka.committed(topic, topic, lane)).offset());
+    }
+  }
+
+  @Test
+  void stalledLanesOfCompressedBatchesFitIntoASmallHeap(@TempDir Path folder) throws Exception {
+    stalledLanesFitIntoASmallHeap("classic", 16, 1_000, 10_240, "lz4", 100_000, folder);
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @CsvSource({
+    "classic, 32, 1000, 10240, none, 16384",
+    "consumer, 32, 1000, 10240, none, 16384",
+    "classic, 64, 20000, 100, none, 16384",
+    "classic, 64, 400, 10240, none, 1000000",
+    "consumer, 64, 600, 10240, lz4, 100000"
+  })
+  void stalledLanesFitIntoASmallHeap(
+      String protocol,
+      int lanes,
+      int messages,
+      int bytes,
+      String codec,
+      int batchBytes,
+      @TempDir Path folder)
+      throws IOException, InterruptedException {
+    store(lanes, messages, bytes, codec, batchBytes);
+    List<String> command =
+        JavaCommand.of(StallingReader.class, address, protocol, topic, "" + lanes, "" + messages)
+            .maxHeap("56m")
+            .toList(folder.resolve("arguments"));
+    Path output = folder.resolve("output");
+    Process reader =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      assertTrue(reader.waitFor(3 * Patience.limit().toMillis(), TimeUnit.MILLISECONDS));
+      assertEquals(0, reader.exitValue(), Files.readString(output));
+    } finally {
+      reader.destroyForcibly();
+    }
+  }
+}
