@@ -308,6 +308,11 @@ final class ConsumeChannel {
     return all;
   }
 
+  /** Whether an unsettled message was returned to its queue before. */
+  boolean holdsRedeliveries() {
+    return consumers.values().stream().anyMatch(lane -> lane.window().holdsRedeliveries());
+  }
+
   /** A unique name. */
   String name() {
     return name;

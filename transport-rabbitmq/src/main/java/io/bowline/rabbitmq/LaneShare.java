@@ -29,6 +29,19 @@ final class LaneShare {
   /** Why the last channel ended or could not be opened; null once one is open. */
   private @Nullable String failure;
 
+  private boolean handedOver;
+
+  /** Which lanes a member keeps when it has received one too many, starting with the first. */
+  enum Claim {
+    /** Moving it would count another delivery for messages that could not be finished before. */
+    REDELIVERED,
+    ESTABLISHED,
+    /** Passed on, it soon reaches the member that lacks it, and disturbs no other lane. */
+    NEW,
+    /** It has delivered nothing, and may belong to a member that started at the same time. */
+    ASSUMED
+  }
+
   LaneShare(
       ConsumeTarget target,
       List<Integer> lanes,
@@ -116,6 +129,7 @@ final class LaneShare {
     Set<Integer> before = new TreeSet<>(assigned);
     assigned.clear();
     channel = null;
+    handedOver = false;
     return before;
   }
 
@@ -124,7 +138,29 @@ final class LaneShare {
    * that is new.
    */
   boolean assign(int lane) {
+    if (assigned.isEmpty()) {
+      handedOver = channel != null && !channel.cameFirst();
+    }
     return assigned.add(lane);
+  }
+
+  /** Whether it came from another member since the share was last {@link #compared}. */
+  boolean isNew() {
+    return handedOver;
+  }
+
+  void compared() {
+    handedOver = false;
+  }
+
+  Claim claim() {
+    if (assigned.isEmpty()) {
+      return Claim.ASSUMED;
+    }
+    if (channel != null && channel.holdsRedeliveries()) {
+      return Claim.REDELIVERED;
+    }
+    return handedOver ? Claim.NEW : Claim.ESTABLISHED;
   }
 
   /** The lanes known to belong to this member. */

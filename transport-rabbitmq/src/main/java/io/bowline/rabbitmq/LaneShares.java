@@ -7,6 +7,7 @@ import io.bowline.rabbitmq.ConsumeChannel.ConsumeTarget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -120,16 +121,28 @@ final class LaneShares {
     return ended;
   }
 
-  /** Randomly selects the lanes that this member has in excess, in a group of this size. */
+  /**
+   * The lanes that this member has in excess.
+   *
+   * @param members the size of the group, or 0 if it was not counted again
+   */
   List<LaneShare> tooMany(int members) {
-    if (members < 2) {
+    if (members == 0) {
       return List.of();
     }
-    int fair = (shares.size() + members - 1) / members;
-    List<LaneShare> held = new ArrayList<>(shares.stream().filter(LaneShare::isHeld).toList());
-    // At random, so that members do not keep exchanging the same lanes.
+    List<Integer> held = new ArrayList<>();
+    for (int share = 0; share < shares.size(); share++) {
+      if (shares.get(share).isHeld()) {
+        held.add(share);
+      }
+    }
+    // At random, so that a member does not keep all busy lanes.
     Collections.shuffle(held);
-    return held.subList(Math.min(fair, held.size()), held.size());
+    if (shares.stream().anyMatch(LaneShare::isNew)) {
+      held.sort(Comparator.comparing(share -> shares.get(share).claim()));
+    }
+    shares.forEach(LaneShare::compared);
+    return ShareRule.excess(shares.size(), members, held).stream().map(shares::get).toList();
   }
 
   /** The lanes whose channels are open and meet a condition. */

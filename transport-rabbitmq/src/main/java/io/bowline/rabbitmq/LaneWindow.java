@@ -173,6 +173,10 @@ final class LaneWindow {
     return unsettled;
   }
 
+  boolean holdsRedeliveries() {
+    return !unsettledByReturns.isEmpty();
+  }
+
   int unsettledOfEarlierConsumers() {
     return unsettled - consumers.getLast().unsettled;
   }
