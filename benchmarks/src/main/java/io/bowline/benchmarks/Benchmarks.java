@@ -7,6 +7,7 @@ import io.bowline.benchmarks.measure.Options;
 import io.bowline.benchmarks.measure.Options.Side;
 import io.bowline.benchmarks.outbox.OutboxScenes;
 import io.bowline.benchmarks.send.Sending;
+import io.bowline.benchmarks.uneven.Uneven;
 import java.io.PrintStream;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -48,6 +49,9 @@ public final class Benchmarks {
       }
       if (options.sides().contains(Side.CONSUME) && !broker.equals("none")) {
         new Consuming(options, out).run(broker);
+      }
+      if (options.sides().contains(Side.UNEVEN) && !broker.equals("none")) {
+        new Uneven(options, out).run(broker);
       }
     }
     if (options.sides().contains(Side.EFFECTS)) {

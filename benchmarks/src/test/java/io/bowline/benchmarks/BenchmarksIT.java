@@ -3,6 +3,7 @@ package io.bowline.benchmarks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,6 +55,14 @@ final class BenchmarksIT {
     String printed = BenchmarksTest.printed("consume", "rocketmq");
     assertEquals(2, BenchmarksTest.lines(printed, "PushConsumer"), printed);
     assertEquals(1, BenchmarksTest.lines(printed, "Bowline"), printed);
+  }
+
+  @Test
+  void unevenTrafficIsMeasuredOnKafka() throws Exception {
+    String printed = BenchmarksTest.printed("uneven", "kafka");
+    assertEquals(4, Collections.frequency(ways(printed), "Bowline, 64 handlers"), printed);
+    assertEquals(4, Collections.frequency(ways(printed), "Parallel Consumer, 64"), printed);
+    assertEquals(1, Collections.frequency(ways(printed), "Bowline"), printed);
   }
 
   @Test

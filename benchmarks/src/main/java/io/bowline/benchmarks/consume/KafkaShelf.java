@@ -3,6 +3,7 @@ package io.bowline.benchmarks.consume;
 
 import io.bowline.Bowline;
 import io.bowline.benchmarks.consume.Reader.Entry;
+import io.bowline.benchmarks.measure.ParallelConsumer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
@@ -44,8 +45,7 @@ final class KafkaShelf implements Shelf {
                 Entry.yardstick(bare, BareKafkaReader.opener(hosts)),
                 new Entry("Bowline, 1 handler", bare, BowlineReader.opener(address, 1)),
                 new Entry("Bowline, 64 handlers", bare, BowlineReader.opener(address, WORKERS)),
-                new Entry(
-                    "Parallel Consumer, 64", bare, ParallelConsumerReader.opener(hosts, WORKERS)))),
+                new Entry("Parallel Consumer, 64", bare, this::parallelConsumer))),
         new Discipline(
             "5 ms of work, 4 partitions, 1,000 keys",
             WORKERS * 1000 / WORK.toMillis(),
@@ -54,10 +54,13 @@ final class KafkaShelf implements Shelf {
             List.of(
                 Entry.yardstick(ceiling, Ceiling.opener(WORKERS)),
                 new Entry("Bowline, 64 handlers", ceiling, BowlineReader.opener(address, WORKERS)),
-                new Entry(
-                    "Parallel Consumer, 64",
-                    ceiling,
-                    ParallelConsumerReader.opener(hosts, WORKERS)))));
+                new Entry("Parallel Consumer, 64", ceiling, this::parallelConsumer))));
+  }
+
+  private Reader parallelConsumer(Task task) throws Exception {
+    Task.Place place = task.place;
+    return new ParallelConsumer(hosts, place.topic(), place.group(), WORKERS, body -> task.handle())
+        ::close;
   }
 
   @Override

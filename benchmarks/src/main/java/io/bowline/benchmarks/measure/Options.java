@@ -39,6 +39,8 @@ public record Options(
     SEND,
     /** Consumers. */
     CONSUME,
+    /** Runs of one key, hot keys, a failing key, a slow link. */
+    UNEVEN,
     /** Mechanisms for exactly-once effects, without a broker. */
     EFFECTS,
     /** A database's outbox, and its delivery to Kafka. */
@@ -50,7 +52,7 @@ public record Options(
   /** The usage text. */
   public static final String USAGE =
       """
-      benchmarks/run [send|consume|effects|outbox] [kafka|rabbitmq|rocketmq|none|all] [--quick]
+      benchmarks/run [send|consume|uneven|effects|outbox] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
       benchmarks/run jmh [what JMH takes]\
       """;
@@ -97,6 +99,7 @@ public record Options(
       case "--threads" -> new Options(brokers, sizes, time, rounds, warmUps, only, true, sides);
       case "send" -> side(Side.SEND);
       case "consume" -> side(Side.CONSUME);
+      case "uneven" -> side(Side.UNEVEN);
       case "effects" -> side(Side.EFFECTS);
       case "outbox" -> side(Side.OUTBOX);
       case "all" -> brokers(ALL);

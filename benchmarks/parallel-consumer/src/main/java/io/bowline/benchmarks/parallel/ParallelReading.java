@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.parallel;
 
+import io.confluent.parallelconsumer.PCRetriableException;
 import io.confluent.parallelconsumer.ParallelConsumerOptions;
 import io.confluent.parallelconsumer.ParallelConsumerOptions.CommitMode;
 import io.confluent.parallelconsumer.ParallelConsumerOptions.ProcessingOrder;
 import io.confluent.parallelconsumer.ParallelStreamProcessor;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -20,11 +22,11 @@ public final class ParallelReading {
    *
    * @param settings hosts, topic and group
    * @param concurrency the most concurrent handlers
-   * @param handler called for each message
+   * @param handler called with the body of each message
    * @return closing it waits for running handlers
    */
   public static AutoCloseable open(
-      Map<String, String> settings, int concurrency, Runnable handler) {
+      Map<String, String> settings, int concurrency, Consumer<byte[]> handler) {
     Map<String, Object> client =
         Map.of(
             "bootstrap.servers",
@@ -48,7 +50,16 @@ public final class ParallelReading {
                 .consumer(new KafkaConsumer<>(client))
                 .build());
     processor.subscribe(List.of(settings.getOrDefault("topic", "")));
-    processor.poll(record -> handler.run());
-    return processor::closeDrainFirst;
+    processor.poll(record -> handle(handler, record.value()));
+    return processor::closeDontDrainFirst;
+  }
+
+  /** It logs a stack trace for each failure that is not of this class. */
+  private static void handle(Consumer<byte[]> handler, byte[] body) {
+    try {
+      handler.accept(body);
+    } catch (IllegalStateException failure) {
+      throw new PCRetriableException(failure);
+    }
   }
 }

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.measure;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Confluent's Parallel Consumer, in the order of keys. It works with an older Kafka client than
+ * ours, so it has a class loader of its own, in the same process.
+ */
+public final class ParallelConsumer implements Closeable {
+  private static final String ENTRY = "io.bowline.benchmarks.parallel.ParallelReading";
+
+  private final ModuleApart module = new ModuleApart("parallel-consumer");
+  private final AutoCloseable processor;
+
+  /** Starts reading; the handler gets the bodies. */
+  public ParallelConsumer(
+      String hosts, String topic, String group, int concurrency, Consumer<byte[]> handler)
+      throws Exception {
+    Map<String, String> settings = Map.of("hosts", hosts, "topic", topic, "group", group);
+    processor =
+        (AutoCloseable)
+            module.within(
+                () ->
+                    module
+                        .load(ENTRY)
+                        .getMethod("open", Map.class, int.class, Consumer.class)
+                        .invoke(null, settings, concurrency, handler));
+  }
+
+  @Override
+  public void close() throws IOException {
+    try {
+      processor.close();
+    } catch (IOException failure) {
+      throw failure;
+    } catch (Exception failure) {
+      throw new IOException("The Parallel Consumer did not close", failure);
+    } finally {
+      module.close();
+    }
+  }
+}

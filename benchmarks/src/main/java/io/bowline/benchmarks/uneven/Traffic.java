@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.uneven;
+
+import io.bowline.Bowline;
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.producer.Order;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.testkit.Patience;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
+
+/**
+ * The keys of a turn, in the order in which they are sent. A body says what a handler must know:
+ * which kind of key it has, and its number.
+ *
+ * @param name the same for the same keys
+ * @param size bytes of a body
+ */
+record Traffic(String name, List<String> keys, int size) {
+  static final int LANES = 16;
+
+  private static final String FAILING = "failing";
+  private static final int FAILING_LANE = Lanes.of(FAILING, LANES);
+  private static final int KEYS = 10_000;
+  private static final int RUN = 250;
+
+  /** Where a message stands to the failing key. */
+  enum Kind {
+    FAILING,
+    SAME_LANE,
+    OTHER_LANE;
+
+    private static final List<Kind> ALL = List.of(values());
+
+    static Kind of(String key) {
+      if (key.equals(Traffic.FAILING)) {
+        return FAILING;
+      }
+      return Lanes.of(key, LANES) == FAILING_LANE ? SAME_LANE : OTHER_LANE;
+    }
+
+    static Kind of(byte[] body) {
+      return ALL.get(body[0]);
+    }
+  }
+
+  /** Each key has 250 messages in a row. */
+  static Traffic runs(int messages, int size) {
+    List<String> keys = IntStream.range(0, messages).mapToObj(i -> "key-" + i / RUN).toList();
+    return new Traffic("runs", keys.stream().map(String::intern).toList(), size);
+  }
+
+  /** Of 10,000 keys, the n-th has 1/n of the messages of the first, which has a tenth of all. */
+  static Traffic zipf(int messages, int size) {
+    double[] upTo = IntStream.rangeClosed(1, KEYS).mapToDouble(rank -> 1.0 / rank).toArray();
+    Arrays.parallelPrefix(upTo, Double::sum);
+    List<String> keys =
+        new Random(42)
+            .doubles(messages, 0, upTo[KEYS - 1])
+            .mapToObj(point -> "key-" + Math.abs(Arrays.binarySearch(upTo, point) + 1))
+            .toList();
+    return new Traffic("zipf", keys, size);
+  }
+
+  /** Evenly spread keys; with {@code failing}, every tenth message has the failing key instead. */
+  static Traffic even(int messages, int size, boolean failing) {
+    Random random = new Random(42);
+    List<String> keys =
+        IntStream.range(0, messages)
+            .mapToObj(i -> i % 10 == 0 ? FAILING : ("key-" + random.nextInt(KEYS)).intern())
+            .filter(key -> failing || !key.equals(FAILING))
+            .toList();
+    return new Traffic(failing ? "failing" : "even", keys, size);
+  }
+
+  /** The same behind this many messages of the failing key. */
+  Traffic behindFailing(int messages) {
+    List<String> all =
+        IntStream.range(-messages, keys.size())
+            .mapToObj(i -> i < 0 ? FAILING : keys.get(i))
+            .toList();
+    return new Traffic(name + "-behind-" + messages, all, size);
+  }
+
+  /** The number of a message within its traffic. */
+  static int number(byte[] body) {
+    return ByteBuffer.wrap(body).getInt(1);
+  }
+
+  Message message(String topic, int number) {
+    String key = keys.get(number);
+    byte[] body = new byte[size];
+    ByteBuffer.wrap(body).put((byte) Kind.ALL.indexOf(Kind.of(key))).putInt(number);
+    return Message.to(topic).key(key).body(body);
+  }
+
+  /** Sends everything as fast as it goes. */
+  void into(Bowline bowline, String topic) {
+    LongAdder failed = new LongAdder();
+    try (ReliableProducer producer = bowline.producer("backlog").order(Order.PIPELINED).open()) {
+      for (int i = 0; i < keys.size(); i++) {
+        var unused =
+            producer
+                .send(message(topic, i))
+                .whenComplete((receipt, failure) -> failed.add(failure == null ? 0 : 1));
+      }
+      if (!producer.flush(Patience.limit()).isEmpty() || failed.sum() > 0) {
+        throw new IllegalStateException(failed.sum() + " sends to " + topic + " failed");
+      }
+    }
+  }
+}

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.uneven;
+
+import io.bowline.benchmarks.measure.Options;
+import io.bowline.testkit.servers.LocalRocket;
+import io.bowline.testkit.servers.LocalRocketSetup;
+import io.bowline.testkit.servers.Servers;
+import java.io.PrintStream;
+
+/** Runs the scenarios of uneven traffic that a broker has. */
+public final class Uneven {
+  private final Options options;
+  private final PrintStream out;
+
+  /** Prints to this. */
+  public Uneven(Options options, PrintStream out) {
+    this.options = options;
+    this.out = out;
+  }
+
+  /** Measures on a broker. */
+  public void run(String broker) throws Exception {
+    if (!broker.equals("rocketmq")) {
+      try (Site site = broker.equals("kafka") ? new KafkaSite() : new RabbitSite()) {
+        for (int size : options.sizes()) {
+          new UnevenReading(options, out, site, size).run();
+        }
+      }
+    }
+    if (options.wants(SlowSending.SCENARIO, "Bowline")) {
+      sendSlowly(broker);
+    }
+  }
+
+  private void sendSlowly(String broker) {
+    if (broker.equals("rocketmq")) {
+      try (LocalRocket server = LocalRocket.startNew(LocalRocketSetup.plain().cluster())) {
+        new SlowSending(server, options.time()).run(out);
+      }
+    } else {
+      new SlowSending(broker.equals("kafka") ? Servers.kafka() : Servers.rabbitmq(), options.time())
+          .run(out);
+    }
+  }
+}
