@@ -1,6 +1,8 @@
 -- Bowline's tables in PostgreSQL. Each statement may be run again: what is there stays as it is.
 -- A key of 16 bytes is the beginning of the SHA-256 of what names the row, whatever its length;
 -- the columns beside it are for people.
+-- An index is looked up first, because "create index if not exists" locks its table even if the
+-- index exists. Writers queue behind that lock, so a missing index waits for it for at most 1 s.
 
 -- Who may save what a group has completed of a lane: docs/stores.md.
 create table if not exists bowline_gap_lane (
@@ -71,7 +73,8 @@ create table if not exists bowline_attempt (
   primary key (message_key)
 );
 
-create index if not exists bowline_attempt_touched on bowline_attempt (touched_at);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_attempt_touched'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_attempt_touched on bowline_attempt (touched_at); end if; end';
 
 -- Which messages took effect in this database: docs/effects-once.md. done_at is in milliseconds
 -- since 1970.
@@ -85,7 +88,8 @@ create table if not exists bowline_inbox (
   primary key (message_key)
 );
 
-create index if not exists bowline_inbox_old on bowline_inbox (group_key, done_at);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_inbox_old'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_inbox_old on bowline_inbox (group_key, done_at); end if; end';
 
 -- Which messages took effect, and who is at work on one: docs/effects-once.md. Milliseconds since
 -- 1970 by the database's clock: until_at is when a lease ends, or when the message was done.
@@ -100,7 +104,8 @@ create table if not exists bowline_dedupe (
   primary key (message_key)
 );
 
-create index if not exists bowline_dedupe_until on bowline_dedupe (until_at);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_dedupe_until'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_dedupe_until on bowline_dedupe (until_at); end if; end';
 
 -- Locks: who has which, and its last fencing token. free_at is in milliseconds since 1970 by the
 -- database's clock.
@@ -113,7 +118,8 @@ create table if not exists bowline_lock (
   primary key (lock_key)
 );
 
-create index if not exists bowline_lock_free on bowline_lock (free_at);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_lock_free'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_lock_free on bowline_lock (free_at); end if; end';
 
 -- The greatest fencing token that wrote under each name.
 create table if not exists bowline_fence (
@@ -124,7 +130,8 @@ create table if not exists bowline_fence (
   primary key (fence_key)
 );
 
-create index if not exists bowline_fence_touched on bowline_fence (touched_at);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_fence_touched'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_fence_touched on bowline_fence (touched_at); end if; end';
 
 -- The chains of which it is written down how much was sent: docs/stores.md. A source is kept whole,
 -- in UTF-8.
@@ -138,7 +145,8 @@ create table if not exists bowline_sent_chain (
   primary key (chain_key)
 );
 
-create index if not exists bowline_sent_chain_topic on bowline_sent_chain (topic_key);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_sent_chain_topic'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_sent_chain_topic on bowline_sent_chain (topic_key); end if; end';
 
 -- How far a chain was sent by when, in microseconds since 1970 by its producer's clock.
 create table if not exists bowline_sent_mark (
@@ -148,7 +156,8 @@ create table if not exists bowline_sent_mark (
   primary key (chain_key, marked)
 );
 
-create index if not exists bowline_sent_mark_marked on bowline_sent_mark (marked);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_sent_mark_marked'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_sent_mark_marked on bowline_sent_mark (marked); end if; end';
 
 -- The last number of each key that took effect: docs/effects-once.md. skipped has numbers that were
 -- passed over; waits_since is in milliseconds since 1970 by the database's clock, 0 if the next
@@ -170,7 +179,8 @@ create table if not exists bowline_version (
   primary key (version_key)
 );
 
-create index if not exists bowline_version_waits on bowline_version (group_key, waits_since);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_version_waits'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_version_waits on bowline_version (group_key, waits_since); end if; end';
 
 -- Messages that wait for a relay: docs/outbox.md. Those of parked keys lie in lane -1 - lane.
 -- key_number is below 0 for what was sent before under that number, and is sent again.
@@ -189,7 +199,8 @@ create table if not exists bowline_outbox (
   primary key (id)
 );
 
-create index if not exists bowline_outbox_next on bowline_outbox (outbox, lane, id);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_outbox_next'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_outbox_next on bowline_outbox (outbox, lane, id); end if; end';
 
 -- Which relay has which lane of an outbox; free_at is in milliseconds since 1970 by the database's
 -- clock.
@@ -240,8 +251,11 @@ create table if not exists bowline_outbox_sent (
   primary key (id)
 );
 
-create index if not exists bowline_outbox_sent_key on bowline_outbox_sent (outbox, line_key, key_number);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_outbox_sent_key'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_outbox_sent_key on bowline_outbox_sent (outbox, line_key, key_number); end if; end';
 
-create index if not exists bowline_outbox_sent_message on bowline_outbox_sent (outbox, message_id);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_outbox_sent_message'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_outbox_sent_message on bowline_outbox_sent (outbox, message_id); end if; end';
 
-create index if not exists bowline_outbox_sent_old on bowline_outbox_sent (outbox, sent_at);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_outbox_sent_old'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_outbox_sent_old on bowline_outbox_sent (outbox, sent_at); end if; end';

@@ -60,16 +60,19 @@ public final class JdbcSchema {
     }
   }
 
-  /** The statements of a script, without comments. */
+  /** The statements of a script, without comments. Each ends at the end of a line. */
   static List<String> statements(String ddl) {
     String bare = ddl.replaceAll("--[^\n]*", "");
-    return Arrays.stream(bare.split(";")).map(String::strip).filter(s -> !s.isEmpty()).toList();
+    return Arrays.stream(bare.split(";\\s*(\n|$)"))
+        .map(String::strip)
+        .filter(s -> !s.isEmpty())
+        .toList();
   }
 
   /**
    * Creates missing tables, for development and tests. In production use a migration, with rights
    * that the service itself does not need. Several instances of a service may call this at the same
-   * time; on H2 only if they run in one JVM.
+   * time; on H2 only if they run in one JVM. If nothing is missing, no table is locked.
    *
    * @throws JdbcStoreException if a table cannot be created; earlier ones may exist then
    * @throws IllegalArgumentException if the database is not supported

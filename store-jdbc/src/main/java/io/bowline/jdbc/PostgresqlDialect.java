@@ -46,6 +46,10 @@ final class PostgresqlDialect extends Dialect {
   /** Unlike a statement's {@code cancel}, it does not make the statement wait for its answer. */
   private static final @Nullable Method CANCEL = ofDriver("cancelQuery");
 
+  /** How often the creation of an index asks for the lock of its table, about every 2 s. */
+  private static final int LOCK_ATTEMPTS = 30;
+
+  private static final String LOCK_NOT_AVAILABLE = "55P03";
   private static final String ABORTED = "25P02";
   private static final String READ_ONLY_TRANSACTION = "25006";
   private static final String IO_ERROR = "58030";
@@ -73,17 +77,34 @@ final class PostgresqlDialect extends Dialect {
 
   /**
    * {@code if not exists} does not see what another session is still creating. The statement then
-   * fails once that session has committed, so a second run finds the table or index.
+   * fails once that session has committed, so a second run finds the table or index. A missing
+   * index waits only briefly for the lock of its table, and lets the writers pass between its
+   * attempts.
    */
   @Override
   void createIfMissing(Statement statement, String sql) throws SQLException {
-    try {
-      statement.execute(sql);
-    } catch (SQLException failure) {
-      if (!NAME_TAKEN.contains(state(failure))) {
-        throw failure;
+    boolean taken = false;
+    for (int attempt = 1; ; attempt++) {
+      try {
+        statement.execute(sql);
+        return;
+      } catch (SQLException failure) {
+        if (NAME_TAKEN.contains(state(failure)) && !taken) {
+          taken = true;
+        } else if (!LOCK_NOT_AVAILABLE.equals(state(failure))) {
+          throw failure;
+        } else if (attempt < LOCK_ATTEMPTS) {
+          statement.execute("select pg_sleep(1)");
+        } else {
+          throw new SQLException(
+              "open transactions kept a table locked through "
+                  + LOCK_ATTEMPTS
+                  + " attempts to create its missing index. Repeat it when they have ended: "
+                  + failure.getMessage(),
+              failure.getSQLState(),
+              failure);
+        }
       }
-      statement.execute(sql);
     }
   }
 

@@ -4,12 +4,14 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Collections;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -54,6 +56,60 @@ final class SchemaCreationIT {
       }
       return null;
     };
+  }
+
+  /** The transaction stays open, so a statement that needed its table would never succeed. */
+  @ParameterizedTest
+  @EnumSource
+  void theSchemaRunsAgainBesideAnOpenTransaction(TestDatabases kind) throws Exception {
+    DataSource database = ReleasedTables.empty(kind);
+    JdbcSchema.of(database).create();
+    try (Connection open = database.getConnection();
+        Connection migration = database.getConnection();
+        Statement statement = migration.createStatement()) {
+      Dialect dialect = Dialects.of(open.getMetaData());
+      writeToEachTable(database, open, dialect);
+      statement.setQueryTimeout((int) Patience.limit().toSeconds());
+      for (String sql : JdbcSchema.statements(JdbcSchema.ddl(dialect))) {
+        statement.execute(sql);
+      }
+      JdbcSchema.of(database).create();
+      open.rollback();
+    }
+  }
+
+  private static void writeToEachTable(DataSource database, Connection open, Dialect dialect)
+      throws SQLException {
+    open.setAutoCommit(false);
+    JdbcOutbox.in(database, "shop").append(open, Message.to("orders").key("import"));
+    for (String sql : SqlScript.definitions(dialect)) {
+      if (sql.startsWith("create table")) {
+        Dialect.execute(open, "delete from " + sql.split(" ", 7)[5]);
+      }
+    }
+  }
+
+  @Test
+  void aMissingIndexLetsWritersPassWhileItWaitsForItsTable() throws Exception {
+    DataSource database = ReleasedTables.empty(TestDatabases.POSTGRESQL);
+    JdbcSchema.of(database).create();
+    JdbcOutbox outbox = JdbcOutbox.in(database, "shop");
+    try (Connection open = database.getConnection();
+        Connection watch = database.getConnection()) {
+      Dialect.execute(watch, "drop index bowline_outbox_next");
+      open.setAutoCommit(false);
+      outbox.append(open, Message.to("orders").key("import"));
+      CompletableFuture<Void> schema = CompletableFuture.runAsync(JdbcSchema.of(database)::create);
+      String waits =
+          "select count(*) > 0 from pg_locks where not granted"
+              + " and relation = to_regclass('bowline_outbox')";
+      Patience.until("it waits", TestDatabases.holds(() -> Dialects.POSTGRESQL.ask(watch, waits)));
+      outbox.inTransaction(other -> outbox.append(other, Message.to("orders").key("user-7")));
+      open.commit();
+      schema.get(Patience.limit().toSeconds(), TimeUnit.SECONDS);
+      assertTrue(
+          Dialects.POSTGRESQL.ask(watch, "select to_regclass('bowline_outbox_next') is not null"));
+    }
   }
 
   /** PostgreSQL reports this with the same error as a table that was created concurrently. */

@@ -32,7 +32,7 @@ final class SchemaTest {
   @ParameterizedTest
   @MethodSource("io.bowline.jdbc.Dialects#all")
   void everyStatementMayBeRunAgainAndHasBowlinesPrefix(Dialect dialect) {
-    JdbcSchema.statements(JdbcSchema.ddl(dialect))
+    SqlScript.definitions(dialect)
         .forEach(
             sql ->
                 assertTrue(

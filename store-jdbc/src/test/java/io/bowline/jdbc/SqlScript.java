@@ -44,8 +44,15 @@ final class SqlScript {
     }
   }
 
+  /** The statements of a schema, without the blocks that look an index up first. */
+  static List<String> definitions(Dialect dialect) {
+    return JdbcSchema.statements(JdbcSchema.ddl(dialect)).stream()
+        .map(sql -> sql.replaceAll("(?s)^do '.*; (create index [^;]*); end if; end'$", "$1"))
+        .toList();
+  }
+
   private String text() throws SQLException {
-    List<String> made = JdbcSchema.statements(JdbcSchema.ddl(dialect));
+    List<String> made = definitions(dialect);
     List<String> all = new ArrayList<>(made);
     for (String sql : made) {
       Matcher table = TABLE.matcher(sql);
