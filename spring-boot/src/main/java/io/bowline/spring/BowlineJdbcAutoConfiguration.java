@@ -75,6 +75,7 @@ public final class BowlineJdbcAutoConfiguration {
         PlatformTransactionManager transactions) {
       return JdbcOutbox.in(database, Objects.requireNonNull(settings.outbox().name()))
           .keySequences(settings.source(environment))
+          .lockTimeout(settings.outbox().lockTimeout())
           .transactions(SpringTransactions.joining(transactions, database));
     }
 

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.env.Environment;
 
@@ -77,8 +78,19 @@ public record BowlineProperties(
    *
    * @param name Name that keeps this service's messages apart from others in the same database.
    *     Without it there is no outbox.
+   * @param lockTimeout Longest wait of an append for open transactions that appended to the same
+   *     key.
    */
-  public record Outbox(@Nullable String name) {}
+  public record Outbox(@Nullable String name, @DefaultValue("20s") Duration lockTimeout) {
+    /** Takes the properties. */
+    @ConstructorBinding
+    public Outbox {}
+
+    /** An outbox with the default lock timeout. */
+    public Outbox(@Nullable String name) {
+      this(name, Duration.ofSeconds(20));
+    }
+  }
 
   /** Without the values: an address may hold a password. */
   @Override

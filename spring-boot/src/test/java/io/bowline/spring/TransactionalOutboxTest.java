@@ -12,6 +12,8 @@ import io.bowline.message.Message;
 import io.bowline.spring.Shop.Trades;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Outgoing;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -68,6 +70,31 @@ final class TransactionalOutboxTest {
           assertEquals(1, context.getBean(Trades.class).count());
           awaitSent(context, "committed");
         });
+  }
+
+  @Test
+  void theLockTimeoutIsAProperty() {
+    shop.property("bowline.outbox.lock-timeout", "1s")
+        .run(
+            context -> {
+              JdbcOutbox outbox = context.getBean(JdbcOutbox.class);
+              transaction(context).executeWithoutResult(status -> buy(context, "first"));
+              try (Connection other = context.getBean(DataSource.class).getConnection()) {
+                other.setAutoCommit(false);
+                outbox.append(other, message("open"));
+                RuntimeException failure =
+                    assertThrows(
+                        RuntimeException.class,
+                        () ->
+                            transaction(context)
+                                .executeWithoutResult(status -> buy(context, "behind")));
+                String said = String.valueOf(failure.getCause());
+                assertTrue(said.contains("within 1 s") && said.contains("user-7"), said);
+                other.rollback();
+              } catch (SQLException failure) {
+                throw new AssertionError(failure);
+              }
+            });
   }
 
   /** The outbox's own method, which has a transaction of its own elsewhere. */

@@ -133,6 +133,20 @@ abstract class Dialect {
     return Optional.empty();
   }
 
+  /** Restores a setting of a session. */
+  interface Undo extends AutoCloseable {
+    @Override
+    void close() throws SQLException;
+  }
+
+  /**
+   * Has statements wait this long for locks, where the time limit of a statement does not apply to
+   * that wait.
+   */
+  Undo waitForLocks(Connection connection, int seconds) throws SQLException {
+    return () -> {};
+  }
+
   /** Whether a transaction can only be rolled back after one of its statements failed. */
   boolean failureEndsTransaction() {
     return false;
@@ -192,6 +206,11 @@ abstract class Dialect {
   /** Whether a transaction lost against another: serialization failure, deadlock, lock timeout. */
   boolean lost(SQLException failure) {
     return state(failure).equals("40001");
+  }
+
+  /** Whether the database rolled a transaction back: serialization failure, deadlock. */
+  final boolean isRolledBack(SQLException failure) {
+    return state(failure).startsWith("40");
   }
 
   /** Whether a row with this key exists, and nothing else: another error would lose a message. */

@@ -84,6 +84,15 @@ final class H2Dialect extends Dialect {
     return ask(connection, HOLDS);
   }
 
+  /** H2 waits for its own lock timeout, 2 s by default, whatever the limit of the statement is. */
+  @Override
+  Undo waitForLocks(Connection connection, int seconds) throws SQLException {
+    Connection session = GuardedConnection.behind(connection);
+    String before = text(session, "select lock_timeout()").orElseThrow();
+    execute(session, "set lock_timeout " + seconds * 1_000);
+    return () -> execute(session, "set lock_timeout " + before);
+  }
+
   /** H2 ignores the release of a savepoint. A transaction has an id from its first change on. */
   @Override
   TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {

@@ -8,6 +8,7 @@ import io.bowline.jdbc.Transactions.Kind;
 import io.bowline.message.Received;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -162,7 +163,7 @@ final class InboxRun {
   private @Nullable Failure inside(Connection connection, Kind kind, Task task) {
     List<Received> fresh;
     try {
-      fresh = task.claim.take(new Transaction(connection, kind.dialect()), task.messages);
+      fresh = take(connection, kind.dialect(), task);
     } catch (SQLException | RuntimeException failure) {
       return failed(Stage.BEFORE, failure, kind);
     }
@@ -182,6 +183,33 @@ final class InboxRun {
     }
     duplicates.add((long) task.messages.size() - fresh.size());
     return null;
+  }
+
+  /** Records the messages. That waits for another transaction that has recorded one of them. */
+  private static List<Received> take(Connection connection, Dialect dialect, Task task)
+      throws SQLException {
+    long begun = System.nanoTime();
+    try {
+      return task.claim.take(new Transaction(connection, dialect), task.messages);
+    } catch (SQLException failure) {
+      if (!LockWait.isTimeout(dialect, failure, begun, Transactions.QUERY_SECONDS)) {
+        throw failure;
+      }
+      throw new SQLTimeoutException(
+          ("recording %s did not end within %d s, probably because another open transaction is"
+                  + " processing the same message or key. The database says: %s")
+              .formatted(shown(task.messages), Transactions.QUERY_SECONDS, failure.getMessage()),
+          failure.getSQLState(),
+          failure.getErrorCode(),
+          failure);
+    }
+  }
+
+  private static String shown(List<Received> messages) {
+    return RowKey.listed(
+        messages.stream()
+            .map(one -> "message " + one.id() + one.key().map(key -> " of key " + key).orElse(""))
+            .toList());
   }
 
   private @Nullable Failure managed(ManagedTransactions by, Task task) {
@@ -213,7 +241,7 @@ final class InboxRun {
       stage = Stage.BEFORE;
       Kind kind = known.kind(connection);
       try {
-        fresh = task.claim.take(new Transaction(connection, kind.dialect()), task.messages);
+        fresh = take(connection, kind.dialect(), task);
         if (!fresh.isEmpty()) {
           stage = Stage.HANDLER;
           Call call = new Call(connection, kind, fresh, task);

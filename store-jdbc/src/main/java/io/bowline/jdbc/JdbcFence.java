@@ -8,7 +8,9 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * were not written for longer than a process can be paused.
  */
 public final class JdbcFence {
+  /** The default {@link #lockTimeout}: 20 s. */
+  public static final Duration DEFAULT_LOCK_TIMEOUT = LockWait.DEFAULT;
+
   private static final String PASS =
       "update bowline_fence set token = ?, touched_at = "
           + Dialect.NOW
@@ -34,10 +39,12 @@ public final class JdbcFence {
   private static final String SEEN = "select token from bowline_fence where fence_key = ?";
 
   private final String realm;
+  private final LockWait lockWait;
   private volatile @Nullable Dialect dialect;
 
-  private JdbcFence(String realm) {
+  private JdbcFence(String realm, Duration lockTimeout) {
     this.realm = realm;
+    this.lockWait = LockWait.of("lockTimeout of the fence", lockTimeout);
   }
 
   /**
@@ -48,7 +55,18 @@ public final class JdbcFence {
    * @throws IllegalArgumentException if it is blank
    */
   public static JdbcFence of(String realm) {
-    return new JdbcFence(Names.required("realm of a fence", realm));
+    return new JdbcFence(Names.required("realm of a fence", realm), DEFAULT_LOCK_TIMEOUT);
+  }
+
+  /**
+   * The same with another limit for the wait for open transactions that passed under the same name,
+   * 20 s by default. A shorter lock timeout of PostgreSQL, MariaDB or MySQL applies too.
+   *
+   * @param longest rounded up to whole seconds
+   * @throws IllegalArgumentException unless it is above 0 and at most a day
+   */
+  public JdbcFence lockTimeout(Duration longest) {
+    return new JdbcFence(realm, longest);
   }
 
   /**
@@ -60,7 +78,8 @@ public final class JdbcFence {
    * @throws FencedOff if a higher token was used
    * @throws IllegalStateException if the connection is in auto-commit mode, which would prove
    *     nothing
-   * @throws SQLException if the database fails, or the table is missing
+   * @throws SQLException if the database fails, the table is missing, or the {@link #lockTimeout}
+   *     is over
    */
   public void pass(Connection business, HeldLock lock) throws SQLException {
     if (business.getAutoCommit()) {
@@ -71,16 +90,19 @@ public final class JdbcFence {
               + " transaction; call setAutoCommit(false) first");
     }
     byte[] key = RowKey.of(realm, lock.name());
-    if (!passed(business, key, lock)) {
+    Dialect known = dialect(business);
+    Supplier<String> what = () -> "Passing the fence " + realm + " under lock " + lock.name();
+    if (!lockWait.run(business, known, what, t -> passed(t, key, lock))) {
       throw new FencedOff(
           ("Writing under lock %s with token %d is refused, because token %s was used since. The"
                   + " holder has lost the lock without noticing: roll this transaction back")
-              .formatted(lock.name(), lock.token(), seen(business, SEEN, key)));
+              .formatted(
+                  lock.name(), lock.token(), seen(new Transaction(business, known), SEEN, key)));
     }
   }
 
-  private boolean passed(Connection business, byte[] key, HeldLock lock) throws SQLException {
-    Optional<String> raise = dialect(business).raiseFence();
+  private boolean passed(Transaction business, byte[] key, HeldLock lock) throws SQLException {
+    Optional<String> raise = business.dialect().raiseFence();
     if (raise.isPresent()) {
       insert(business, raise.get(), key, lock);
       // At REPEATABLE READ only a locking read returns the newest token.
@@ -93,8 +115,8 @@ public final class JdbcFence {
     return raised(business, key, lock.token());
   }
 
-  private boolean raised(Connection business, byte[] key, long token) throws SQLException {
-    try (PreparedStatement pass = prepare(business, PASS)) {
+  private boolean raised(Transaction business, byte[] key, long token) throws SQLException {
+    try (PreparedStatement pass = business.prepare(PASS)) {
       pass.setLong(1, token);
       pass.setBytes(2, key);
       pass.setLong(3, token);
@@ -103,8 +125,8 @@ public final class JdbcFence {
   }
 
   /** Inserts the row if it is missing. */
-  private void begin(Connection business, byte[] key, HeldLock lock) throws SQLException {
-    Dialect known = dialect(business);
+  private void begin(Transaction business, byte[] key, HeldLock lock) throws SQLException {
+    Dialect known = business.dialect();
     try {
       insert(business, known.unlessThere(FIRST), key, lock);
     } catch (SQLException failure) {
@@ -114,18 +136,14 @@ public final class JdbcFence {
     }
   }
 
-  private void insert(Connection business, String sql, byte[] key, HeldLock lock)
+  private void insert(Transaction business, String sql, byte[] key, HeldLock lock)
       throws SQLException {
-    try (PreparedStatement insert = prepare(business, sql)) {
+    try (PreparedStatement insert = business.prepare(sql)) {
       insert.setBytes(1, key);
       insert.setString(2, RowKey.shown(realm + ": " + lock.name()));
       insert.setLong(3, lock.token());
       insert.executeUpdate();
     }
-  }
-
-  private PreparedStatement prepare(Connection business, String sql) throws SQLException {
-    return new Transaction(business, dialect(business)).prepare(sql);
   }
 
   private Dialect dialect(Connection business) throws SQLException {
@@ -137,8 +155,8 @@ public final class JdbcFence {
     return known;
   }
 
-  private String seen(Connection business, String question, byte[] key) throws SQLException {
-    try (PreparedStatement select = prepare(business, question)) {
+  private String seen(Transaction business, String question, byte[] key) throws SQLException {
+    try (PreparedStatement select = business.prepare(question)) {
       select.setBytes(1, key);
       try (ResultSet row = select.executeQuery()) {
         return row.next() ? Long.toString(row.getLong(1)) : "a higher one";

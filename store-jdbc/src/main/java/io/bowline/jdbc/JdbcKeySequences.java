@@ -77,7 +77,11 @@ public final class JdbcKeySequences implements KeySequences {
       return List.of();
     }
     return transactions.run(
-        "Assigning numbers to " + keys.size() + " keys of source " + source,
+        "Assigning numbers to key "
+            + keys.get(0).key()
+            + (keys.size() > 1 ? " and others" : "")
+            + " of source "
+            + source,
         longest,
         transaction -> {
           transaction.commitToDisk();

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,10 @@ public final class JdbcOutbox implements OutboxStore {
   /** The default limit of {@link #mostPending}: 1,000,000 messages. */
   public static final long DEFAULT_MOST_PENDING = 1_000_000;
 
+  /** The default {@link #lockTimeout}: 20 s. */
+  public static final Duration DEFAULT_LOCK_TIMEOUT = LockWait.DEFAULT;
+
+  private static final String LOCK_TIMEOUT = "lockTimeout of the outbox";
   private static final Duration PURGED_EVERY = Duration.ofMinutes(1);
   private static final Duration ID_WITHIN = Duration.ofSeconds(5);
   private static final MessageIds IDS = UuidV7Ids.system();
@@ -73,7 +78,9 @@ public final class JdbcOutbox implements OutboxStore {
     this.name = ShortName.checked("an outbox", name);
     this.listeners = ConcurrentHashMap.newKeySet();
     OutboxBound bound = new OutboxBound(name, DEFAULT_MOST_PENDING, true);
-    this.settings = new OutboxSettings(bound, null, null, null);
+    this.settings =
+        new OutboxSettings(
+            bound, null, null, null, LockWait.of(LOCK_TIMEOUT, DEFAULT_LOCK_TIMEOUT));
     this.appends = new Transactions(this.database, settings.appendedTo());
     this.transactions = new Transactions(this.database, settings.tables());
   }
@@ -129,6 +136,18 @@ public final class JdbcOutbox implements OutboxStore {
   }
 
   /**
+   * The same with another limit for each statement of an append, 20 s by default. With {@link
+   * #keySequences} an append waits for open transactions that appended to the same key. A shorter
+   * lock timeout of PostgreSQL, MariaDB or MySQL applies too.
+   *
+   * @param longest rounded up to whole seconds
+   * @throws IllegalArgumentException unless it is above 0 and at most a day
+   */
+  public JdbcOutbox lockTimeout(Duration longest) {
+    return new JdbcOutbox(this, settings.waiting(LockWait.of(LOCK_TIMEOUT, longest)));
+  }
+
+  /**
    * The same with a transaction manager for {@link #inTransaction}, which joins its current
    * transaction if the manager allows that. By default it uses a transaction of its own.
    */
@@ -157,7 +176,8 @@ public final class JdbcOutbox implements OutboxStore {
    * @return the id of the message, a new one if it has none
    * @throws SQLException if the database fails: roll back. After a {@link
    *     java.sql.SQLTransactionRollbackException}, repeat the whole transaction: the database
-   *     aborted it in favour of another one
+   *     aborted it in favour of another one. A {@link java.sql.SQLTimeoutException} says that the
+   *     {@link #lockTimeout} is over
    * @throws IllegalStateException if the connection is in auto-commit mode
    * @throws OutboxFull if too many messages wait
    */
@@ -175,15 +195,20 @@ public final class JdbcOutbox implements OutboxStore {
     OutboxTransaction.required(connection, name);
     List<Message> named = messages.stream().map(JdbcOutbox::named).toList();
     Dialect dialect = appends.dialect(connection);
-    Transaction transaction = new Transaction(connection, dialect);
+    Supplier<String> what = () -> "Appending " + OutboxAppend.shown(named) + " to outbox " + name;
     try {
-      settings.bound().admit(new OutboxRows(transaction, name)::count, named.size());
-      new OutboxAppend(transaction, name).append(named, settings.source());
+      settings.lockWait().run(connection, dialect, what, t -> append(t, named));
     } catch (SQLException failure) {
-      throw OutboxTransaction.explained(failure, dialect, name);
+      throw OutboxTransaction.explained(failure, dialect, what);
     }
     wake(); // not committed yet, but the relay queries often for a while
     return named.stream().map(message -> message.id().orElseThrow()).toList();
+  }
+
+  private boolean append(Transaction transaction, List<Message> named) throws SQLException {
+    settings.bound().admit(new OutboxRows(transaction, name)::count, named.size());
+    new OutboxAppend(transaction, name).append(named, settings.source());
+    return true;
   }
 
   /**
@@ -198,7 +223,8 @@ public final class JdbcOutbox implements OutboxStore {
    * @throws SQLException if the transaction was aborted or rolled back: roll back
    */
   public void verify(Connection connection, Message message, String id) throws SQLException {
-    OutboxTransaction.verify(connection, appends.dialect(connection), name, message.id(id));
+    OutboxTransaction.verify(
+        connection, appends.dialect(connection), settings.lockWait(), name, message.id(id));
   }
 
   private static Message named(Message message) {

@@ -64,6 +64,18 @@ final class OutboxAppend {
     }
   }
 
+  /** The keys of messages, for errors. */
+  static String shown(List<Message> messages) {
+    return RowKey.listed(
+        messages.stream()
+            .map(
+                one ->
+                    one.key().map(key -> "key " + key).orElse("a message")
+                        + " of topic "
+                        + one.topic())
+            .toList());
+  }
+
   /** Whether this message, which has an id, is in the outbox. */
   boolean exists(Message message) throws SQLException {
     try (PreparedStatement find = transaction.prepare(transaction.dialect().limit(FIND, "1"))) {

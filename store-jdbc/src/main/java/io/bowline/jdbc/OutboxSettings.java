@@ -18,16 +18,17 @@ record OutboxSettings(
     OutboxBound bound,
     @Nullable String source,
     @Nullable Duration kept,
-    @Nullable ManagedTransactions manager) {
+    @Nullable ManagedTransactions manager,
+    LockWait lockWait) {
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
   private static final Duration LONGEST = Duration.ofDays(3_650);
 
   OutboxSettings bounded(OutboxBound other) {
-    return new OutboxSettings(other, source, kept, manager);
+    return new OutboxSettings(other, source, kept, manager, lockWait);
   }
 
   OutboxSettings numbered(String by) {
-    return new OutboxSettings(bound, by, kept, manager);
+    return new OutboxSettings(bound, by, kept, manager, lockWait);
   }
 
   OutboxSettings keeping(Duration atLeast) {
@@ -38,11 +39,15 @@ record OutboxSettings(
               + ": leave it out to keep nothing");
     }
     Duration known = atLeast.compareTo(LONGEST) < 0 ? atLeast : LONGEST;
-    return new OutboxSettings(bound, source, known, manager);
+    return new OutboxSettings(bound, source, known, manager, lockWait);
   }
 
   OutboxSettings managed(ManagedTransactions by) {
-    return new OutboxSettings(bound, source, kept, by);
+    return new OutboxSettings(bound, source, kept, by, lockWait);
+  }
+
+  OutboxSettings waiting(LockWait other) {
+    return new OutboxSettings(bound, source, kept, manager, other);
   }
 
   /** The tables that an append needs. */

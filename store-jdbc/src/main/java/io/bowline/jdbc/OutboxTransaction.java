@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -104,6 +105,9 @@ final class OutboxTransaction {
     }
 
     boolean mayBeRepeated(Exception failure, boolean early) {
+      if (SqlFailure.in(failure).filter(LockWait.Exceeded.class::isInstance).isPresent()) {
+        return false;
+      }
       return Optional.ofNullable(check.fatal())
           .or(() -> SqlFailure.in(failure))
           .filter(
@@ -153,9 +157,11 @@ final class OutboxTransaction {
    * Checks that a commit of the caller's transaction would commit a message that was appended in
    * it. On PostgreSQL a failure leaves the transaction aborted, so the row need not be read.
    */
-  static void verify(Connection connection, Dialect dialect, String outbox, Message message)
+  static void verify(
+      Connection connection, Dialect dialect, LockWait wait, String outbox, Message message)
       throws SQLException {
-    OutboxAppend append = new OutboxAppend(new Transaction(connection, dialect), outbox);
+    OutboxAppend append =
+        new OutboxAppend(new Transaction(connection, dialect, wait.seconds()), outbox);
     TransactionCheck check =
         TransactionCheck.byRow(
             connection,
@@ -183,11 +189,10 @@ final class OutboxTransaction {
   }
 
   /** Adds what to do to the failure, if the transaction lost against another one. */
-  static SQLException explained(SQLException failure, Dialect dialect, String outbox) {
+  static SQLException explained(SQLException failure, Dialect dialect, Supplier<String> what) {
     return dialect.lost(failure)
         ? new SQLTransactionRollbackException(
-            "Appending to outbox "
-                + outbox
+            what.get()
                 + " lost against another transaction, which appended to the same key: roll back,"
                 + " and repeat the whole transaction. At READ COMMITTED it waits instead. The"
                 + " database says: "

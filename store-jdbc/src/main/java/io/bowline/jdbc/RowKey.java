@@ -21,6 +21,9 @@ final class RowKey {
   /** The most characters of a name in a column, which only people read. */
   private static final int SHOWN = 255;
 
+  /** The most names in an error. */
+  private static final int LISTED = 5;
+
   private RowKey() {}
 
   /** The key for these names in this order; a number counts as its digits. */
@@ -60,5 +63,14 @@ final class RowKey {
     boolean halved = end < name.length() && Character.isHighSurrogate(name.charAt(end - 1));
     String cut = name.substring(0, halved ? end - 1 : end);
     return cut.replace('\0', '?'); // PostgreSQL refuses it
+  }
+
+  /** The first few of these names, each once, for errors. */
+  static String listed(List<String> names) {
+    List<String> distinct = names.stream().distinct().toList();
+    String first = String.join(", ", distinct.stream().limit(LISTED).map(RowKey::shown).toList());
+    return distinct.size() > LISTED
+        ? first + " and " + (distinct.size() - LISTED) + " more"
+        : first;
   }
 }

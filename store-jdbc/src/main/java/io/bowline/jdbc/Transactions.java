@@ -92,15 +92,24 @@ final class Transactions {
     int seconds = (int) Math.max(1, Math.min(QUERY_SECONDS, within.plusMillis(999).toSeconds()));
     for (int attempt = 1; ; attempt++) {
       Connection connection = connection(what);
+      long connected = System.nanoTime();
       try {
         return once(connection, what, seconds, work);
       } catch (SQLException failure) {
         boolean last = attempt == ATTEMPTS || System.nanoTime() - begun > within.toNanos();
         Kind known = kind;
         if (last || !mayGoWell(failure, known)) {
+          boolean late =
+              known != null && LockWait.isTimeout(known.dialect, failure, connected, seconds);
           throw new JdbcStoreException(
-              "%s at %s failed, attempt %d of at most %d: %s"
-                  .formatted(what, place(known), attempt, ATTEMPTS, said(failure)),
+              "%s at %s failed, attempt %d of at most %d: %s%s"
+                  .formatted(
+                      what,
+                      place(known),
+                      attempt,
+                      ATTEMPTS,
+                      late ? late(seconds) : "",
+                      said(failure)),
               failure,
               false);
         }
@@ -131,6 +140,12 @@ final class Transactions {
     return known == null
         ? Dialects.all().stream().anyMatch(dialect -> dialect.needsNewConnection(failure))
         : known.dialect.again(failure) || known.dialect.needsNewConnection(failure);
+  }
+
+  private static String late(int seconds) {
+    return "a statement may take "
+        + seconds
+        + " s, and may have waited for a row that another open transaction has locked: ";
   }
 
   private static String place(@Nullable Kind known) {
