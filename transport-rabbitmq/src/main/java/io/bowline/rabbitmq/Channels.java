@@ -21,20 +21,10 @@ final class Channels implements AutoCloseable {
   }
 
   private final Connection connection;
-  private final Runnable asking;
   private Channel channel;
 
   Channels(Connection connection) throws IOException {
-    this(connection, () -> {});
-  }
-
-  /**
-   * @param asking called before each request, on the same thread
-   */
-  Channels(Connection connection, Runnable asking) throws IOException {
     this.connection = connection;
-    this.asking = asking;
-    asking.run();
     this.channel = open(connection);
   }
 
@@ -77,10 +67,8 @@ final class Channels implements AutoCloseable {
   /** Sends a request; a refusal is an exception of the client with a reply code. */
   void attempt(Question question) throws IOException {
     if (!channel.isOpen()) {
-      asking.run();
       channel = open(connection);
     }
-    asking.run();
     question.ask(channel);
   }
 

@@ -2,13 +2,18 @@
 package io.bowline.rabbitmq;
 
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** Limits the sends without an answer, by number and by bytes of their bodies. Thread-safe. */
+/**
+ * Limits the sends without an answer, by number and by bytes of their bodies. A quarter more is
+ * reserved for lanes that did not use up the limit, so that a stalled lane stops no other.
+ * Thread-safe.
+ */
 final class Outstanding {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition none = lock.newCondition();
@@ -18,6 +23,9 @@ final class Outstanding {
   private final AtomicLong bytes = new AtomicLong();
   private volatile boolean awaited;
 
+  /** Since when no send was accepted within the limits, by {@link System#nanoTime}, or null. */
+  private volatile @Nullable Long fullSince;
+
   Outstanding(int mostMessages, long mostBytes) {
     this.mostMessages = mostMessages;
     this.mostBytes = mostBytes;
@@ -25,6 +33,30 @@ final class Outstanding {
 
   /** Returns null if another send is accepted, else the limit that is reached. */
   @Nullable String enter(int size) {
+    String full = enter(size, mostMessages, mostBytes);
+    if (full == null && fullSince != null) {
+      fullSince = null;
+    }
+    return full;
+  }
+
+  /**
+   * Accepts a send that {@link #enter} did not, if its lane has none left from the time before the
+   * limit was reached.
+   *
+   * @param oldest when the oldest unanswered send of its lane was accepted
+   */
+  boolean enterReserve(int size, OptionalLong oldest, long now) {
+    Long known = fullSince;
+    long since = known == null ? now : known;
+    if (known == null) {
+      fullSince = now;
+    }
+    return (oldest.isEmpty() || oldest.getAsLong() - since >= 0)
+        && enter(size, mostMessages + mostMessages / 4, mostBytes + mostBytes / 4) == null;
+  }
+
+  private @Nullable String enter(int size, int mostMessages, long mostBytes) {
     if (messages.incrementAndGet() > mostMessages) {
       left();
       return mostMessages + " messages";

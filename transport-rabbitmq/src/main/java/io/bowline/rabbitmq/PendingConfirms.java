@@ -3,31 +3,38 @@ package io.bowline.rabbitmq;
 
 import io.bowline.rabbitmq.Publication.Returned;
 import io.bowline.transport.Outgoing;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The unanswered messages of one channel, by the broker's number, which starts at 1 on each
- * channel. This class never completes a future: the caller reports removed messages outside the
- * lock. Limited by {@link Outstanding}. Thread-safe.
+ * channel, and their limit. Guarded by the lane that uses the channel.
+ *
+ * <p>RabbitMQ stops reading the whole connection when one channel has used up its credit, which is
+ * at least 200 messages, and grants none while a quorum queue owes the channel 32 confirms. So the
+ * window is renewed only below that number, and a queue that stops answering stops only its
+ * channel. A message that timed out counts until the broker answers it.
  */
 final class PendingConfirms {
-  private static final int FEWEST_SLOTS = 1024;
+  /** RabbitMQ's {@code quorum_commands_soft_limit}. */
+  private static final int RENEWED_BELOW = 32;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final int window;
+  private final Deque<Publication> unanswered = new ArrayDeque<>();
 
-  /** Number n is at index n modulo the length, a power of two; null once it is answered. */
-  private @Nullable Publication[] slots = new @Nullable Publication[FEWEST_SLOTS];
+  /** The unanswered messages that have not timed out. */
+  private int awaited;
 
-  /** All lower numbers are answered. */
-  private long first = 1;
+  /** How many more messages the window allows. */
+  private int room;
 
-  /** The number of the next message. */
-  private long next = 1;
-
-  private boolean closed;
+  /** The number of the last message. */
+  private long last;
 
   /** The destination of a message, to match returned messages, which have no number. */
   record Address(String exchange, String routingKey, @Nullable String messageId) {
@@ -38,44 +45,74 @@ final class PendingConfirms {
     }
   }
 
-  /**
-   * Assigns the next number to a message that is about to be published; false if this channel has
-   * ended.
-   */
-  boolean add(Publication publication) {
-    lock.lock();
-    try {
-      if (closed) {
-        return false;
-      }
-      if (next - first == slots.length) {
-        grow();
-      }
-      slots[slot(next)] = publication;
-      next++;
-      return true;
-    } finally {
-      lock.unlock();
-    }
+  PendingConfirms(int window) {
+    this.window = window;
+  }
+
+  /** Whether the broker has answered everything, including what timed out. */
+  boolean isEmpty() {
+    return unanswered.isEmpty();
+  }
+
+  /** Whether a send in flight has no result yet. */
+  boolean isAwaited() {
+    return awaited > 0;
+  }
+
+  /** Whether no further message can be added before the broker answers. */
+  boolean isFull() {
+    return room <= 0 && unanswered.size() >= Math.min(window, RENEWED_BELOW);
   }
 
   /**
-   * Withdraws the last number, for a message that was provably not published; false if it was
-   * answered already.
+   * Assigns the next number to a message that is about to be published; false if there is no room.
+   *
+   * @param draining whether the channel is to become empty before its window is renewed
    */
-  boolean withdraw(Publication last) {
-    lock.lock();
-    try {
-      int slot = slot(next - 1);
-      if (closed || slots[slot] != last) {
-        return false;
-      }
-      slots[slot] = null;
-      next--;
-      return true;
-    } finally {
-      lock.unlock();
+  boolean add(Publication publication, long sequence, boolean draining) {
+    if (unanswered.size() < (draining ? 1 : RENEWED_BELOW)) {
+      room = window - unanswered.size();
     }
+    if (room <= 0) {
+      return false;
+    }
+    room--;
+    awaited++;
+    publication.begin(++last, sequence);
+    unanswered.addLast(publication);
+    return true;
+  }
+
+  /**
+   * Withdraws the last number, for a message that was provably not published; false if the message
+   * has timed out meanwhile.
+   */
+  boolean withdraw() {
+    last--;
+    room++;
+    return removed(unanswered.removeLast());
+  }
+
+  /** Whether nothing was published after this message. */
+  boolean isLast(Publication publication) {
+    return publication.number() == last;
+  }
+
+  /** The sequence of the last unanswered message, if there is one. */
+  long lastSequence() {
+    return unanswered.getLast().sequence();
+  }
+
+  /** The oldest send in flight that has no result yet, or null. */
+  @Nullable Publication oldest() {
+    if (awaited > 0) {
+      for (Publication each : unanswered) {
+        if (!each.isPlaceholder()) {
+          return each;
+        }
+      }
+    }
+    return null;
   }
 
   /**
@@ -83,98 +120,59 @@ final class PendingConfirms {
    * publishing, so the first match is the right one, even if an id was sent twice.
    */
   void returned(Address address, Returned why) {
-    lock.lock();
-    try {
-      for (long number = first; number < next; number++) {
-        Publication each = slots[slot(number)];
-        if (each != null && each.returned() == null && address.isOf(each.message())) {
-          each.giveBack(why);
-          return;
-        }
+    for (Publication each : unanswered) {
+      if (each.returned() == null && address.isOf(each.message())) {
+        each.giveBack(why);
+        return;
       }
-    } finally {
-      lock.unlock();
     }
   }
 
-  /** Removes and returns answered messages: one number, or all up to it. */
+  /** Removes and returns answered messages and placeholders: one number, or all up to it. */
   List<Publication> answered(long number, boolean multiple) {
     List<Publication> answered = new ArrayList<>();
-    lock.lock();
-    try {
-      if (multiple) {
-        while (first <= number && first < next) {
-          take(first, answered);
-          first++;
-        }
-      } else if (number >= first && number < next) {
-        take(number, answered);
-        skipAnswered();
+    Iterator<Publication> all = unanswered.iterator();
+    while (all.hasNext()) {
+      Publication each = all.next();
+      if (each.number() > number) {
+        break;
       }
-    } finally {
-      lock.unlock();
+      if (multiple || each.number() == number) {
+        all.remove();
+        removed(each);
+        answered.add(each);
+      }
     }
     return answered;
   }
 
-  /** Removes and returns overdue messages; the oldest are first. */
-  List<Publication> removeLate(long now) {
+  /** Replaces overdue messages by placeholders, and returns them, the oldest first. */
+  List<Publication> removeLate(Predicate<Publication> isLate) {
     List<Publication> late = new ArrayList<>();
-    lock.lock();
-    try {
-      skipAnswered();
-      Publication oldest = first < next ? slots[slot(first)] : null;
-      while (oldest != null && oldest.isLate(now)) {
-        take(first, late);
-        skipAnswered();
-        oldest = first < next ? slots[slot(first)] : null;
+    for (int left = unanswered.size(); left > 0; left--) {
+      Publication each = unanswered.removeFirst();
+      boolean overdue = !each.isPlaceholder() && isLate.test(each);
+      if (overdue) {
+        late.add(each);
       }
-    } finally {
-      lock.unlock();
+      unanswered.addLast(overdue ? each.placeholder() : each);
     }
+    awaited -= late.size();
     return late;
   }
 
-  /** Ends this channel and returns all unanswered messages, in the order of publishing. */
+  /** Removes everything, and returns the sends without a result in the order of publishing. */
   List<Publication> close() {
-    List<Publication> rest = new ArrayList<>();
-    lock.lock();
-    try {
-      closed = true;
-      while (first < next) {
-        take(first, rest);
-        first++;
-      }
-    } finally {
-      lock.unlock();
-    }
+    List<Publication> rest = answered(last, true);
+    rest.removeIf(Publication::isPlaceholder);
     return rest;
   }
 
-  private void take(long number, List<Publication> taken) {
-    int slot = slot(number);
-    Publication publication = slots[slot];
-    if (publication != null) {
-      slots[slot] = null;
-      taken.add(publication);
+  private boolean removed(Publication publication) {
+    boolean wasAwaited = !publication.isPlaceholder();
+    if (wasAwaited) {
+      awaited--;
     }
-  }
-
-  private void skipAnswered() {
-    while (first < next && slots[slot(first)] == null) {
-      first++;
-    }
-  }
-
-  private void grow() {
-    @Nullable Publication[] before = slots;
-    slots = new @Nullable Publication[before.length * 2];
-    for (long number = first; number < next; number++) {
-      slots[slot(number)] = before[(int) (number & (before.length - 1))];
-    }
-  }
-
-  private int slot(long number) {
-    return (int) (number & (slots.length - 1));
+    return wasAwaited;
   }
 }

@@ -2,7 +2,6 @@
 package io.bowline.rabbitmq;
 
 import com.rabbitmq.client.AMQP;
-import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.rabbitmq.RabbitTopics.Topic;
 import io.bowline.transport.OncePerMinute;
@@ -11,166 +10,216 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The publishing thread, the only one that the broker can block. It publishes nothing while an
- * alarm blocks publishers. When a channel ends, all sends that wait behind one in flight of the
- * same lane fail too, so that no later message overtakes an earlier one whose failure was not
- * reported yet.
+ * The publishing thread, which gives the lanes their turns. It waits only for the socket, and
+ * publishes nothing while an alarm blocks publishers. Other threads look up topics and open
+ * channels, so that no lane waits for the answers that another one needs.
  */
-final class PublishLoop implements PublishChannel.PublishTrouble {
+final class PublishLoop implements PublishChannels.Events {
   private static final Logger log = LoggerFactory.getLogger(PublishLoop.class);
   private static final Duration RETRY = Duration.ofMillis(200);
+
+  /** How often lanes without a channel look for one that has become free. */
+  private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
+
+  /**
+   * The most messages of one write to the socket. Longer runs save little, and the first message
+   * waits until the last one is written.
+   */
+  private static final int LONGEST_RUN = 64;
+
+  /** The most channels that are being opened at a time; each takes a round trip. */
+  private static final int OPENERS = 16;
 
   private final SupervisedConnection publishing;
   private final RabbitTopics topics;
   private final RabbitSettings settings;
   private final PublishQueue queue;
+  private final WriteProgress progress;
   private final WriteWatch watch;
   private final Refusals refusals = new Refusals();
   private final OncePerMinute warnings = new OncePerMinute();
-  private volatile @Nullable PublishChannel channel;
-  private volatile int largestBody;
+  private final ExecutorService openers = threads(OPENERS, "bowline-rabbitmq-open");
+  private final ExecutorService lookups = threads(1, "bowline-rabbitmq-lookup");
+  private volatile @Nullable PublishChannels channels;
 
   PublishLoop(
       SupervisedConnection publishing,
       RabbitTopics topics,
       RabbitSettings settings,
-      PublishQueue queue) {
+      PublishQueue queue,
+      WriteProgress progress,
+      WriteWatch watch) {
     this.publishing = publishing;
     this.topics = topics;
     this.settings = settings;
     this.queue = queue;
-    this.watch = new WriteWatch(settings.writeTimeout());
-    this.largestBody = settings.maxMessageBytes();
+    this.progress = progress;
+    this.watch = watch;
   }
 
-  /** The largest accepted body, as far as known. */
-  int largestBody() {
-    return largestBody;
-  }
-
-  /** The channel in use, if there was one yet. */
-  @Nullable PublishChannel channel() {
-    return channel;
-  }
-
-  WriteWatch watch() {
-    return watch;
+  /** Threads that exist only while there is work: at most one task for each lane. */
+  private static ExecutorService threads(int most, String name) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            most,
+            most,
+            1,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            work -> RabbitPublisher.daemon(work, name));
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 
   /** Publishes until the queue is closed. */
   void run() {
-    while (queue.awaitAny()) {
+    while (queue.await(isChannelWanted() ? LOOK_AGAIN : null)) {
       try {
         publishSome();
+      } catch (IOException e) {
+        cut(e);
       } catch (RuntimeException | Error e) {
-        log.error("Publishing to {} failed; closing the channel", settings.hostNames(), e);
-        giveUpChannel(e);
+        log.error("Publishing to {} failed; closing the connection", settings.hostNames(), e);
+        cut(e);
         publishing.awaitChange(RETRY);
       }
     }
+    openers.shutdownNow();
+    lookups.shutdownNow();
   }
 
-  void giveUpChannel(Throwable why) {
-    PublishChannel broken = channel;
+  private boolean isChannelWanted() {
+    PublishChannels current = channels;
+    return current != null && current.isWanted();
+  }
+
+  /** Whether the connection that this thread writes to is open. */
+  boolean isConnected() {
+    PublishChannels current = channels;
+    return current != null && current.isOpen();
+  }
+
+  /** Ends the connection, on which a part of a message may have been written. */
+  void cut(Throwable why) {
+    PublishChannels broken = channels;
     if (broken != null) {
+      publishing.cut(broken.socket(), RabbitVerdicts.describe(why));
       broken.giveUp(why);
     }
   }
 
-  /** Publishes or refuses the first sends in the queue, or waits a moment for what they need. */
-  private void publishSome() {
+  /** Fails all sends in flight. */
+  void giveUp(Throwable why) {
+    PublishChannels last = channels;
+    if (last != null) {
+      last.giveUp(why);
+    }
+  }
+
+  /** Writes one run, or waits a moment for what it needs. */
+  private void publishSome() throws IOException {
     if (publishing.blocked() != null) {
       publishing.awaitChange(RETRY);
       return;
     }
-    PublishChannel open = openChannel();
+    PublishChannels open = openChannels();
     if (open == null) {
       return;
     }
-    int done = 0;
-    List<Publication> run = queue.takeRun();
+    open.assign();
+    publishing.writes().begin();
+    watch.begin(System.nanoTime());
     try {
-      done = run.isEmpty() ? 0 : lookUp(run.get(0), open);
-      publishing.writes().begin();
-      done += publish(run.subList(done, run.size()), open);
+      int left = LONGEST_RUN;
+      while (left > 0) {
+        PublishLane lane = queue.next();
+        if (lane == null) {
+          break;
+        }
+        left -= Math.max(1, turn(lane, open, left));
+      }
     } finally {
-      queue.endRun(done);
-      endWrites(open);
+      try {
+        publishing.writes().end();
+      } finally {
+        watch.end();
+      }
     }
   }
 
-  /** Returns how many of these were handled: all before the first one that has to wait. */
-  private int publish(List<Publication> run, PublishChannel open) {
+  /** Publishes or refuses the first sends of a lane, and returns how many. */
+  private int turn(PublishLane lane, PublishChannels open, int most) throws IOException {
+    Publication first = lane.beginTurn();
+    if (first == null) {
+      return 0;
+    }
+    Topic topic = topics.known(lane.name().topic());
+    if (topic == null) {
+      lane.beginLookUp();
+      lookups.execute(() -> lookUp(lane));
+      return 0;
+    }
+    PublishChannel channel = lane.channel();
     int done = 0;
-    for (Publication each : run) {
-      Topic topic = topics.known(each.message().topic());
-      if (topic == null || publishing.blocked() != null) {
-        return done;
+    for (; first != null; first = lane.first()) {
+      if (done == most
+          || publishing.blocked() != null
+          || !open.isOpen()
+          || (channel != null && !channel.checkOpen())) {
+        lane.wake();
+        break;
       }
-      TransportException refusal = refusal(each.message(), topic);
-      watch.begin(System.nanoTime());
+      TransportException refusal = refusal(first.message(), topic, open);
       if (refusal != null) {
-        each.failWaiting(refusal);
-      } else if (!open.publish(each)) {
-        return done + 1;
+        lane.refuse(first, refusal);
+      } else if (channel == null) {
+        open.request(lane);
+        break;
+      } else {
+        long sequence = progress.lastSequence() + 1;
+        if (!lane.begin(first, channel, sequence, open.isRisky(first), open.isScarce())) {
+          break;
+        }
+        progress.begun(sequence);
+        channel.publish(lane, first);
       }
       done++;
     }
     return done;
   }
 
-  private void endWrites(PublishChannel open) {
+  /** If the broker does not answer, the sends wait until it does or their time is over. */
+  private void lookUp(PublishLane lane) {
+    long asked = System.nanoTime();
     try {
-      watch.begin(System.nanoTime());
-      publishing.writes().end();
-    } catch (IOException e) {
-      open.giveUp(e);
-    } finally {
-      watch.end();
-    }
-  }
-
-  /**
-   * Looks up the topic of the first message; returns 1 if the message is refused. If the lookup
-   * fails, the message stays first until it succeeds or the message's time is over. It uses the
-   * publishing connection, because the consuming one may be half-open until its heartbeats fail,
-   * and no message should wait for that.
-   */
-  private int lookUp(Publication first, PublishChannel open) {
-    String topic = first.message().topic();
-    if (topics.known(topic) != null) {
-      return 0;
-    }
-    try (Channels channels = open.questions(this::watchQuestion)) {
-      topics.find(topic, channels);
-      return 0;
-    } catch (TransportException e) {
-      if (e.verdict() == Verdict.REFUSED) {
-        first.failWaiting(e);
-        return 1;
+      topics.find(lane.name().topic());
+    } catch (RuntimeException e) {
+      TransportException failure = TransportException.of(e);
+      if (failure.verdict() == Verdict.REFUSED) {
+        lane.refuseUpTo(asked, failure);
+      } else {
+        log.debug("Cannot look up topic {}", lane.name().topic(), e);
+        publishing.awaitChange(RETRY);
       }
-    } catch (IOException | ShutdownSignalException e) {
-      log.debug("Cannot look up topic {}", topic, e);
+    } finally {
+      lane.endLookUp();
     }
-    publishing.awaitChange(RETRY);
-    return 0;
   }
 
-  private void watchQuestion() {
-    watch.beginQuestion(System.nanoTime(), settings.rpcTimeout());
-  }
-
-  private @Nullable TransportException refusal(Outgoing message, Topic topic) {
+  private @Nullable TransportException refusal(
+      Outgoing message, Topic topic, PublishChannels open) {
+    if (message.body().length > open.largestBody()) {
+      return RabbitVerdicts.tooLarge(message, open.largestBody());
+    }
     String before = refusals.answer(message.topic());
     if (before != null) {
       return RabbitVerdicts.refused(
@@ -189,64 +238,59 @@ final class PublishLoop implements PublishChannel.PublishTrouble {
             "choose one below " + lanes);
   }
 
-  private @Nullable PublishChannel openChannel() {
-    PublishChannel last = channel;
+  private @Nullable PublishChannels openChannels() {
+    PublishChannels last = channels;
     if (last != null && last.isOpen()) {
       return last;
     }
-    Optional<Connection> connection = publishing.awaitOpen(RETRY);
-    if (connection.isEmpty() || (last != null && !last.awaitReported(RETRY))) {
+    OpenConnection connection = publishing.awaitOpen(RETRY).isEmpty() ? null : publishing.latest();
+    if (connection == null) {
       return null;
     }
-    try {
-      // This may be another broker than the one that answered before.
-      topics.forgetAll();
-      watchQuestion();
-      PublishChannel opened = PublishChannel.open(connection.get(), this);
-      channel = opened;
-      return opened;
-    } catch (IOException | ShutdownSignalException e) {
-      if (warnings.allows("channel")) {
-        log.warn(
-            "Cannot open a channel for publishing on {}, retrying: {}",
-            settings.hostNames(),
-            RabbitVerdicts.describe(e));
+    if (last != null) {
+      if (last.socket().equals(connection)) { // it is being cut
+        publishing.awaitChange(RETRY);
+        return null;
       }
-      publishing.awaitChange(RETRY);
-      return null;
-    } finally {
-      watch.end();
+      last.leave();
     }
+    PublishChannels next = new PublishChannels(connection, settings, progress, openers, this);
+    channels = next;
+    return next;
   }
 
   @Override
-  public void ended(ShutdownSignalException reason, List<Publication> inFlight) {
+  public void opened() {
+    queue.signal();
+  }
+
+  @Override
+  public void cannotOpen(Exception why) {
+    if (warnings.allows("channel")) {
+      log.warn(
+          "Cannot open a channel for publishing on {}, retrying: {}",
+          settings.hostNames(),
+          RabbitVerdicts.describe(why));
+    }
+    publishing.awaitChange(RETRY);
+  }
+
+  @Override
+  public void ended(String topic, ShutdownSignalException reason) {
     int code = RabbitVerdicts.code(reason).orElse(0);
-    RabbitVerdicts.largestTaken(reason).ifPresent(bytes -> largestBody = bytes);
-    for (String topic : topicsOf(inFlight)) {
-      topics.forget(topic);
-      if (code == AMQP.ACCESS_REFUSED && RabbitVerdicts.names(reason, topic)) {
+    if (RabbitVerdicts.names(reason, topic)) {
+      if (code == AMQP.ACCESS_REFUSED) {
         refusals.note(topic, RabbitVerdicts.describe(reason), System.nanoTime());
+      } else {
+        topics.forget(topic);
       }
     }
     if (code != 0 && code != AMQP.REPLY_SUCCESS && warnings.allows("ended " + code)) {
       log.warn(
-          "RabbitMQ at {} closed the channel for publishing ({}); the producer resends messages in"
-              + " flight",
+          "RabbitMQ at {} closed a channel for publishing to {}: {}",
           settings.hostNames(),
+          topic,
           RabbitVerdicts.describe(reason));
     }
-  }
-
-  private static Set<String> topicsOf(List<Publication> publications) {
-    Set<String> names = new HashSet<>();
-    publications.forEach(each -> names.add(each.message().topic()));
-    return names;
-  }
-
-  @Override
-  public void reported(Map<TopicLane, Long> last) {
-    queue.failBehind(
-        last, each -> RabbitVerdicts.behind(each.message(), publishing.trouble().text()));
   }
 }

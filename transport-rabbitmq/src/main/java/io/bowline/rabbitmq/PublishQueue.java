@@ -1,197 +1,152 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
+import io.bowline.rabbitmq.PublishLane.Timeouts;
+import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Unpublished sends in the order of the calls. One thread removes them in runs, so that threads
- * synchronise once for each run instead of each message. Sends that are returned here to be failed
- * may be part of a run: {@link Publication#failWaiting} fails them only if they still wait. Limited
- * by {@link Outstanding}. Thread-safe.
+ * The lanes that have sends or a channel, and the order in which they get a turn of the publishing
+ * thread. Limited by {@link Outstanding} and the number of channels. Thread-safe.
  */
 final class PublishQueue {
-  /**
-   * The most messages of a run. Longer runs save little, and the first message waits until the last
-   * one is written.
-   */
-  static final int LONGEST_RUN = 64;
-
+  private final Map<TopicLane, PublishLane> lanes = new ConcurrentHashMap<>();
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition notEmpty = lock.newCondition();
-  private final Deque<Publication> waiting = new ArrayDeque<>();
+  private final Condition changed = lock.newCondition();
+  private final Deque<PublishLane> scheduled = new ArrayDeque<>();
+  private final Supplier<String> trouble;
+  private boolean signalled;
+  private volatile boolean closed;
 
-  /** The run of the publishing thread, which may not have begun with all of it. */
-  private List<Publication> run = List.of();
+  /**
+   * @param trouble why sends wait, for error messages
+   */
+  PublishQueue(Supplier<String> trouble) {
+    this.trouble = trouble;
+  }
 
-  private boolean closed;
-
-  /** Adds a send; false after closing. */
+  /** Adds a send to its lane; false after closing. */
   boolean add(Publication publication) {
+    TopicLane name = TopicLane.of(publication.message());
+    while (!closed) {
+      PublishLane lane = lanes.get(name);
+      if (lane == null) {
+        lane = lanes.computeIfAbsent(name, key -> new PublishLane(key, this, publication.came()));
+      }
+      if (lane.add(publication)) {
+        return true;
+      }
+      if (!closed) {
+        lanes.remove(name, lane); // it was retired just now
+      }
+    }
+    return false;
+  }
+
+  /** When the oldest send without a result was accepted in the lane of this message. */
+  OptionalLong oldest(Outgoing message) {
+    PublishLane lane = lanes.get(TopicLane.of(message));
+    return lane == null ? OptionalLong.empty() : lane.oldest();
+  }
+
+  void schedule(PublishLane lane) {
     lock.lock();
     try {
-      if (closed) {
-        return false;
-      }
-      waiting.addLast(publication);
-      notEmpty.signal();
-      return true;
+      scheduled.addLast(lane);
+      changed.signal();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Waits until there is something; false once this is closed. */
-  boolean awaitAny() {
+  void unschedule(PublishLane lane) {
     lock.lock();
     try {
-      while (waiting.isEmpty() && !closed) {
-        notEmpty.awaitUninterruptibly();
-      }
-      return !closed;
+      scheduled.remove(lane);
     } finally {
       lock.unlock();
     }
   }
 
-  /** Removes the first sends; the publishing thread calls {@link #endRun} after them. */
-  List<Publication> takeRun() {
+  /** Ends the present or next {@link #await}. */
+  void signal() {
     lock.lock();
     try {
-      int length = Math.min(waiting.size(), LONGEST_RUN);
-      List<Publication> taken = new ArrayList<>(length);
-      for (int i = 0; i < length; i++) {
-        taken.add(waiting.removeFirst());
-      }
-      run = taken;
-      return taken;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Ends the run; unpublished sends return to their place. */
-  void endRun(int published) {
-    lock.lock();
-    try {
-      for (int i = run.size() - 1; i >= published && !closed; i--) {
-        waiting.addFirst(run.get(i));
-      }
-      run = List.of();
+      signalled = true;
+      changed.signal();
     } finally {
       lock.unlock();
     }
   }
 
   /**
-   * Returns sends whose time is over, the oldest first, and then all sends behind them in their
-   * lanes, which must not overtake their next attempt.
+   * Waits until a lane wants a turn; false once this is closed.
+   *
+   * @param longest null for no limit
    */
-  List<Publication> removeLate(long now) {
-    List<Publication> late = new ArrayList<>();
+  boolean await(@Nullable Duration longest) {
     lock.lock();
     try {
-      for (Publication each : run) {
-        if (each.isLate(now)) {
-          late.add(each);
+      long left = longest == null ? Long.MAX_VALUE : longest.toNanos();
+      while (scheduled.isEmpty() && !signalled && !closed && left > 0) {
+        if (longest == null) {
+          changed.await();
+        } else {
+          left = changed.awaitNanos(left);
         }
       }
-      Publication first = waiting.peekFirst();
-      while (first != null && first.isLate(now)) {
-        late.add(waiting.removeFirst());
-        first = waiting.peekFirst();
-      }
-      if (!late.isEmpty()) {
-        Set<TopicLane> lanes = late.stream().map(TopicLane::of).collect(Collectors.toSet());
-        moveWaiting(each -> lanes.contains(TopicLane.of(each)), late);
-      }
+    } catch (InterruptedException e) {
+      // Only closing ends the publishing thread, on which callers' stages may have run.
     } finally {
+      signalled = false;
       lock.unlock();
     }
-    return late;
+    return !closed;
   }
 
-  /**
-   * Fails sends in these lanes that were added before a failure was reported, and repeats that for
-   * the time of the new reports: later messages may have been added meanwhile, and must not
-   * overtake the next attempt. It ends, because a caller that receives a failure holds back later
-   * messages.
-   *
-   * @param reported when the last failure of each lane was reported, by {@link System#nanoTime}
-   */
-  void failBehind(Map<TopicLane, Long> reported, Function<Publication, TransportException> why) {
-    Map<TopicLane, Long> moments = reported;
-    while (!moments.isEmpty()) {
-      Map<TopicLane, Long> before = moments;
-      moments = fail(removeAll(waits -> waits.cameBefore(before)), why);
-    }
-  }
-
-  /** Fails sends whose time is over, and all sends that must not overtake their next attempt. */
-  void failLate(long now, Function<Publication, TransportException> why) {
-    failBehind(fail(removeLate(now), why), why);
-  }
-
-  /** Fails sends that still wait, and returns when the last one of each lane was reported. */
-  private static Map<TopicLane, Long> fail(
-      List<Publication> publications, Function<Publication, TransportException> why) {
-    Map<TopicLane, Long> reported = new HashMap<>();
-    for (Publication each : publications) {
-      if (each.failWaiting(why.apply(each))) {
-        reported.put(TopicLane.of(each), System.nanoTime());
-      }
-    }
-    return reported;
-  }
-
-  /** Returns the sends that match, in their order. */
-  private List<Publication> removeAll(Predicate<Publication> unwanted) {
-    List<Publication> removed = new ArrayList<>();
+  /** Removes the lane whose turn is next; null if there is none. */
+  @Nullable PublishLane next() {
     lock.lock();
     try {
-      run.stream().filter(unwanted).forEach(removed::add);
-      moveWaiting(unwanted, removed);
+      return scheduled.pollFirst();
     } finally {
       lock.unlock();
     }
-    return removed;
   }
 
-  private void moveWaiting(Predicate<Publication> unwanted, List<Publication> removed) {
-    Iterator<Publication> all = waiting.iterator();
-    while (all.hasNext()) {
-      Publication each = all.next();
-      if (unwanted.test(each)) {
-        removed.add(each);
-        all.remove();
-      }
-    }
+  /** Calls {@link PublishLane#failLate} on all lanes, and removes those that hold nothing. */
+  void failLate(long now, long answered, long patience, Timeouts timeouts) {
+    lanes.values().forEach(lane -> lane.failLate(now, answered, patience, timeouts));
+    lanes.values().removeIf(PublishLane::retire);
   }
 
-  /** Accepts no more sends, and returns the remaining ones. */
+  /** The failure of a send that waited behind a failed one. */
+  TransportException behind(Outgoing message) {
+    return RabbitVerdicts.behind(message, trouble.get());
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  /** Accepts no more sends, and returns those that wait. */
   List<Publication> close() {
-    lock.lock();
-    try {
-      closed = true;
-      List<Publication> rest = new ArrayList<>(run);
-      rest.addAll(waiting);
-      waiting.clear();
-      notEmpty.signalAll();
-      return rest;
-    } finally {
-      lock.unlock();
-    }
+    closed = true;
+    signal();
+    List<Publication> rest = new ArrayList<>();
+    lanes.values().forEach(lane -> rest.addAll(lane.removeWaiting()));
+    return rest;
   }
 }

@@ -18,6 +18,10 @@ final class QueueFindings {
   private static final int MOST_NAMED = 3;
   private static final String ANEW = "an argument cannot be changed, so declare a new queue with ";
 
+  private static final String COST_OF_REJECTING =
+      "while one group's queue is full, producers pause its lane for all groups, and each probe"
+          + " reaches the other groups again";
+
   private final String where;
   private final int lanes;
   private final Fact<List<QueueFacts>> queues;
@@ -133,12 +137,15 @@ final class QueueFindings {
   private Finding overflow() {
     return none(
         Check.critical("overflow", where),
-        "New messages do not displace older ones.",
+        "New messages do not displace older ones. The cost of a max-length with reject-publish: "
+            + COST_OF_REJECTING
+            + ".",
         new Fault<>(
             QueueFindings::dropsHead,
             "max-length with overflow drop-head",
             "When it is full, the oldest messages are dropped, read or not.",
-            "overflow=reject-publish in the policy, or remove max-length"));
+            "remove max-length, or set overflow=reject-publish in the policy: "
+                + COST_OF_REJECTING));
   }
 
   private Finding expiry(String setting, String meaning) {

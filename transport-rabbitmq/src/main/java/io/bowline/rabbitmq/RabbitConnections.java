@@ -33,10 +33,12 @@ import javax.net.ssl.SSLSocket;
  */
 final class RabbitConnections {
   /**
-   * The time limit of a write: the thread would block if the peer vanishes while its buffer is
-   * full.
+   * In bytes, so that an acknowledgement does not block if the peer vanishes. The publishing
+   * connection lets the system fit its buffer to the link, since progress inside it cannot be seen.
    */
   private static final int SEND_BUFFER = 4 << 20;
+
+  private static final String PUBLISHING = "publishing";
 
   /** The most that RabbitMQ can be configured to deliver. */
   private static final int LARGEST_DELIVERY = 512 << 20;
@@ -49,7 +51,7 @@ final class RabbitConnections {
   RabbitConnections(RabbitSettings settings) {
     this.settings = settings;
     this.factory = factory(settings);
-    this.publishing = new SupervisedConnection(this, "publishing");
+    this.publishing = new SupervisedConnection(this, PUBLISHING);
     this.consuming = new SupervisedConnection(this, "consuming");
   }
 
@@ -103,7 +105,7 @@ final class RabbitConnections {
     own.setSocketConfigurator(
         fresh -> {
           socket.set(fresh);
-          configure(fresh);
+          configure(fresh, role);
         });
     String name = settings.connectionName() + " " + role;
     // With TLS the name is needed for the certificate; otherwise all its addresses are tried.
@@ -114,9 +116,11 @@ final class RabbitConnections {
     return new OpenConnection(opened, socket.get(), host.toString());
   }
 
-  private void configure(Socket socket) throws SocketException {
+  private void configure(Socket socket, String role) throws SocketException {
     socket.setTcpNoDelay(true);
-    socket.setSendBufferSize(SEND_BUFFER);
+    if (!role.equals(PUBLISHING)) {
+      socket.setSendBufferSize(SEND_BUFFER);
+    }
     if (socket instanceof SSLSocket tls && settings.verifyHostname()) {
       RabbitTls.verifyHost(tls);
     }

@@ -17,11 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes with one thread, the only one that the broker can block, on one channel, which keeps
- * the order of the calls. A second thread fails overdue sends and cuts a write that does not end,
- * so that a blocked socket delays no result. Thread-safe.
+ * Publishes with one thread, the only one that the broker can block, on a channel for each lane,
+ * which keeps the order of the calls. A second thread fails overdue sends and cuts a write that
+ * does not end, so that a blocked socket delays no result. Both timeouts count from the last
+ * progress. Thread-safe.
  */
-final class RabbitPublisher {
+final class RabbitPublisher implements PublishLane.Timeouts {
   private static final Logger log = LoggerFactory.getLogger(RabbitPublisher.class);
   private static final Duration TICK = Duration.ofMillis(25);
 
@@ -32,7 +33,11 @@ final class RabbitPublisher {
   private final RabbitSettings settings;
   private final long patience;
   private final Outstanding outstanding;
-  private final PublishQueue queue = new PublishQueue();
+  private final long writeTimeout;
+  private final int largestBody;
+  private final PublishQueue queue;
+  private final WriteProgress progress = new WriteProgress();
+  private final WriteWatch watch = new WriteWatch();
   private final PublishLoop loop;
   private final Thread thread;
   private final ScheduledExecutorService timer;
@@ -46,14 +51,17 @@ final class RabbitPublisher {
     this.patience = Math.max(longest.toNanos() / 2, longest.minus(TICK).toNanos());
     this.outstanding =
         new Outstanding(settings.maxOutstandingMessages(), settings.maxOutstandingBytes());
-    this.loop = new PublishLoop(publishing, topics, settings, queue);
+    this.writeTimeout = settings.writeTimeout().toNanos();
+    this.largestBody = settings.maxMessageBytes();
+    this.queue = new PublishQueue(() -> publishing.trouble().text());
+    this.loop = new PublishLoop(publishing, topics, settings, queue, progress, watch);
     this.thread = daemon(loop::run, "bowline-rabbitmq-publisher");
     this.timer =
         Executors.newSingleThreadScheduledExecutor(
             work -> daemon(work, "bowline-rabbitmq-deadlines"));
   }
 
-  private static Thread daemon(Runnable work, String name) {
+  static Thread daemon(Runnable work, String name) {
     Thread thread = new Thread(work, name);
     thread.setDaemon(true);
     return thread;
@@ -71,13 +79,15 @@ final class RabbitPublisher {
     if (objection != null) {
       return CompletableFuture.failedFuture(objection);
     }
-    String full = outstanding.enter(message.body().length);
-    if (full != null) {
+    long now = System.nanoTime();
+    int size = message.body().length;
+    String full = outstanding.enter(size);
+    if (full != null && !outstanding.enterReserve(size, queue.oldest(message), now)) {
       return CompletableFuture.failedFuture(RabbitVerdicts.full(message, full));
     }
-    Publication publication = new Publication(message, System.nanoTime(), patience, outstanding);
+    Publication publication = new Publication(message, now, outstanding);
     if (!queue.add(publication)) {
-      publication.failWaiting(closed(message));
+      publication.fail(closed(message));
     }
     publishing.start();
     return publication.outcome();
@@ -87,11 +97,14 @@ final class RabbitPublisher {
   void close() {
     closed = true;
     outstanding.awaitNone(settings.confirmTimeout());
-    for (Publication each : queue.close()) {
-      each.failWaiting(neverPublished(each));
-    }
-    loop.giveUpChannel(new ClosedHereException("the transport was closed"));
+    failWaiting();
+    loop.giveUp(new ClosedHereException("the transport was closed"));
+    failWaiting(); // a send may have been withdrawn from its channel meanwhile
     timer.shutdown();
+  }
+
+  private void failWaiting() {
+    queue.close().forEach(each -> each.fail(unpublished(each.message())));
   }
 
   private @Nullable TransportException objection(Outgoing message) {
@@ -102,12 +115,8 @@ final class RabbitPublisher {
       String seen = "has a topic of more than " + RabbitNames.MAX_BYTES + " bytes";
       return RabbitVerdicts.refused(VerdictRule.NO_TOPIC, message, seen, "choose a shorter one");
     }
-    if (message.body().length > loop.largestBody()) {
-      return RabbitVerdicts.refused(
-          VerdictRule.NOT_ALLOWED,
-          message,
-          "has " + message.body().length + " bytes, and the largest body is " + loop.largestBody(),
-          "raise max.message.bytes and RabbitMQ's max_message_size, or send a reference instead");
+    if (message.body().length > largestBody) {
+      return RabbitVerdicts.tooLarge(message, largestBody);
     }
     String objection = RabbitMessages.objection(message);
     return objection == null
@@ -125,24 +134,15 @@ final class RabbitPublisher {
   private void checkDeadlines() {
     try {
       long now = System.nanoTime();
-      failLate(now);
+      long answered = progress.take(watch.isWriting(), publishing.writes().written());
+      if (answered != WriteProgress.NONE || publishing.blocked() != null) {
+        watch.progressed(now);
+      }
+      queue.failLate(now, answered, patience, this);
       cutStuckWrite(now);
     } catch (RuntimeException | Error e) {
       log.error("Answering late sends failed", e);
     }
-  }
-
-  private void failLate(long now) {
-    PublishChannel current = loop.channel();
-    if (current != null) {
-      current.failLate(now, this::late);
-    }
-    queue.failLate(
-        now,
-        each ->
-            each.isLate(now)
-                ? neverPublished(each)
-                : RabbitVerdicts.behind(each.message(), publishing.trouble().text()));
   }
 
   /**
@@ -150,23 +150,19 @@ final class RabbitPublisher {
    * heartbeats arrive.
    */
   private void cutStuckWrite(long now) {
-    WriteWatch watch = loop.watch();
-    boolean over = !publishing.isOpen() && watch.lasts(now, AFTER_THE_END);
-    boolean stuck = watch.isOverdue(now) && publishing.blocked() == null;
-    if (over || stuck) {
-      String why = "a write did not end within " + settings.writeTimeout();
+    if (watch.lasts(now, loop.isConnected() ? writeTimeout : AFTER_THE_END)) {
       watch.end();
-      publishing.cut(why);
-      loop.giveUpChannel(new StuckWriteException(why));
+      loop.cut(new StuckWriteException("a write made no progress within write.timeout"));
     }
   }
 
-  private TransportException late(Outgoing message) {
+  @Override
+  public TransportException unanswered(Outgoing message) {
     return RabbitVerdicts.late(message, settings.confirmTimeout(), publishing.trouble().text());
   }
 
-  private TransportException neverPublished(Publication publication) {
-    return RabbitVerdicts.neverPublished(
-        publication.message(), settings.confirmTimeout(), publishing.trouble());
+  @Override
+  public TransportException unpublished(Outgoing message) {
+    return RabbitVerdicts.neverPublished(message, settings.confirmTimeout(), publishing.trouble());
   }
 }

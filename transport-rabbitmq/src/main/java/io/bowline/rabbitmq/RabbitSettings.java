@@ -42,7 +42,11 @@ final class RabbitSettings {
               Map.entry("address.order", "random or listed, in which hosts are tried, random"),
               Map.entry("prefetch", "messages per lane, as many as a consumer may hold, to 2000"),
               Map.entry("channel.rpc.timeout", "milliseconds for an answer of RabbitMQ, 10000"),
-              Map.entry("write.timeout", "milliseconds that one write may take, 10000"),
+              Map.entry(
+                  "write.timeout",
+                  "milliseconds of a write without progress, the confirm timeout, at least 10000"),
+              Map.entry("publishing.channels", "most channels for sending, one per lane, 1024"),
+              Map.entry("publishing.window", "unconfirmed messages per lane, 200"),
               Map.entry("max.message.bytes", "largest body, 16777216"),
               Map.entry("max.outstanding.messages", "sends without an answer, 50000"),
               Map.entry("max.outstanding.bytes", "sends without an answer, 134217728"),
@@ -88,6 +92,8 @@ final class RabbitSettings {
     }
     settings.maxOutstandingMessages();
     settings.writeTimeout();
+    settings.publishingChannels();
+    settings.publishingWindow();
     settings.listedOrder();
     settings.external();
     settings.checkTls();
@@ -203,9 +209,20 @@ final class RabbitSettings {
     return asked.compareTo(connectTimeout()) < 0 ? asked : connectTimeout();
   }
 
-  /** The longest that one write may take before the connection is cut. */
+  /** The longest that a write may last without progress before the connection is cut. */
   Duration writeTimeout() {
-    return Duration.ofMillis(number("write.timeout", 10_000, 100, 600_000));
+    long millis = number("write.timeout", 0, 100, 600_000);
+    return Duration.ofMillis(millis > 0 ? millis : Math.max(10_000, confirmTimeout().toMillis()));
+  }
+
+  /** The most channels of the publishing connection. */
+  int publishingChannels() {
+    return number("publishing.channels", 1024, 1, 65_535);
+  }
+
+  /** The most unanswered messages of a lane; see {@link PendingConfirms} for the default. */
+  int publishingWindow() {
+    return number("publishing.window", 200, 1, 100_000);
   }
 
   BrokerEvents events() {

@@ -53,8 +53,7 @@ final class RabbitTopics {
   }
 
   /** The broker's answer, requested on these channels. */
-  Topic find(String topic, Channels channels) {
-    RabbitNames.check(topic, "");
+  private Topic find(String topic, Channels channels) {
     if (!exists(channels, topic)) {
       forget(topic);
       throw missing(topic);
@@ -75,11 +74,6 @@ final class RabbitTopics {
   /** Removes a topic from the cache. */
   void forget(String topic) {
     remembered.remove(topic);
-  }
-
-  /** Clears the cache, since this may be another broker than before. */
-  void forgetAll() {
-    remembered.clear();
   }
 
   /** Uses channels of the connection that no alarm blocks. */

@@ -68,10 +68,10 @@ final class RabbitTransport implements Transport {
   }
 
   /**
-   * Yes. One thread writes all messages to one channel, so after a cut the broker has a prefix of
-   * them. Messages that wait behind a failed one of their lane fail with it, before another channel
-   * is opened. And a quorum queue stores the messages of a channel in order, even if its leader
-   * changes.
+   * Yes. One thread writes all messages of a lane to one channel, so after a cut the broker has a
+   * prefix of them. Messages that wait behind a failed one of their lane fail with it, before the
+   * lane uses another channel. And a quorum queue stores the messages of a channel in order, even
+   * if its leader changes.
    */
   @Override
   public boolean keepsPipelinedOrder() {

@@ -41,7 +41,9 @@ final class RabbitVerdicts {
         VerdictRule.NACKED,
         message,
         "was refused by a queue (basic.nack)",
-        "a queue is full (x-overflow=reject-publish) or failing; copies may lie in other queues");
+        "the queue of one group is full (overflow=reject-publish) or failing: start or scale up its"
+            + " consumers, or raise max-length. Until then the lane waits for that group, and the"
+            + " other groups may receive this message again at each attempt");
   }
 
   /** The channel, or the connection below it, ended before the answer. */
@@ -57,7 +59,7 @@ final class RabbitVerdicts {
     return failed(
         row,
         message,
-        "was in flight when the connection to RabbitMQ ended: " + describe(reason),
+        "was in flight when its channel to RabbitMQ ended: " + describe(reason),
         "it may be stored; resend it under the same id");
   }
 
@@ -83,10 +85,7 @@ final class RabbitVerdicts {
         : VerdictRule.WRITE_FAILED;
   }
 
-  /**
-   * The broker closed the channel over this exchange, and this was the only message to it in
-   * flight, without an earlier answer.
-   */
+  /** The broker closed the channel over this exchange, and this was its last message. */
   static TransportException forbidden(Outgoing message, ShutdownSignalException reason) {
     return failed(
         VerdictRule.EXCHANGE_REFUSED,
@@ -95,18 +94,22 @@ final class RabbitVerdicts {
         "grant write permission on the exchange, or create the topic first");
   }
 
-  /** The message was not written when its channel ended. */
-  static TransportException behind(Outgoing message) {
-    return behind(message, "");
-  }
-
-  /** The same, with the reason why sends wait. */
+  /** The message waited behind a failed one; {@code trouble} is the reason why sends wait. */
   static TransportException behind(Outgoing message, String trouble) {
     return failed(
         VerdictRule.BEHIND,
         message,
         "was not written when an earlier one of its lane failed" + trouble,
         "resend it after that one");
+  }
+
+  /** Its body is over a known limit. */
+  static TransportException tooLarge(Outgoing message, int largest) {
+    return failed(
+        VerdictRule.NOT_ALLOWED,
+        message,
+        "has " + message.body().length + " bytes, and the largest body is " + largest,
+        "raise max.message.bytes and RabbitMQ's max_message_size, or send a reference instead");
   }
 
   /** The client cannot encode it. */
@@ -123,7 +126,9 @@ final class RabbitVerdicts {
     return failed(
         VerdictRule.LATE,
         message,
-        "was published, but not confirmed within " + waited + trouble,
+        "was published, but neither it nor an earlier message was confirmed for "
+            + waited
+            + trouble,
         "it may be stored; a quorum queue without a majority answers like that");
   }
 
@@ -134,7 +139,8 @@ final class RabbitVerdicts {
         whileWaiting.blocked() ? VerdictRule.BLOCKED : VerdictRule.UNPUBLISHED,
         message,
         "could not be published within " + waited + whileWaiting.text(),
-        "check that RabbitMQ can be reached and has no alarm");
+        "check that RabbitMQ can be reached, has no alarm, and that the queues of the lane have a"
+            + " majority");
   }
 
   /**

@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exchanges that refused a message recently, and are not tried for a while: each attempt closes the
- * channel, together with all sends in flight. Stores at most 1000. Thread-safe.
+ * Exchanges that refused a message recently, and are not tried for a while: each attempt costs a
+ * channel and an error in the broker's log. Stores at most 1000. Thread-safe.
  */
 final class Refusals {
   private static final long LASTS = Duration.ofSeconds(10).toNanos();

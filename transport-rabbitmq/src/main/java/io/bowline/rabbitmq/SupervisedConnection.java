@@ -144,17 +144,21 @@ final class SupervisedConnection {
     return writes;
   }
 
+  /** The connection that was opened last, which may have ended; null before the first. */
+  @Nullable OpenConnection latest() {
+    return current;
+  }
+
   /**
-   * Ends the connection at once, even if a thread is blocked in a write, and opens another one.
+   * Ends a connection at once, even if a thread is blocked in a write; another one is opened.
    *
    * @param why for the log
    */
-  void cut(String why) {
-    OpenConnection stuck = current;
-    if (stuck != null) {
+  void cut(OpenConnection stuck, String why) {
+    if (stuck.connection().isOpen()) {
       log.warn("Cutting the connection to {} for {}: {}", stuck.host(), role, why);
-      RabbitConnections.inBackground("bowline-rabbitmq-cut", stuck::cut);
     }
+    RabbitConnections.inBackground("bowline-rabbitmq-cut", stuck::cut);
   }
 
   /** Why sends wait, for error messages. */

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
+import io.bowline.transport.Outgoing;
+
 /** A lane of a topic. */
 record TopicLane(String topic, int lane) {
-  static TopicLane of(Publication publication) {
-    return new TopicLane(publication.message().topic(), publication.message().lane());
+  static TopicLane of(Outgoing message) {
+    return new TopicLane(message.topic(), message.lane());
   }
 }

@@ -28,7 +28,7 @@ enum VerdictRule {
           + " another stored it"),
   LATE(
       Verdict.UNKNOWN,
-      "written, no answer within the confirm timeout",
+      "written, and for the confirm timeout no answer to it or to an earlier message",
       "a quorum queue without a majority is silent, and may store it later"),
   CHANNEL_CLOSED(
       Verdict.UNKNOWN,
@@ -36,9 +36,8 @@ enum VerdictRule {
       "it names one message or none of all that were in flight"),
   EXCHANGE_REFUSED(
       Verdict.REFUSED,
-      "– with 403 or 404 that names the exchange, no answer from it on this channel before, and one"
-          + " message to it in flight",
-      "only that message can have been meant"),
+      "– with 403 or 404 that names the exchange, for the last message of the channel",
+      "the broker discards the refused message and all after it"),
   TOO_LARGE(
       Verdict.REFUSED,
       "– with 406 `message size … is larger than … max size …`, for messages larger than that",
@@ -61,14 +60,13 @@ enum VerdictRule {
       "a part, or all, may have been written"),
   WRITE_STUCK(
       Verdict.UNKNOWN,
-      "a write that lasts longer than `write.timeout`: the connection is cut",
+      "a write without progress for `write.timeout`: the connection is cut",
       "the same"),
   BEHIND(
       Verdict.NOT_STORED,
-      "not written, behind a message of its lane that was in flight when the channel ended or had"
-          + " no answer in time; `AlreadyClosedException`",
-      "only the publishing thread writes, and had not begun; the client looks before the first"
-          + " byte"),
+      "not written, behind a message of its lane that was in flight when the channel ended, was"
+          + " refused by a queue, or had no answer in time",
+      "only the publishing thread writes, and had not begun"),
   UNWRITABLE(
       Verdict.REFUSED,
       "`IllegalArgumentException` from `basicPublish`: headers larger than `frame_max`, a name of"
@@ -76,7 +74,8 @@ enum VerdictRule {
       "the client encodes both before it writes the first byte"),
   UNPUBLISHED(
       Verdict.NOT_STORED,
-      "no connection, or no answer to a lookup of the topic, until the confirm timeout ended",
+      "no connection, no answer to a lookup of the topic, or a full `publishing.window`, and no"
+          + " progress for the confirm timeout",
       "only the publishing thread writes, and had not begun"),
   BLOCKED(
       Verdict.NOT_STORED,
@@ -92,7 +91,10 @@ enum VerdictRule {
       "not written"),
   REFUSED_BEFORE(
       Verdict.REFUSED, "403 from this exchange within the last 10 s", "not written again"),
-  NOT_ALLOWED(Verdict.REFUSED, "a body over `max.message.bytes`, a reserved header", "not written"),
+  NOT_ALLOWED(
+      Verdict.REFUSED,
+      "a body over `max.message.bytes` or the learnt limit, a reserved header",
+      "not written"),
   CLOSED(Verdict.REFUSED, "the transport was closed before", "not written"),
   WRONG_CREDENTIALS(
       Verdict.REFUSED,

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,12 @@ final class WriteBatch {
 
   private volatile @Nullable Thread writer;
   private @Nullable RunStream unflushed;
+  private final AtomicLong written = new AtomicLong();
+
+  /** The bytes that its sockets have accepted; stays 0 with TLS, which uses other sockets. */
+  long written() {
+    return written.get();
+  }
 
   void begin() {
     writer = Thread.currentThread();
@@ -99,6 +106,7 @@ final class WriteBatch {
       room(count);
       if (count > kept.length) {
         out.write(bytes, offset, count);
+        written.addAndGet(count);
       } else {
         System.arraycopy(bytes, offset, kept, length, count);
         length += count;
@@ -125,6 +133,7 @@ final class WriteBatch {
       length = 0; // also after a failure, which ends the connection
       if (count > 0) {
         out.write(kept, 0, count);
+        written.addAndGet(count);
       }
     }
 

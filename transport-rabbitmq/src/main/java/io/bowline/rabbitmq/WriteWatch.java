@@ -1,44 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
-import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Measures how long the publishing thread is blocked in a write: amqp-client has no time limit for
- * a write to a socket whose peer no longer reads. Thread-safe.
+ * Measures how long the publishing thread is blocked in a write without progress: amqp-client has
+ * no time limit for a write to a socket whose peer no longer reads. Thread-safe.
  */
 final class WriteWatch {
   private static final long IDLE = Long.MIN_VALUE;
 
-  private final long longest;
-  private volatile long began = IDLE;
-
-  WriteWatch(Duration longest) {
-    this.longest = longest.toNanos();
-  }
+  private final AtomicLong began = new AtomicLong(IDLE);
 
   /** A write begins; if another one was running, it has ended. */
   void begin(long now) {
-    began = now == IDLE ? now + 1 : now;
+    began.set(moment(now));
   }
 
-  /** A request begins: its write is followed by a wait for the answer, at most this long. */
-  void beginQuestion(long now, Duration answer) {
-    begin(now + answer.toNanos());
+  /** The connection has made progress: a running write counts from now. */
+  void progressed(long now) {
+    began.updateAndGet(since -> since == IDLE ? IDLE : moment(now));
   }
 
   void end() {
-    began = IDLE;
+    began.set(IDLE);
   }
 
-  /** Whether a write has exceeded its limit. */
-  boolean isOverdue(long now) {
-    return lasts(now, longest);
+  boolean isWriting() {
+    return began.get() != IDLE;
   }
 
   /** Whether a write has lasted this long. */
   boolean lasts(long now, long nanos) {
-    long since = began;
+    long since = began.get();
     return since != IDLE && now - since >= nanos;
+  }
+
+  private static long moment(long now) {
+    return now == IDLE ? now + 1 : now;
   }
 }

@@ -25,15 +25,15 @@ final class Messages {
     return new Outgoing("large", "orders", 0, null, Map.of(), new byte[bytes]);
   }
 
-  /** A send that was let in, due at this moment. */
-  static Publication publication(String id, long deadline) {
-    return publication(message(id), deadline);
+  /** A send that was accepted at this moment. */
+  static Publication publication(String id, long came) {
+    return publication(message(id), came);
   }
 
-  static Publication publication(Outgoing message, long deadline) {
+  static Publication publication(Outgoing message, long came) {
     Outstanding outstanding = new Outstanding(10, 1000);
     outstanding.enter(1);
-    return new Publication(message, 0, deadline, outstanding);
+    return new Publication(message, came, outstanding);
   }
 
   /** The verdict that a future failed with; empty if it did not fail. */

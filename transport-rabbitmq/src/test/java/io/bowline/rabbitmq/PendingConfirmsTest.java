@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 final class PendingConfirmsTest {
   private static final Returned NO_ROUTE = new Returned(312, "NO_ROUTE");
 
-  private final PendingConfirms pending = new PendingConfirms();
+  private final PendingConfirms pending = new PendingConfirms(200);
 
   @Test
   void oneAnswerAnswersOne() {
@@ -42,16 +42,34 @@ final class PendingConfirmsTest {
   }
 
   @Test
-  void numbersGoOnWhileSomeAreOpen() {
-    int round = 700;
-    addUpTo(round);
-    for (int i = 1; i <= 20; i++) {
-      addUpTo(round);
-      long upTo = (long) i * round;
-      assertEquals(round, pending.answered(upTo, true).size(), "up to " + upTo);
-    }
-    addUpTo(3 * round);
-    assertEquals(4 * round, pending.close().size());
+  void theWindowIsRenewedOnlyWhenFewAreUnanswered() {
+    assertEquals(200, addAll(false));
+    assertEquals(168, pending.answered(168, true).size());
+    assertTrue(pending.isFull());
+    assertEquals(0, addAll(false));
+    assertEquals(1, pending.answered(169, false).size());
+    assertFalse(pending.isFull());
+    assertEquals(0, addAll(true), "another lane waits for the channel");
+    assertEquals(169, addAll(false));
+  }
+
+  @Test
+  void whatTimedOutFillsTheWindowUntilItsLateAnswer() {
+    addAll(false);
+    assertEquals(200, pending.removeLate(each -> true).size());
+    assertNull(pending.oldest());
+    assertEquals(0, addAll(false));
+    assertEquals(200, pending.answered(200, true).size());
+    assertEquals(200, addAll(false));
+  }
+
+  @Test
+  void theReturnOfWhatTimedOutDoesNotMarkItsNextAttempt() {
+    assertTrue(add(Messages.publication("same", 0)));
+    pending.removeLate(each -> true);
+    assertTrue(add(Messages.publication("same", 0)));
+    pending.returned(address("same"), NO_ROUTE);
+    assertNull(pending.answered(2, false).get(0).returned());
   }
 
   @Test
@@ -66,8 +84,8 @@ final class PendingConfirmsTest {
 
   @Test
   void returnsOfOneIdSentTwiceMarkBoth() {
-    assertTrue(pending.add(Messages.publication("same", 0)));
-    assertTrue(pending.add(Messages.publication("same", 0)));
+    assertTrue(add(Messages.publication("same", 0)));
+    assertTrue(add(Messages.publication("same", 0)));
     pending.returned(address("same"), NO_ROUTE);
     assertEquals(NO_ROUTE, pending.answered(1, false).get(0).returned());
     pending.returned(address("same"), NO_ROUTE);
@@ -76,46 +94,47 @@ final class PendingConfirmsTest {
 
   @Test
   void aReturnOfTheSameIdToAnotherPlaceMarksNothing() {
-    assertTrue(pending.add(Messages.publication("same", 0)));
+    assertTrue(add(Messages.publication("same", 0)));
     pending.returned(new Address("orders", "4", "same"), NO_ROUTE);
     pending.returned(new Address("others", "3", "same"), NO_ROUTE);
     assertNull(pending.answered(1, false).get(0).returned());
   }
 
   @Test
-  void aClosedChannelAcceptsNoMessages() {
-    addUpTo(2);
-    assertEquals(List.of("m1", "m2"), ids(pending.close()));
-    assertFalse(pending.add(Messages.publication("m3", 0)));
-    assertEquals(List.of(), ids(pending.close()));
-    assertEquals(List.of(), ids(pending.answered(9, true)));
-  }
-
-  @Test
   void theNumberOfWhatWasNotPublishedIsUsedAgain() {
     addUpTo(1);
     Publication unpublished = Messages.publication("m2", 0);
-    assertTrue(pending.add(unpublished));
-    assertTrue(pending.withdraw(unpublished));
-    assertFalse(pending.withdraw(unpublished));
-    assertTrue(pending.add(Messages.publication("m3", 0)));
+    assertTrue(add(unpublished));
+    assertTrue(pending.withdraw());
+    assertTrue(add(Messages.publication("m3", 0)));
     assertEquals(List.of("m3"), ids(pending.answered(2, false)));
     assertEquals(List.of("m1"), ids(pending.close()));
   }
 
   @Test
   void onlyTheLateOnesAreTakenOut() {
-    assertTrue(pending.add(Messages.publication("m1", 10)));
-    assertTrue(pending.add(Messages.publication("m2", 20)));
-    assertTrue(pending.add(Messages.publication("m3", 30)));
-    assertEquals(List.of("m1", "m2"), ids(pending.removeLate(20)));
-    assertEquals(List.of("m3"), ids(pending.answered(3, true)));
-    assertEquals(List.of(), ids(pending.removeLate(99)));
+    assertTrue(add(Messages.publication("m1", 10)));
+    assertTrue(add(Messages.publication("m2", 20)));
+    assertTrue(add(Messages.publication("m3", 30)));
+    assertEquals(List.of("m1", "m2"), ids(pending.removeLate(each -> each.came() <= 20)));
+    assertEquals(List.of("m3"), ids(pending.close()));
+  }
+
+  private boolean add(Publication publication) {
+    return pending.add(publication, 0, false);
+  }
+
+  private int addAll(boolean draining) {
+    int added = 0;
+    while (pending.add(Messages.publication("m", 0), 0, draining)) {
+      added++;
+    }
+    return added;
   }
 
   private void addUpTo(int count) {
     for (int i = 1; i <= count; i++) {
-      assertTrue(pending.add(Messages.publication("m" + i, 0)));
+      assertTrue(add(Messages.publication("m" + i, 0)));
     }
   }
 

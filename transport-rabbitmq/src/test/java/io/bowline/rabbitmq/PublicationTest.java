@@ -7,30 +7,21 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.transport.Verdict;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 final class PublicationTest {
 
   @Test
-  void theFirstOutcomeStays() {
-    Publication publication = Messages.publication("m", 0);
-    publication.fail(RabbitVerdicts.nacked(publication.message()));
-    publication.confirm();
-    assertEquals(Optional.of(Verdict.UNKNOWN), Messages.verdict(publication.outcome()));
-  }
-
-  @Test
   void anOutcomeGivesItsRoomBackOnceEvenIfTheCallerCancelled() {
     Outstanding outstanding = new Outstanding(1, 10);
     assertNull(outstanding.enter(1));
-    Publication publication = new Publication(Messages.message("m"), 0, 0, outstanding);
+    Publication publication = new Publication(Messages.message("m"), 0, outstanding);
     publication.outcome().cancel(true);
     assertFalse(outstanding.awaitNone(Duration.ZERO), "the broker has not answered");
     publication.confirm();
-    publication.fail(RabbitVerdicts.nacked(publication.message()));
+    publication.placeholder().confirm();
     assertTrue(outstanding.awaitNone(Duration.ZERO));
     assertNull(outstanding.enter(1));
     assertNotNull(outstanding.enter(1));
@@ -46,14 +37,15 @@ final class PublicationTest {
   }
 
   @Test
-  void onlyWhatWaitsIsProvenNotToBeWritten() {
-    Publication begun = Messages.publication("m", 0);
-    assertTrue(begun.begin());
-    begun.failWaiting(RabbitVerdicts.behind(begun.message()));
-    assertFalse(begun.outcome().isDone());
-    Publication waiting = Messages.publication("m", 0);
-    waiting.failWaiting(RabbitVerdicts.behind(waiting.message()));
-    assertEquals(Optional.of(Verdict.NOT_STORED), Messages.verdict(waiting.outcome()));
-    assertFalse(waiting.begin(), "it was answered");
+  void theReserveIsBoundedAndOnlyForLanesThatDidNotUseUpTheLimit() {
+    Outstanding outstanding = new Outstanding(8, 1000);
+    for (int i = 0; i < 8; i++) {
+      assertNull(outstanding.enter(1));
+    }
+    assertNotNull(outstanding.enter(1));
+    assertFalse(outstanding.enterReserve(1, OptionalLong.of(5), 10));
+    assertTrue(outstanding.enterReserve(1, OptionalLong.empty(), 11));
+    assertTrue(outstanding.enterReserve(1, OptionalLong.of(11), 12));
+    assertFalse(outstanding.enterReserve(1, OptionalLong.of(11), 13));
   }
 }

@@ -2,6 +2,7 @@
 package io.bowline.rabbitmq;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
@@ -56,6 +57,16 @@ final class QueueFindingsTest {
     QueueFacts classic = new QueueFacts("c", "classic", true, Map.of(), Map.of(), List.of());
     assertEquals(Durability.LOCAL, QueueFindings.durability(List.of(quorum(3), classic)));
     assertEquals(Durability.UNVERIFIED, QueueFindings.durability(List.of()));
+  }
+
+  @Test
+  void theCostOfRejectingIsNamedWhereItIsAdvisedAndWhereItIsSet() {
+    for (String overflow : List.of("drop-head", "reject-publish")) {
+      Map<String, Object> policy = Map.of("max-length", 5, "overflow", overflow);
+      Finding found =
+          finding("overflow", new QueueFacts("q", "quorum", true, Map.of(), policy, List.of()));
+      assertTrue(found.toString().contains("reaches the other groups again"), found::toString);
+    }
   }
 
   @Test

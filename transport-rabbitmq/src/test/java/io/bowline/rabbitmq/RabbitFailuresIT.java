@@ -86,7 +86,7 @@ final class RabbitFailuresIT {
   }
 
   @Test
-  void oneTooLargeClosesTheChannelAndTheOthersAreUnknownOrGoOn() throws IOException {
+  void oneTooLargeIsRefusedAndTheOthersAreConfirmed() throws IOException {
     Assumptions.assumeFalse(
         scene.server().origin().contains("RabbitMQ 3"), "RabbitMQ 3 takes 128 MiB");
     scene.ensure(1);
@@ -96,7 +96,7 @@ final class RabbitFailuresIT {
     ledger.add(new Outgoing("large", scene.topic(), 0, null, Map.of(), body));
     load(ledger, "b", LOAD / 2);
     Patience.until("all sends ended", ledger::allEnded);
-    assertEquals(1, ledger.failures().get(Verdict.REFUSED), "the large one");
+    assertEquals(Map.of(Verdict.REFUSED, 1), ledger.failures(), "the large one");
     Set<String> stored = check(ledger);
     assertTrue(!stored.contains("large"));
   }
@@ -161,7 +161,7 @@ final class RabbitFailuresIT {
   void aWriteThatNeverEndsHoldsUpNoCaller() throws IOException {
     scene.ensure(1);
     SentLedger ledger = new SentLedger(throughProxy(writeTimeout("600000")));
-    RabbitScene.result(ledger.send(scene.message(0, "before")));
+    RabbitScene.result(ledger.send(large("before")));
     proxy().proxy().freezePresent();
     loadMoreThanBuffersHold(ledger);
     assertFalse(ledger.allEnded(), "all calls returned while the write was stuck");
@@ -176,7 +176,7 @@ final class RabbitFailuresIT {
   void aWriteThatNeverEndsIsCutAndLaterSendsGoOn() throws IOException {
     scene.ensure(1);
     SentLedger ledger = new SentLedger(throughProxy(writeTimeout("1000")));
-    RabbitScene.result(ledger.send(scene.message(0, "before")));
+    RabbitScene.result(ledger.send(large("before")));
     proxy().proxy().freezePresent();
     loadMoreThanBuffersHold(ledger);
     printUntilEnded("A stuck write was cut", ledger);
@@ -195,8 +195,13 @@ final class RabbitFailuresIT {
 
   private void loadMoreThanBuffersHold(SentLedger ledger) {
     for (int i = 0; i < 60; i++) {
-      ledger.add(new Outgoing("large-" + i, scene.topic(), 0, null, Map.of(), new byte[1 << 20]));
+      ledger.add(large("large-" + i));
     }
+  }
+
+  /** Only after one of this size was confirmed are several written at once. */
+  private Outgoing large(String id) {
+    return new Outgoing(id, scene.topic(), 0, null, Map.of(), new byte[1 << 20]);
   }
 
   @Test

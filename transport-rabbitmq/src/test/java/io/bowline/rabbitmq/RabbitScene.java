@@ -22,6 +22,8 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -113,6 +115,26 @@ final class RabbitScene implements AutoCloseable {
   Outgoing message(int lane, String text) {
     return new Outgoing(
         UUID.randomUUID().toString(), topic, lane, "key", Map.of("h", "v"), text.getBytes(UTF_8));
+  }
+
+  /** Waits for this count in the first lanes of group "g"; a busy queue reports 0 meanwhile. */
+  void awaitStored(int messages, String in, int lanes) {
+    Patience.until(
+        messages + " messages are stored",
+        () -> stored(in, lanes) == messages,
+        () -> stored(in, lanes));
+  }
+
+  private long stored(String in, int lanes) {
+    try {
+      long sum = 0;
+      for (int lane = 0; lane < lanes; lane++) {
+        sum += plain.messageCount(RabbitNames.queue(in, "g", lane));
+      }
+      return sum;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   Receipt confirmed(Outgoing message) {

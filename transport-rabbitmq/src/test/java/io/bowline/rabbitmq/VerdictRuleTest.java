@@ -90,7 +90,7 @@ final class VerdictRuleTest {
       case TOO_LARGE ->
           Stream.of(
               RabbitVerdicts.cut(Messages.sized(20), Signals.channel(406, Signals.LARGER_THAN_10)));
-      case BEHIND -> Stream.of(RabbitVerdicts.behind(MESSAGE));
+      case BEHIND -> Stream.of(RabbitVerdicts.behind(MESSAGE, ""));
       case UNWRITABLE ->
           Stream.of(RabbitVerdicts.unwritable(MESSAGE, new IllegalArgumentException("too long")));
       case UNPUBLISHED ->

@@ -4,29 +4,30 @@ package io.bowline.rabbitmq;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 final class WriteWatchTest {
-  private final WriteWatch watch = new WriteWatch(Duration.ofNanos(10));
+  private final WriteWatch watch = new WriteWatch();
 
   @Test
   void oneWriteThatLastsIsOverdueAndManyThatEndAreNot() {
-    assertFalse(watch.isOverdue(1_000), "nothing is written");
+    assertFalse(watch.lasts(1_000, 10), "nothing is written");
     watch.begin(5);
-    assertFalse(watch.isOverdue(14));
-    assertTrue(watch.isOverdue(15));
+    assertFalse(watch.lasts(14, 10));
+    assertTrue(watch.lasts(15, 10));
     watch.begin(14);
-    assertFalse(watch.isOverdue(15));
-    assertTrue(watch.lasts(15, 1));
+    assertFalse(watch.lasts(15, 10));
     watch.end();
-    assertFalse(watch.isOverdue(1_000));
+    assertFalse(watch.lasts(1_000, 10));
   }
 
   @Test
-  void aQuestionMayWaitForItsAnswerBeforeItsWriteCounts() {
-    watch.beginQuestion(5, Duration.ofNanos(100));
-    assertFalse(watch.isOverdue(114));
-    assertTrue(watch.isOverdue(115));
+  void aWriteCountsFromTheLastProgress() {
+    watch.progressed(1);
+    assertFalse(watch.isWriting());
+    watch.begin(5);
+    watch.progressed(100);
+    assertFalse(watch.lasts(109, 10));
+    assertTrue(watch.lasts(110, 10));
   }
 }
