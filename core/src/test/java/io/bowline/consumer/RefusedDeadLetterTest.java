@@ -8,13 +8,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.read.ListAppender;
 import io.bowline.consumer.engine.failure.FailureHandler;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport.Sent;
+import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -59,6 +63,25 @@ class RefusedDeadLetterTest {
     assertTrue(again.message().headers().containsKey("bowline-dead-stack"));
     again.confirm();
     awaitAccepted(member, "a");
+  }
+
+  @Test
+  void aCopyThatCannotBeStoredIsLoggedWithWhatToDo() throws InterruptedException {
+    ListAppender<ILoggingEvent> reported = new ListAppender<>();
+    reported.list = new CopyOnWriteArrayList<>();
+    reported.start();
+    Logger log = (Logger) LoggerFactory.getLogger(FailureHandler.class);
+    log.addAppender(reported);
+    scene.builder.deadLetters("dead");
+    scene.fail("a", new Unprocessable("no such bean"));
+    scene.broker.sending(
+        sent -> CompletableFuture.failedFuture(TransportException.ofMessage("Too large.", null)));
+    scene.start().deliver("k", "a");
+    Await.until("it is logged", () -> !reported.list.isEmpty());
+    log.detachAppender(reported);
+    String why = ThrowableProxyUtil.asString(reported.list.get(0).getThrowableProxy());
+    assertTrue(why.contains("topic dead cannot store this message with a body of 1 bytes"), why);
+    assertTrue(why.contains("Change that topic's limits") && why.contains("Too large."), why);
   }
 
   private Health health() {

@@ -9,12 +9,14 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,6 +76,7 @@ public final class DeadLetterSender {
 
   private CompletableFuture<Receipt> sendSmall(Received received, Message copy, Throwable refusal) {
     return send(received, copy)
+        .exceptionallyCompose(again -> CompletableFuture.failedFuture(advised(again, copy)))
         .thenApply(
             receipt -> {
               if (warnings.allows("small")) {
@@ -88,9 +91,28 @@ public final class DeadLetterSender {
             });
   }
 
+  /** The transport's advice is for a sender, which could change its message. */
+  private Throwable advised(Throwable failure, Message copy) {
+    if (unwrapped(failure) instanceof SendException send
+        && send.isRefused()
+        && send.getCause() instanceof TransportException broker
+        && broker.isOfMessage()) {
+      String advice =
+          ("The %s topic %s cannot store this message with a body of %d bytes, also with shorter"
+               + " headers. Change that topic's limits so that it accepts the message, or let the"
+               + " handler return normally for it. The broker's refusal: %s")
+              .formatted(copying.kind, topic, copy.body().length, broker.getMessage());
+      return new SendException(send.outcome(), send.messageId(), send.attempts(), advice, broker);
+    }
+    return failure;
+  }
+
   private static boolean isRefused(Throwable failure) {
-    Throwable sent = failure instanceof CompletionException ? failure.getCause() : failure;
-    return sent instanceof SendException send && send.isRefused();
+    return unwrapped(failure) instanceof SendException send && send.isRefused();
+  }
+
+  private static @Nullable Throwable unwrapped(Throwable failure) {
+    return failure instanceof CompletionException ? failure.getCause() : failure;
   }
 
   public String topic() {
