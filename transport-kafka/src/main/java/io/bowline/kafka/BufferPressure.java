@@ -3,6 +3,7 @@ package io.bowline.kafka;
 
 import io.bowline.transport.BrokerEvents;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Tracks whether the client's buffer is full. While it is, only one send at intervals waits for
@@ -15,10 +16,12 @@ final class BufferPressure {
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final BrokerEvents events;
+  private final LongSupplier clock;
   private volatile boolean full;
   private volatile long lastTried;
 
-  BufferPressure(BrokerEvents events) {
+  BufferPressure(BrokerEvents events, LongSupplier clock) {
+    this.clock = clock;
     this.events = events;
   }
 
@@ -36,7 +39,7 @@ final class BufferPressure {
 
   /** A send found no room in time. */
   synchronized void found() {
-    lastTried = System.nanoTime();
+    lastTried = clock.getAsLong();
     if (!full) {
       full = true;
       events.blocked(

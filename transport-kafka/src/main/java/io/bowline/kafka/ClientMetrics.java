@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.Metric;
@@ -14,21 +15,43 @@ import org.jspecify.annotations.Nullable;
 final class ClientMetrics {
   private static final String GROUP = "producer-metrics";
 
+  private static final String TOPIC_GROUP = "producer-topic-metrics";
+  private static final String RETRIES = "record-retry-total";
+
+  private final Producer<byte[], byte[]> producer;
   private final @Nullable Metric retries;
   private final @Nullable Metric available;
   private final @Nullable Metric total;
+  private final Count ofAll = new Count();
+  private final Map<String, Count> ofTopics = new HashMap<>();
+  private boolean changedBefore;
 
   /** A count of retries, and since when it may be outdated. */
-  private double steady;
+  private static final class Count {
+    private double steady;
+    private long steadySince;
 
-  private long steadySince;
+    boolean update(double seen, long now) {
+      boolean changed = seen != steady;
+      if (changed) {
+        steady = seen;
+        steadySince = now;
+      }
+      return changed;
+    }
 
-  ClientMetrics(Producer<byte[], byte[]> producer) {
+    boolean mayHaveGrownSince(double seen, long time) {
+      return seen != 0 && (seen != steady || steadySince - time > 0);
+    }
+  }
+
+  ClientMetrics(Producer<byte[], byte[]> producer, long now) {
+    this.producer = producer;
     Map<MetricName, ? extends Metric> all = producer.metrics();
-    retries = find(all, "record-retry-total");
+    retries = find(all, RETRIES);
     available = find(all, "buffer-available-bytes");
     total = find(all, "buffer-total-bytes");
-    update(System.nanoTime());
+    update(now);
   }
 
   private static @Nullable Metric find(Map<MetricName, ? extends Metric> all, String name) {
@@ -42,20 +65,50 @@ final class ClientMetrics {
 
   /** Updates the count; called at intervals with a time of {@link System#nanoTime}. */
   synchronized void update(long now) {
-    double seen = read(retries);
-    if (seen != steady) {
-      steady = seen;
-      steadySince = now;
+    // The client counts for the topic just after it counts for all: read once more after a change.
+    boolean changed = ofAll.update(read(retries), now);
+    if (changed || changedBefore) {
+      retriesOfTopics().forEach((topic, seen) -> count(topic).update(seen, now));
     }
+    changedBefore = changed;
   }
 
   /**
-   * Whether the client may have retried a batch since that time; true if unknown. The client counts
-   * a retry before it sends it.
+   * Whether the client may have retried a batch of a topic since that time; true if unknown. The
+   * client counts a retry before it sends it.
    */
-  synchronized boolean mayHaveTriedAgainSince(long sentAt) {
-    double seen = read(retries);
-    return seen != 0 && (seen != steady || steadySince - sentAt > 0);
+  synchronized boolean mayHaveTriedAgainSince(String topic, long sentAt) {
+    if (!ofAll.mayHaveGrownSince(read(retries), sentAt)) {
+      return false;
+    }
+    double seen = read(retriesOf(topic));
+    return count(topic).mayHaveGrownSince(seen, sentAt);
+  }
+
+  private @Nullable Metric retriesOf(String topic) {
+    if (retries == null) {
+      return null;
+    }
+    Map<String, String> tags = new HashMap<>(retries.metricName().tags());
+    tags.put("topic", topic);
+    return producer.metrics().get(new MetricName(RETRIES, TOPIC_GROUP, "", tags));
+  }
+
+  private Map<String, Double> retriesOfTopics() {
+    Map<String, Double> counts = new HashMap<>();
+    producer
+        .metrics()
+        .forEach(
+            (name, metric) -> {
+              if (name.name().equals(RETRIES) && name.group().equals(TOPIC_GROUP)) {
+                counts.put(name.tags().getOrDefault("topic", ""), read(metric));
+              }
+            });
+    return counts;
+  }
+
+  private Count count(String topic) {
+    return ofTopics.computeIfAbsent(topic, first -> new Count());
   }
 
   /** Whether a quarter of the buffer is free; true if unknown. */

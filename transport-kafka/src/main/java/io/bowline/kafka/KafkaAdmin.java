@@ -36,6 +36,23 @@ final class KafkaAdmin implements BrokerAdmin {
     this.provision = new TopicProvision(admin, patience, audit::settings);
   }
 
+  private KafkaAdmin(KafkaAdmin same, TopicProvision provision) {
+    this.admin = same.admin;
+    this.patience = same.patience;
+    this.audit = same.audit;
+    this.provision = provision;
+  }
+
+  /** A new dead-letter topic accepts the largest message of its topic, with further headers. */
+  @Override
+  public Provisioning ensure(TopicSpec topic) {
+    return new KafkaAdmin(this, provision.withDeadLettersOf(topic)).ensureAll(topic);
+  }
+
+  private Provisioning ensureAll(TopicSpec topic) {
+    return BrokerAdmin.super.ensure(topic);
+  }
+
   @Override
   public Provisioning provide(TopicSpec topic, Mode mode) {
     return provision.provide(topic, mode);

@@ -1,95 +1,115 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of one producer that are in flight to one partition, and those that wait before
- * them.
+ * Decides when the messages of one partition are handed to the client. Nothing can be taken back
+ * from the client except by closing it, which hits all lanes. So messages wait here in three cases.
  *
- * <p>The broker keeps the order of an idempotent producer's batches by their sequence numbers, once
- * it knows the producer. From a producer that is new on this partition it accepts any number
- * (KAFKA-14359; {@code ProducerAppendInfo.checkSequence} of broker 4.4.0). If the first batch then
- * fails, for example because the leader has moved, the second one is stored before the first is
- * retried. Therefore the first message of a lane is sent alone, and others wait here until it is
- * confirmed; likewise after {@link #IDLE_NANOS} without a message, because brokers forget idle
- * producers.
+ * <p><b>The broker may not know the producer.</b> It keeps the order of an idempotent producer's
+ * batches by their sequence numbers, but from a producer that is new on this partition it accepts
+ * any number (KAFKA-14359; {@code ProducerAppendInfo.checkSequence} of broker 4.4.0). If the first
+ * batch then fails, for example because the leader has moved, the second one is stored before the
+ * first is retried. Therefore the first message of a lane is sent alone; likewise after a failure,
+ * and after {@link #IDLE_NANOS} without a message, because brokers forget idle producers.
+ *
+ * <p><b>The topic may refuse the message</b> ({@link TopicLimits}). It is sent alone, because the
+ * broker would refuse its whole batch, and the client would have to repeat the batches behind it.
+ *
+ * <p><b>The lane gets no answers</b>, or the client's buffer is nearly full and the lane has a part
+ * of it. The rest of the buffer is left to other lanes.
  *
  * <p>A topic that is created again forgets all producers, and the client retries into it without a
  * callback. So batches in flight at that time can be reordered, and no gate here could be shut in
  * time.
  *
- * <p>Thread-safe. Sends are queued without a lock and leave from the front.
+ * <p>Thread-safe. While nothing waits, only one message in {@link #CREDIT_BYTES} takes the lock.
  */
 final class KafkaLane {
   /** Well below {@code producer.id.expiration.ms}, by default a day. */
   static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private static final VarHandle TAIL = tailHandle();
+  /** How many bytes are handed over between two checks of the client's buffer. */
+  private static final int CREDIT_BYTES = 32 << 10;
+
+  /** How many bytes may wait in each lane, however many wait in the others. */
+  private static final int OWN_WAITING_BYTES = 1 << 20;
+
+  /** How long answers may be missing before the lane gets no further credit. */
+  private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final String PRODUCER_FAILED =
       "its producer failed before it was handed over. Retry.";
-  private static final String EARLIER_FAILED =
+  static final String EARLIER_FAILED =
       "it waited for an earlier message of its lane, which failed, and was not handed over."
           + " Retry after that one.";
+  private static final String TOO_MANY =
+      "too many messages of its lane wait for the broker. Retry.";
 
-  /** Whether messages may follow each other without waiting for answers. */
-  private enum Gate {
-    /** The broker may not know the producer: the next message is sent alone. */
-    SHUT,
-    /**
-     * One message is sent alone, or those that waited for it are being handed over: others wait.
-     */
-    PROVING,
-    /**
-     * Those that waited are being failed. A new message fails at once, because its sender may not
-     * know yet that an earlier one has failed.
-     */
-    FAILING,
-    OPEN,
-    /** The producer is closed. */
-    GONE
-  }
-
-  private record Waiting(ProducerRecord<byte[], byte[]> message, KafkaSend send) {}
+  private record Waiting(Outgoing message, ProducerRecord<byte[], byte[]> record, KafkaSend send) {}
 
   private final ProducerInstance instance;
   private final String topic;
   private final int number;
+  private final TopicLimits limits;
+  private final TopicLookup lookup;
+  private final SendQueue inClient;
+
+  /** Whether none of the fields under the lock holds a message back. */
+  private volatile boolean open;
+
+  // Estimates: concurrent senders may lose an update.
+  private long lastSent;
+  private long credit;
+
+  // Under the lock.
+  private final Deque<Waiting> waiting = new ArrayDeque<>(0);
+  private final LateReceipts late = new LateReceipts();
+  private long waitingBytes;
+  private boolean known;
+  private @Nullable KafkaSend alone;
+  private boolean handingOver;
+  private boolean closed;
+
+  /** Sends that have ended at their deadline, and that the client still has. */
+  private int overdue;
 
   /**
-   * The front: a send that has ended, followed by those in flight. Moved by the thread that sweeps.
+   * Failures that are being reported. A new message fails at once, because its sender may not know
+   * yet that an earlier one has failed.
    */
-  private KafkaSend head;
+  private int failing;
 
-  private final AtomicBoolean sweeping = new AtomicBoolean();
-  private volatile KafkaSend tail;
-  private long lastSent;
-  private volatile Gate gate = Gate.SHUT;
-  private @Nullable KafkaSend alone;
-  private Deque<Waiting> waiting = new ArrayDeque<>();
+  private @Nullable TransportException failingWith;
 
-  KafkaLane(ProducerInstance instance, String topic, int number) {
+  /** When the send that was answered last had been requested. */
+  private final AtomicLong answered = new AtomicLong();
+
+  // Written by the check of the deadlines.
+  private long answeredSeen;
+  private long progressAt;
+  private volatile boolean silent;
+
+  KafkaLane(
+      ProducerInstance instance, String topic, int number, TopicLimits limits, TopicLookup lookup) {
     this.instance = instance;
     this.topic = topic;
     this.number = number;
-    head = KafkaSend.ended(this);
-    tail = head;
-  }
-
-  private static VarHandle tailHandle() {
-    try {
-      return MethodHandles.lookup().findVarHandle(KafkaLane.class, "tail", KafkaSend.class);
-    } catch (ReflectiveOperationException e) {
-      throw new ExceptionInInitializerError(e);
-    }
+    this.limits = limits;
+    this.lookup = lookup;
+    inClient = new SendQueue(KafkaSend.ended(this));
+    progressAt = instance.openedAt();
   }
 
   ProducerInstance instance() {
@@ -104,200 +124,342 @@ final class KafkaLane {
     return number;
   }
 
-  /** Passes a message to the client, or keeps it until the message that is sent alone is stored. */
-  void take(ProducerRecord<byte[], byte[]> message, KafkaSend send) {
-    boolean idle = send.sentAt() - lastSent > IDLE_NANOS && tail.isDone();
-    boolean open = gate == Gate.OPEN && !idle;
+  TopicLimits limits() {
+    return limits;
+  }
+
+  TopicLookup lookup() {
+    return lookup;
+  }
+
+  /** Passes a message to the client, or keeps it until it may follow. */
+  void take(Outgoing message, ProducerRecord<byte[], byte[]> record, KafkaSend send) {
+    boolean idle = send.sentAt() - lastSent > IDLE_NANOS;
     lastSent = send.sentAt();
-    KafkaSend before = (KafkaSend) TAIL.getAndSet(this, send);
-    before.next = send;
-    if (open || mayPass(message, send, idle)) {
-      send.handOver(message);
+    long left = credit - size(message);
+    if (open && !idle && left > 0 && !limits.mayRefuse(message)) {
+      credit = left;
+      inClient.add(send);
+      send.handOver(record);
+    } else {
+      decide(new Waiting(message, record, send), idle).run();
     }
   }
 
-  private boolean mayPass(ProducerRecord<byte[], byte[]> message, KafkaSend send, boolean idle) {
-    Gate seen;
-    synchronized (this) {
-      if (gate == Gate.SHUT || (gate == Gate.OPEN && idle)) {
-        gate = Gate.PROVING;
-        alone = send;
-      } else if (gate == Gate.PROVING) {
-        waiting.add(new Waiting(message, send));
-        return false;
+  /**
+   * With a guess for key and headers. Limited, so that one message that will be refused does not
+   * take the room of those behind it.
+   */
+  private static long size(Outgoing message) {
+    return Math.min(message.body().length + 128L, OWN_WAITING_BYTES);
+  }
+
+  /** Returns what to do outside the lock. */
+  private synchronized Runnable decide(Waiting next, boolean idle) {
+    open = false; // first, so that an answer from now on takes the lock
+    try {
+      if (closed) {
+        return () -> next.send.reject(PRODUCER_FAILED);
       }
-      seen = gate;
+      TransportException earlier = failingWith;
+      if (earlier != null) {
+        return () -> rejectAfter(earlier, next.send);
+      }
+      known &= !(idle && isDrained());
+      if (waiting.isEmpty() && !handingOver && mayGo(next.message)) {
+        return admit(next);
+      }
+      if (waitingBytes > OWN_WAITING_BYTES && instance.hasTooManyWaiting()) {
+        return () -> next.send.reject(TOO_MANY);
+      }
+      waiting.add(next);
+      countWaiting(size(next.message));
+      return () -> {};
+    } finally {
+      updateOpen();
     }
-    if (seen != Gate.GONE && seen != Gate.FAILING) {
-      return true;
+  }
+
+  private boolean mayGo(Outgoing message) {
+    if (alone != null || overdue > 0 || failing > 0) {
+      return false;
     }
-    send.fail(Verdict.NOT_STORED, seen == Gate.GONE ? PRODUCER_FAILED : EARLIER_FAILED);
-    return false;
+    boolean mayFollow =
+        known
+            && !limits.mayRefuse(message)
+            && (credit > size(message) || (!silent && instance.metrics().hasRoom()));
+    return mayFollow || isDrained();
+  }
+
+  /** Whether all sends that were handed over have ended. */
+  boolean isDrained() {
+    return inClient.oldest() == null;
+  }
+
+  private Runnable admit(Waiting next) {
+    Receipt stored = late.take(next.message);
+    if (stored != null) {
+      return () -> next.send.confirm(stored);
+    }
+    if (!known || limits.mayRefuse(next.message)) {
+      alone = next.send;
+    }
+    long left = credit - size(next.message);
+    credit = left > 0 ? left : CREDIT_BYTES;
+    inClient.add(next.send);
+    return () -> next.send.handOver(next.record);
+  }
+
+  private void countWaiting(long bytes) {
+    waitingBytes += bytes;
+    instance.countWaiting(bytes);
+  }
+
+  private void updateOpen() {
+    boolean held = alone != null || overdue > 0 || failing > 0 || handingOver || closed;
+    open = known && !held && waiting.isEmpty() && late.isEmpty();
   }
 
   /** Whether messages were handed over after this one. */
   boolean isFollowed(KafkaSend send) {
-    if (send == tail) {
-      return false;
-    }
-    synchronized (this) {
-      return alone != send;
-    }
+    return inClient.isFollowed(send);
   }
 
-  /** Called for each send that has ended. */
+  /** Whether later messages wait for the end of this send. */
+  synchronized boolean isAlone(KafkaSend send) {
+    return alone == send;
+  }
+
+  /** The broker has answered a send that was requested at this time. */
+  void answered(long sentAt) {
+    answered.lazySet(sentAt);
+  }
+
+  /**
+   * Called for each send that has ended.
+   *
+   * @param stored whether this producer has stored it
+   */
   void settled(KafkaSend send, boolean stored) {
-    sweep();
-    if (gate == Gate.PROVING) {
-      proven(send, stored);
+    inClient.sweep();
+    if (!open) {
+      synchronized (this) {
+        if (alone == send) {
+          alone = null;
+          known |= stored;
+        }
+        resume();
+      }
     }
   }
 
-  private void proven(KafkaSend send, boolean stored) {
-    synchronized (this) {
-      if (alone != send || gate != Gate.PROVING) {
-        return;
-      }
-      alone = null;
-      if (waiting.isEmpty()) {
-        gate = stored ? Gate.OPEN : Gate.SHUT;
-        return;
-      }
+  /** The client has finished with an overdue send. */
+  synchronized void answeredLate(Outgoing message, @Nullable Receipt receipt) {
+    overdue--;
+    if (receipt != null) {
+      late.add(message, receipt, instance.now());
     }
-    if (stored) {
-      // On another thread: this one is the client's, which frees the room that a send waits for.
+    resume();
+  }
+
+  private void resume() {
+    Waiting next = waiting.peek();
+    if (next != null && !handingOver && mayGo(next.message)) {
+      handingOver = true;
+      // On another thread: this one may be the client's, which frees the room that a send needs.
       instance.later(this::handOverWaiting);
-    } else if (send.holdsBackTheNext()) {
-      failWaiting();
-    } else {
-      instance.later(this::nextAlone);
     }
-  }
-
-  private void nextAlone() {
-    Waiting next;
-    synchronized (this) {
-      next = gate == Gate.PROVING ? waiting.poll() : null;
-      if (next == null) {
-        move(Gate.PROVING, Gate.SHUT);
-        return;
-      }
-      alone = next.send;
-    }
-    next.send.handOver(next.message);
+    updateOpen();
   }
 
   private void handOverWaiting() {
-    Waiting next = nextWaiting();
-    while (next != null) {
-      next.send.handOver(next.message);
-      if (next.send.holdsBackTheNext()) {
-        failWaiting();
-        return;
-      }
-      next = nextWaiting();
+    for (Runnable step = nextWaiting(); step != null; step = nextWaiting()) {
+      step.run();
     }
   }
 
-  private synchronized @Nullable Waiting nextWaiting() {
-    Waiting next = waiting.poll();
-    if (next == null) {
-      move(Gate.PROVING, Gate.OPEN);
+  private synchronized @Nullable Runnable nextWaiting() {
+    Waiting next = waiting.peek();
+    if (next == null || !mayGo(next.message)) {
+      handingOver = false;
+      updateOpen();
+      return null;
     }
-    return next;
+    waiting.remove();
+    countWaiting(-size(next.message));
+    return admit(next);
   }
 
-  /** Fails all that wait. After the last report, the next message is sent alone. */
-  private void failWaiting() {
-    Deque<Waiting> dropped;
-    synchronized (this) {
-      dropped = waiting;
-      waiting = new ArrayDeque<>();
-      move(Gate.PROVING, Gate.FAILING);
-    }
+  /**
+   * Runs the report of a failure that is not the message's own, and fails all that wait: they must
+   * not be stored before its retry. After the last report, the next message is sent alone.
+   */
+  void fail(TransportException failure, Runnable report) {
+    List<Waiting> dropped = beginFailing(failure);
     try {
-      dropped.forEach(each -> each.send.fail(Verdict.NOT_STORED, EARLIER_FAILED));
+      report.run();
+      dropped.forEach(each -> rejectAfter(failure, each.send));
     } finally {
-      move(Gate.FAILING, Gate.SHUT);
+      endFailing();
     }
   }
 
-  private synchronized void move(Gate from, Gate to) {
-    if (gate == from) {
-      gate = to;
+  private synchronized List<Waiting> beginFailing(TransportException failure) {
+    failing++;
+    failingWith = failure;
+    known = false;
+    return removeWaiting();
+  }
+
+  private synchronized void endFailing() {
+    if (--failing == 0) {
+      failingWith = null;
+    }
+    updateOpen();
+  }
+
+  private List<Waiting> removeWaiting() {
+    List<Waiting> all = List.copyOf(waiting);
+    waiting.clear();
+    countWaiting(-waitingBytes);
+    updateOpen();
+    return all;
+  }
+
+  /** What refuses a message without its own fault refuses its whole lane. */
+  private static void rejectAfter(TransportException earlier, KafkaSend send) {
+    Throwable seen = earlier.getCause();
+    if (earlier.verdict() == Verdict.REFUSED && seen != null) {
+      send.refuse(seen);
+    } else {
+      send.reject(EARLIER_FAILED);
     }
   }
 
-  /** Whether messages wait for one that is sent alone. */
+  /** Counts a send that ends while the client has it, if it had not ended before. */
+  synchronized boolean becomesOverdue(KafkaSend send) {
+    boolean ended = send.endOverdue();
+    if (ended) {
+      overdue++;
+    }
+    return ended;
+  }
+
+  /** Whether messages wait to be handed over. */
   synchronized boolean holdsSomeBack() {
-    return !waiting.isEmpty();
+    return handingOver || (!waiting.isEmpty() && overdue == 0);
+  }
+
+  /** Whether the client has messages whose sends have ended. */
+  synchronized boolean isStalled() {
+    return overdue > 0;
+  }
+
+  /** Whether it has sends in flight, and is not stalled. */
+  synchronized boolean isBusy() {
+    return overdue == 0 && !(waiting.isEmpty() && isDrained());
   }
 
   /** Accepts no more messages; those that still wait were not handed over. */
   void close() {
+    List<Waiting> dropped;
     synchronized (this) {
-      gate = Gate.GONE;
+      closed = true;
+      dropped = removeWaiting();
     }
-    failWaiting();
+    dropped.forEach(each -> each.send.reject(PRODUCER_FAILED));
+  }
+
+  /** Ends all sends in flight. */
+  void abandon(String why) {
+    for (KafkaSend oldest = inClient.oldest(); oldest != null; oldest = inClient.oldest()) {
+      oldest.giveUp(why);
+    }
   }
 
   /**
-   * Removes ended sends from the front. If another thread is doing so, this one leaves it to that
-   * thread.
-   */
-  private void sweep() {
-    if (sweeping.compareAndSet(false, true)) {
-      try {
-        oldest();
-      } finally {
-        sweeping.set(false);
-      }
-    }
-  }
-
-  /** Whether all sends have ended; false also while another thread removes or ends some. */
-  boolean isEmpty() {
-    if (!sweeping.compareAndSet(false, true)) {
-      return false;
-    }
-    try {
-      return oldest() == null;
-    } finally {
-      sweeping.set(false);
-    }
-  }
-
-  private @Nullable KafkaSend oldest() {
-    KafkaSend front = head;
-    KafkaSend next = front.next;
-    while (next != null && next.isDone()) {
-      front.next = null; // an old future must not keep all later sends reachable
-      front = next;
-      next = front.next;
-    }
-    head = front;
-    return next;
-  }
-
-  /**
-   * Ends sends that were requested before this time.
+   * Notes the answers since the last call.
    *
-   * @return how long the oldest remaining one has been in flight at that time, in nanoseconds;
-   *     negative if there is none
+   * @return when the send that was answered last had been requested; null without an answer
    */
-  long failOlder(long moment, long now, String why) {
-    if (!sweeping.compareAndSet(false, true)) {
-      return -1;
+  @Nullable Long noteAnswers(long now) {
+    long seen = answered.get();
+    if (seen == answeredSeen) {
+      return null;
+    }
+    answeredSeen = seen;
+    progressAt = now;
+    return seen;
+  }
+
+  /**
+   * Ends the sends that have seen no progress for the timeout. Progress is an answer in this lane,
+   * or in another one to a send that was requested earlier: the lanes share a connection.
+   *
+   * @param ahead the earliest request that was answered in any lane since the last call, or null
+   * @return how long the lane has been waiting for progress, in nanoseconds; negative if it is not
+   */
+  long checkDeadlines(long now, @Nullable Long ahead, long timeout, String noAnswer) {
+    KafkaSend first = first();
+    if (first != null && ahead != null && ahead - first.sentAt() < 0) {
+      progressAt = now;
+    }
+    if (first != null && waited(first, now) >= timeout) {
+      instance.unreachable(topic); // it may have been created again with fewer partitions
+    }
+    for (; first != null && waited(first, now) >= timeout; first = first()) {
+      if (first == inClient.oldest()) {
+        first.giveUp(noAnswer);
+      } else {
+        KafkaSend expired = first;
+        instance.report(() -> failWaiting(expired, noAnswer));
+      }
+    }
+    long waited = first == null ? -1 : waited(first, now);
+    silent = waited >= SILENT_NANOS;
+    if (open) {
+      return waited;
+    }
+    synchronized (this) {
+      late.expire(now - timeout);
+      resume(); // other lanes may have freed room
+      return overdue > 0 ? now - progressAt : waited;
+    }
+  }
+
+  private long waited(KafkaSend send, long now) {
+    return Math.min(now - send.sentAt(), now - progressAt);
+  }
+
+  private @Nullable KafkaSend first() {
+    KafkaSend oldest = inClient.oldest();
+    if (oldest != null || open) {
+      return oldest;
+    }
+    synchronized (this) {
+      Waiting next = waiting.peek();
+      return next == null ? null : next.send;
+    }
+  }
+
+  /** Fails all that wait, if this one still does. */
+  private void failWaiting(KafkaSend first, String noAnswer) {
+    String why =
+        "it was not handed over, since earlier messages of its lane had %s. Check that the topic"
+                .formatted(noAnswer)
+            + " exists and that the partition has a leader and enough replicas.";
+    List<Waiting> dropped;
+    synchronized (this) {
+      Waiting next = waiting.peek();
+      if (next == null || next.send != first) {
+        return;
+      }
+      dropped = beginFailing(new TransportException(Verdict.NOT_STORED, why));
     }
     try {
-      KafkaSend oldest = oldest();
-      while (oldest != null && oldest.sentAt() - moment <= 0) {
-        oldest.fail(Verdict.UNKNOWN, why);
-        oldest = oldest();
-      }
-      return oldest == null ? -1 : now - oldest.sentAt();
+      dropped.forEach(each -> each.send.reject(why));
     } finally {
-      sweeping.set(false);
+      endFailing();
     }
   }
 }

@@ -2,6 +2,7 @@
 package io.bowline.kafka;
 
 import io.bowline.kafka.KafkaVerdicts.Moment;
+import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.SendCallback;
 import io.bowline.transport.TransportException;
@@ -11,14 +12,16 @@ import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One send in flight. It is both the client's callback and the link in its lane's queue, to save an
- * object for each message. The first result ends it; later ones are ignored, and its message is
- * released.
+ * object for each message. The first result ends it. If that is its deadline, the client still has
+ * the message, and the lane gets the client's result.
  */
 final class KafkaSend implements Callback {
   private static final AtomicReferenceFieldUpdater<KafkaSend, SendCallback> RESULT =
@@ -33,14 +36,9 @@ final class KafkaSend implements Callback {
 
   /** How a send ended; ignores later results. */
   private enum End implements SendCallback {
-    /** The message was stored, or finally refused: the lane continues. */
     OVER,
-    /** This message will be retried, and the lane's next one must not be stored before it. */
-    FAILED;
-
-    static End after(TransportException failure) {
-      return failure.verdict() == Verdict.REFUSED ? OVER : FAILED;
-    }
+    /** Without a result of the client, which may still store the message. */
+    OVERDUE;
 
     @Override
     public void confirmed(Receipt receipt) {}
@@ -58,8 +56,12 @@ final class KafkaSend implements Callback {
    */
   private @Nullable Thread handingOver;
 
-  KafkaSend(String messageId, KafkaLane lane, long sentAt, SendCallback result) {
-    this.messageId = messageId;
+  /** Released with the client's result. */
+  private @Nullable Outgoing message;
+
+  KafkaSend(@Nullable Outgoing message, KafkaLane lane, long sentAt, SendCallback result) {
+    this.message = message;
+    this.messageId = message == null ? "" : message.messageId();
     this.lane = lane;
     this.sentAt = sentAt;
     this.result = result;
@@ -67,7 +69,7 @@ final class KafkaSend implements Callback {
 
   /** An ended send, for the front of a lane's queue. */
   static KafkaSend ended(KafkaLane lane) {
-    return new KafkaSend("", lane, 0, End.OVER);
+    return new KafkaSend(null, lane, 0, End.OVER);
   }
 
   /** The time of the request, by {@link System#nanoTime}. */
@@ -80,15 +82,12 @@ final class KafkaSend implements Callback {
     return result instanceof End;
   }
 
-  /**
-   * Whether it failed and will be retried, so that the lane's next message must not be stored
-   * before it.
-   */
-  boolean holdsBackTheNext() {
-    return result == End.FAILED;
-  }
-
   void handOver(ProducerRecord<byte[], byte[]> record) {
+    Throwable missing = lane.lookup().failure(sentAt);
+    if (missing != null) {
+      clientFailed(Moment.HANDING_OVER, missing, false);
+      return;
+    }
     handingOver = Thread.currentThread();
     try {
       // The callback receives everything that the future has.
@@ -106,33 +105,64 @@ final class KafkaSend implements Callback {
       lane.instance().stored();
       // There is no offset if the broker recognised a retry of the client as a duplicate.
       String position = metadata.hasOffset() ? Long.toString(metadata.offset()) : "";
-      end(End.OVER).confirmed(new Receipt(messageId, lane.topic(), lane.number(), position));
-      lane.settled(this, true);
+      stored(new Receipt(messageId, lane.topic(), lane.number(), position), true);
       return;
     }
     Throwable seen = exception == null ? new IllegalStateException("no answer") : exception;
     if (Thread.currentThread() == handingOver) {
       clientFailed(Moment.HANDING_OVER, seen, false);
     } else {
-      boolean again = lane.instance().mayHaveTriedAgainSince(sentAt);
+      boolean again = lane.instance().metrics().mayHaveTriedAgainSince(lane.topic(), sentAt);
       clientFailed(again ? Moment.LATER_ANSWER : Moment.FIRST_ANSWER, seen, false);
     }
   }
 
+  private void stored(Receipt receipt, boolean byThisProducer) {
+    Outgoing sent = message;
+    if (sent == null) {
+      return;
+    }
+    message = null;
+    if (byThisProducer) {
+      lane.limits().stored(sent);
+    }
+    lane.answered(sentAt);
+    SendCallback to = end();
+    if (to == End.OVERDUE) {
+      lane.answeredLate(sent, receipt);
+    } else {
+      to.confirmed(receipt);
+      lane.settled(this, byThisProducer);
+    }
+  }
+
   private void clientFailed(Moment moment, Throwable seen, boolean thrown) {
+    Outgoing sent = message;
+    if (sent == null) {
+      return;
+    }
     TransportException failure = KafkaVerdicts.exception(moment, tried(), seen);
-    lane.instance().report(() -> reportClientFailure(moment, seen, thrown, failure));
+    ProducerInstance instance = lane.instance();
+    boolean ownFault =
+        seen instanceof RecordTooLargeException || seen instanceof InvalidRecordException;
+    if (ownFault && moment != Moment.HANDING_OVER) {
+      lane.limits().refused(sent);
+      lane.answered(sentAt);
+    }
+    if (CompressedCopies.mayHelp(sent, failure)
+        && lane.isAlone(this)
+        && instance.compress(sent, new Compressed(sent))) {
+      return;
+    }
+    instance.report(() -> reportClientFailure(sent, moment, seen, thrown, failure));
   }
 
   private void reportClientFailure(
-      Moment moment, Throwable seen, boolean thrown, TransportException failure) {
-    SendCallback to = end(End.after(failure));
+      Outgoing sent, Moment moment, Throwable seen, boolean thrown, TransportException failure) {
     boolean unsure = failure.verdict() == Verdict.UNKNOWN;
     // A client that throws for an unknown reason, instead of reporting a result, is broken.
     boolean broke = thrown && unsure && !(seen instanceof InterruptException);
-    // Its deadline came first, and later messages were taken while the client still had this one.
-    boolean late = to instanceof End && failure.verdict() != Verdict.REFUSED;
-    boolean ends = broke || late || KafkaVerdicts.endsProducer(seen);
+    boolean ends = broke || KafkaVerdicts.endsProducer(seen);
     ProducerInstance instance = lane.instance();
     boolean last = ends && instance.retire(seen);
     if (ends && moment != Moment.HANDING_OVER) {
@@ -140,10 +170,13 @@ final class KafkaSend implements Callback {
       instance.stop();
     } else if (seen instanceof BufferExhaustedException) {
       instance.bufferFull();
-    } else if (seen instanceof TimeoutException && moment == Moment.HANDING_OVER) {
-      instance.unreachable(lane.topic());
+    } else if (moment == Moment.HANDING_OVER && TopicLookup.isFailure(seen)) {
+      lane.lookup().start();
+      if (seen instanceof TimeoutException) {
+        instance.unreachable(lane.topic());
+      }
     }
-    boolean overtaken = tell(to, failure) && moment != Moment.HANDING_OVER;
+    boolean overtaken = failed(sent, failure) && moment != Moment.HANDING_OVER;
     if (overtaken && !ends && instance.retire(seen)) {
       // The client continues with later messages, which must not be stored before this one.
       instance.stop();
@@ -154,34 +187,100 @@ final class KafkaSend implements Callback {
     }
   }
 
-  /** Ends it, unless it has ended. */
-  void fail(Verdict verdict, String why) {
-    if (!isDone()) {
-      TransportException failure = new TransportException(verdict, tried() + " failed: " + why);
-      lane.instance().report(() -> reportUnlessEnded(failure));
-    }
-  }
-
-  private void reportUnlessEnded(TransportException failure) {
-    SendCallback to = end(End.after(failure));
-    if (!(to instanceof End)) {
-      tell(to, failure);
-    }
-  }
-
   /** Returns whether it will be retried while later messages of its lane are in flight. */
-  private boolean tell(SendCallback to, TransportException failure) {
-    to.failed(failure);
-    // After the callback: from then on, later messages of the key are not handed over.
-    boolean overtaken = failure.verdict() != Verdict.REFUSED && lane.isFollowed(this);
-    lane.settled(this, false);
-    return overtaken;
+  private boolean failed(Outgoing sent, TransportException failure) {
+    message = null;
+    boolean[] followed = {false};
+    Runnable report =
+        () -> {
+          SendCallback to = end();
+          to.failed(failure);
+          // After the callback: from then on, later messages of the key are not handed over.
+          followed[0] = lane.isFollowed(this);
+          if (to == End.OVERDUE) {
+            lane.answeredLate(sent, null);
+          }
+          lane.settled(this, false);
+        };
+    if (failure.isOfMessage()) {
+      report.run();
+    } else {
+      lane.fail(failure, report);
+    }
+    return followed[0] && failure.verdict() != Verdict.REFUSED;
   }
 
-  /** Ends it, unless it has ended; returns what receives the result. */
-  private SendCallback end(End how) {
+  /** Receives the result of a copy from another producer. Until then its lane waits. */
+  private final class Compressed implements SendCallback {
+    private final Outgoing copy;
+
+    Compressed(Outgoing copy) {
+      this.copy = copy;
+    }
+
+    @Override
+    public void confirmed(Receipt receipt) {
+      stored(receipt, false);
+      lane.instance().compressed();
+    }
+
+    @Override
+    public void failed(TransportException failure) {
+      lane.instance().report(() -> KafkaSend.this.failed(copy, failure));
+      lane.instance().compressed();
+    }
+  }
+
+  /** Ends it as UNKNOWN while the client has it, unless it has ended. */
+  void giveUp(String why) {
+    TransportException failure =
+        new TransportException(
+            Verdict.UNKNOWN,
+            tried() + " failed: " + why + ". " + KafkaVerdicts.MAY_BE_STORED + ".");
+    lane.instance().report(() -> lane.fail(failure, () -> reportOverdue(failure)));
+  }
+
+  private void reportOverdue(TransportException failure) {
     SendCallback to = result;
-    return to instanceof End || !RESULT.compareAndSet(this, to, how) ? how : to;
+    if (lane.becomesOverdue(this)) {
+      to.failed(failure);
+      lane.settled(this, false);
+    }
+  }
+
+  /** Ends it without a result of the client; returns false if it had ended. */
+  boolean endOverdue() {
+    SendCallback to = result;
+    return !(to instanceof End) && RESULT.compareAndSet(this, to, End.OVERDUE);
+  }
+
+  /** Ends a send that was not handed over, since an earlier attempt has stored its message. */
+  void confirm(Receipt receipt) {
+    end().confirmed(receipt);
+  }
+
+  /** Ends a send that was not handed over. */
+  void reject(String why) {
+    reject(new TransportException(Verdict.NOT_STORED, tried() + " failed: " + why));
+  }
+
+  /** Ends a send that was not handed over, with the refusal of another one. */
+  void refuse(Throwable seen) {
+    TransportException same = KafkaVerdicts.exception(Moment.FIRST_ANSWER, tried(), seen);
+    if (same.verdict() == Verdict.REFUSED && !same.isOfMessage()) {
+      reject(same);
+    } else {
+      reject(KafkaLane.EARLIER_FAILED);
+    }
+  }
+
+  private void reject(TransportException failure) {
+    lane.instance().report(() -> end().failed(failure));
+  }
+
+  /** Ends it; returns what receives the result, or how it had ended before. */
+  private SendCallback end() {
+    return RESULT.getAndSet(this, End.OVER);
   }
 
   private String tried() {

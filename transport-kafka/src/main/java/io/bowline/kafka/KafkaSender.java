@@ -16,7 +16,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -30,8 +32,12 @@ import org.slf4j.LoggerFactory;
  * Sends by one producer at a time, which is opened by the first send: an idle producer without
  * write permission would request its id for ever. A producer that can never store anything again,
  * or whose login is refused, is closed. Its sends in flight are reported as UNKNOWN before the next
- * send opens another one. Each send ends at its deadline. The client's own delivery timeout is
- * shorter, but it fires late or never while the client's thread waits for a broker that hangs.
+ * send opens another one.
+ *
+ * <p>A send ends when it has seen no progress for the confirm timeout. The client itself gives up
+ * nothing: it would do so on a slow link too, and would then store later messages first. So it
+ * keeps the messages of a partition that is offline, and other partitions are not affected. It is
+ * replaced to drop them only if no broker answers, or after {@link #MOST_STALLED_TIMEOUTS}.
  * Thread-safe.
  */
 final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
@@ -43,14 +49,23 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
   /** How long after its deadline a send may end. */
   private static final Duration MOST_LATE = Duration.ofMillis(100);
 
+  private static final long AWAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  /** For how many confirm timeouts the client may keep messages whose sends have ended. */
+  static final int MOST_STALLED_TIMEOUTS = 10;
+
   private final Supplier<Producer<byte[], byte[]>> opener;
   private final TransportConfig config;
   private final BufferPressure pressure;
   private final ConnectionState connection;
   private final LoginWatch watch;
   private final Consumer<String> onUnreachableTopic;
+  private final @Nullable CompressedCopies copies;
+  private final LongSupplier clock;
+  private final String noAnswer;
+  private final Object checking = new Object();
   private final OncePerMinute warnings = new OncePerMinute();
-  private final ScheduledExecutorService clock =
+  private final ScheduledExecutorService checks =
       Executors.newSingleThreadScheduledExecutor(KafkaSender::thread);
   private volatile @Nullable ProducerInstance instance;
   private volatile boolean closed;
@@ -62,24 +77,30 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
    * Opens producers by this function.
    *
    * @param onUnreachableTopic receives a topic whose partitions the producer does not know
+   * @param copies takes copies that are too large, and is closed with this; null to refuse them
+   * @param clock as {@link System#nanoTime}
    */
   KafkaSender(
       Supplier<Producer<byte[], byte[]>> opener,
       TransportConfig config,
       LoginWatch watch,
-      Consumer<String> onUnreachableTopic) {
+      Consumer<String> onUnreachableTopic,
+      @Nullable CompressedCopies copies,
+      LongSupplier clock) {
+    this.copies = copies;
+    this.clock = clock;
+    noAnswer = "no answer within " + config.confirmTimeout();
     this.opener = opener;
     this.config = config;
     this.watch = watch;
     this.onUnreachableTopic = onUnreachableTopic;
-    pressure = new BufferPressure(config.events());
+    pressure = new BufferPressure(config.events(), clock);
     connection = new ConnectionState(config.events());
     reopenAt = System.nanoTime();
     long every =
         Math.max(1, Math.min(MOST_LATE.toMillis(), config.confirmTimeout().toMillis() / 10));
     var unused =
-        clock.scheduleWithFixedDelay(
-            () -> checkDeadlines(System.nanoTime()), every, every, TimeUnit.MILLISECONDS);
+        checks.scheduleWithFixedDelay(this::checkDeadlines, every, every, TimeUnit.MILLISECONDS);
   }
 
   private static Thread thread(Runnable task) {
@@ -95,7 +116,7 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
   }
 
   void handOver(Outgoing message, SendCallback result) {
-    long now = System.nanoTime();
+    long now = clock.getAsLong();
     KafkaLane lane;
     ProducerRecord<byte[], byte[]> record;
     try {
@@ -110,7 +131,7 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
       result.failed(notTaken(message, e));
       return;
     }
-    lane.take(record, new KafkaSend(message.messageId(), lane, now, result));
+    lane.take(message, record, new KafkaSend(message, lane, now, result));
   }
 
   /** Nothing was handed over yet; failures of that are handled where it happens. */
@@ -155,6 +176,9 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
       try {
         ProducerInstance current = current();
         unknown = current != null && current.producer().partitionsFor(topic).isEmpty();
+        if (current != null && !unknown) {
+          current.found(topic);
+        }
       } catch (TimeoutException e) {
         LOG.debug("The producer does not know the partitions of {} yet", topic, e);
       } catch (RuntimeException e) {
@@ -174,10 +198,10 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
     long now = System.nanoTime();
     if (instance == null && !closed && retiring == null && now - reopenAt >= 0) {
       reopenAt = now + REOPEN_NANOS;
-      ProducerInstance opened = new ProducerInstance(opener.get(), this);
+      ProducerInstance opened = new ProducerInstance(opener.get(), this, clock);
       if (lastEnd != null) {
         opened.trouble();
-        LOG.info("Opened a new Kafka producer for {} in place of the broken one", config.address());
+        LOG.info("Opened a new Kafka producer for {} in place of the last one", config.address());
       }
       instance = opened;
     }
@@ -211,7 +235,11 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
   /** Uses another thread: this one may be the producer's, or hold a lock that a callback needs. */
   @Override
   public void disposeLater(ProducerInstance broken, Throwable why) {
-    Thread closer = new Thread(() -> dispose(broken, why), "bowline-kafka-dispose");
+    inBackground(() -> dispose(broken, why));
+  }
+
+  private static void inBackground(Runnable disposal) {
+    Thread closer = new Thread(disposal, "bowline-kafka-dispose");
     closer.setDaemon(true);
     closer.start();
   }
@@ -241,6 +269,11 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
   }
 
   @Override
+  public @Nullable CompressedCopies compressedCopies() {
+    return copies;
+  }
+
+  @Override
   public synchronized boolean isOver(ProducerInstance storing) {
     if (instance == storing) {
       connection.stored();
@@ -252,37 +285,82 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
   }
 
   /** Ends overdue sends, and queries the broker while answers are missing. */
-  void checkDeadlines(long now) {
+  void checkDeadlines() {
     try {
-      ProducerInstance current = instance;
-      if (current == null) {
-        return;
+      synchronized (checking) {
+        ProducerInstance current = instance;
+        if (current != null) {
+          check(current, clock.getAsLong());
+        }
       }
-      current.metrics().update(now);
-      if (pressure.full() && current.metrics().hasRoom()) {
-        pressure.over();
-      }
-      Duration longest = config.confirmTimeout();
-      String why = "no answer within " + longest + ". " + KafkaVerdicts.MAY_BE_STORED + ".";
-      long oldest = current.failOlder(now - longest.toNanos(), now, why);
-      watch.checkIfDue(oldest, now, trouble -> noticed(current, trouble));
     } catch (RuntimeException e) {
       LOG.warn("Checking the sends to {} failed once: {}", config.address(), e.toString());
     }
   }
 
-  private void noticed(ProducerInstance current, Throwable trouble) {
+  private void check(ProducerInstance current, long now) {
+    current.metrics().update(now);
+    if (pressure.full() && current.metrics().hasRoom()) {
+      pressure.over();
+    }
+    long timeout = config.confirmTimeout().toNanos();
+    long waited = current.checkDeadlines(now, timeout, noAnswer);
+    if (current.areBrokersAway() && current.unansweredFor(now) >= timeout && current.isStalled()) {
+      current.end(new TimeoutException(noAnswer));
+    } else if (current.stalledFor(now) / MOST_STALLED_TIMEOUTS >= timeout) {
+      renew(current);
+    } else {
+      watch.checkIfDue(waited, now, trouble -> noticed(current, trouble, now));
+    }
+  }
+
+  private void noticed(ProducerInstance current, Throwable trouble, long askedAt) {
     if (KafkaVerdicts.endsProducer(trouble)) {
       current.end(trouble);
-    } else if (instance == current) {
+    } else if (instance == current && current.unansweredFor(askedAt) >= 0) {
+      // With an answer in the meantime, the query was only slow.
+      current.brokersAway();
       current.trouble();
       connection.lost("no broker answers: " + trouble.getClass().getSimpleName());
+    }
+  }
+
+  /** Replaces a sound producer, after the answers for the lanes that are not stalled. */
+  private void renew(ProducerInstance old) {
+    Throwable why = new TimeoutException("a partition has had " + noAnswer + " for too long");
+    synchronized (this) {
+      if (instance != old || closed) {
+        return;
+      }
+      instance = null;
+      retiring = old;
+      lastEnd = why;
+    }
+    LOG.info("Replacing the Kafka producer for {} to drop expired messages", config.address());
+    inBackground(
+        () -> {
+          awaitWhile(old::isBusy, System.nanoTime() + config.confirmTimeout().toNanos());
+          dispose(old, why);
+        });
+  }
+
+  private static void awaitWhile(BooleanSupplier condition, long end) {
+    while (condition.getAsBoolean() && System.nanoTime() - end < 0) {
+      LockSupport.parkNanos(AWAIT_NANOS);
     }
   }
 
   /** Waits for the sends in flight, at most the confirm timeout; the others are UNKNOWN. */
   @Override
   public void close() {
+    close(config.confirmTimeout());
+  }
+
+  void closeAtOnce() {
+    close(Duration.ZERO);
+  }
+
+  private void close(Duration atMost) {
     ProducerInstance last;
     synchronized (this) {
       if (closed) {
@@ -295,13 +373,16 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
     boolean interrupted = Thread.interrupted();
     try {
       if (last != null) {
-        closeInOrder(last);
+        closeInOrder(last, System.nanoTime() + atMost.toNanos());
       }
     } catch (RuntimeException e) {
       interrupted |= e instanceof InterruptException;
       LOG.warn("The Kafka producer failed to close: {}", e.toString());
     } finally {
-      clock.shutdownNow();
+      checks.shutdownNow();
+      if (copies != null) {
+        copies.close();
+      }
       pressure.over();
       if (interrupted) {
         Thread.currentThread().interrupt();
@@ -309,14 +390,13 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
     }
   }
 
-  private void closeInOrder(ProducerInstance last) {
-    long end = System.nanoTime() + config.confirmTimeout().toNanos();
-    while (last.holdsSomeBack() && System.nanoTime() - end < 0) {
-      LockSupport.parkNanos(MOST_LATE.toNanos() / 2);
-    }
+  private static void closeInOrder(ProducerInstance last, long end) {
+    // The client would wait for the messages of a stalled lane too.
+    awaitWhile(() -> last.holdsSomeBack() || (last.isStalled() && last.isBusy()), end);
     try {
       last.closeLanes();
-      last.producer().close(Duration.ofNanos(Math.max(0, end - System.nanoTime())));
+      long left = last.isStalled() ? 0 : Math.max(0, end - System.nanoTime());
+      last.producer().close(Duration.ofNanos(left));
     } finally {
       last.abandon("the transport was closed before the answer came");
     }

@@ -2,6 +2,7 @@
 package io.bowline.kafka;
 
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
@@ -30,6 +31,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,13 +67,25 @@ final class KafkaTransport implements Transport {
     this.settings = settings;
     this.client = client;
     this.admin = new KafkaAdmin(client, config.connectTimeout(), settings::largestRequest);
-    this.sender =
-        new KafkaSender(
-            () -> made(config, settings, () -> new KafkaProducer<>(settings.producer())),
-            config,
-            new LoginWatch(() -> client.describeCluster(SHORT).nodes()),
-            lanes::remove);
+    CompressedCopies copies =
+        new CompressedCopies(
+            codec ->
+                sender(() -> settings.compressing(codec), config.events(BrokerEvents.NONE), null));
+    this.sender = sender(settings::producer, config, copies);
     this.consuming = new ConsumingConnection(config.events());
+  }
+
+  private KafkaSender sender(
+      Supplier<Map<String, Object>> producer,
+      TransportConfig reporting,
+      @Nullable CompressedCopies copies) {
+    return new KafkaSender(
+        () -> made(config, settings, () -> new KafkaProducer<>(producer.get())),
+        reporting,
+        new LoginWatch(() -> client.describeCluster(SHORT).nodes()),
+        lanes::remove,
+        copies,
+        System::nanoTime);
   }
 
   /** Connects to a broker; if that fails, everything is closed again. */

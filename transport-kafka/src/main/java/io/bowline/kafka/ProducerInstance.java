@@ -2,18 +2,23 @@
 package io.bowline.kafka;
 
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.SendCallback;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.Producer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,14 +35,29 @@ final class ProducerInstance {
   /** How often the closing checks whether other threads still report failures. */
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+  /** How many bytes may wait in all lanes, before those with the most reject further messages. */
+  static final long MOST_WAITING_BYTES = 32L << 20;
+
   private final Producer<byte[], byte[]> producer;
   private final Listener listener;
   private final ClientMetrics metrics;
   private final Map<String, KafkaLane[]> lanes = new ConcurrentHashMap<>();
-  private final ExecutorService later;
+  private final LongSupplier clock;
+  private final long openedAt;
+  private final ExecutorService later = thread("bowline-kafka-lanes");
+  private final ExecutorService lookups = thread("bowline-kafka-lookups");
+  private final AtomicLong waitingBytes = new AtomicLong();
+  private final AtomicInteger compressing = new AtomicInteger();
   private final AtomicInteger reporting = new AtomicInteger();
   private volatile boolean troubled;
   private volatile boolean useful;
+
+  // Written by the check of the deadlines.
+  private volatile long answeredAt;
+  private long unstalledAt;
+
+  /** Whether a query has reached no broker since the last answer. */
+  private volatile boolean brokersAway;
 
   /** Events for the owner of an instance. */
   interface Listener {
@@ -54,6 +74,9 @@ final class ProducerInstance {
 
     void unreachable(String topic);
 
+    /** Where copies go that are too large; null if this producer is the one that compresses. */
+    @Nullable CompressedCopies compressedCopies();
+
     /**
      * A message was stored after {@link ProducerInstance#trouble}; returns true if there is no
      * trouble left.
@@ -61,17 +84,37 @@ final class ProducerInstance {
     boolean isOver(ProducerInstance instance);
   }
 
-  ProducerInstance(Producer<byte[], byte[]> producer, Listener listener) {
+  ProducerInstance(Producer<byte[], byte[]> producer, Listener listener, LongSupplier clock) {
     this.producer = producer;
     this.listener = listener;
-    metrics = new ClientMetrics(producer);
-    later = Executors.newSingleThreadExecutor(ProducerInstance::thread);
+    this.clock = clock;
+    openedAt = clock.getAsLong();
+    answeredAt = openedAt;
+    unstalledAt = openedAt;
+    metrics = new ClientMetrics(producer, openedAt);
   }
 
-  private static Thread thread(Runnable task) {
-    Thread thread = new Thread(task, "bowline-kafka-lanes");
-    thread.setDaemon(true);
-    return thread;
+  /** One thread, which exists only while it is needed. */
+  static ExecutorService thread(String name) {
+    return new ThreadPoolExecutor(
+        0,
+        1,
+        1,
+        TimeUnit.MINUTES,
+        new LinkedBlockingQueue<>(),
+        task -> {
+          Thread thread = new Thread(task, name);
+          thread.setDaemon(true);
+          return thread;
+        });
+  }
+
+  long now() {
+    return clock.getAsLong();
+  }
+
+  long openedAt() {
+    return openedAt;
   }
 
   Producer<byte[], byte[]> producer() {
@@ -109,8 +152,13 @@ final class ProducerInstance {
               }
               int size = Math.max(lane + 1, Math.min(2 * from, MOST_LANES));
               KafkaLane[] all = known == null ? new KafkaLane[size] : Arrays.copyOf(known, size);
+              TopicLimits limits = known == null ? new TopicLimits() : known[0].limits();
+              TopicLookup lookup =
+                  known == null
+                      ? new TopicLookup(this, name, task -> run(lookups, task))
+                      : known[0].lookup();
               for (int i = from; i < size; i++) {
-                all[i] = new KafkaLane(this, name, i);
+                all[i] = new KafkaLane(this, name, i, limits, lookup);
               }
               return all;
             });
@@ -119,8 +167,12 @@ final class ProducerInstance {
 
   /** Runs a task on a thread that may wait for room in the client's buffer; one at a time. */
   void later(Runnable task) {
+    run(later, task);
+  }
+
+  private static void run(ExecutorService thread, Runnable task) {
     try {
-      later.execute(task);
+      thread.execute(task);
     } catch (RejectedExecutionException put) {
       LOG.debug("The producer is closed, so nothing more is handed over", put);
     }
@@ -136,9 +188,35 @@ final class ProducerInstance {
     }
   }
 
-  /** Whether the client may have sent something twice since then. */
-  boolean mayHaveTriedAgainSince(long sentAt) {
-    return metrics.mayHaveTriedAgainSince(sentAt);
+  /** The client knows the partitions of a topic. */
+  void found(String topic) {
+    KafkaLane[] known = lanes.get(topic);
+    if (known != null) {
+      known[0].lookup().found();
+    }
+  }
+
+  void countWaiting(long bytes) {
+    waitingBytes.addAndGet(bytes);
+  }
+
+  boolean hasTooManyWaiting() {
+    return waitingBytes.get() > MOST_WAITING_BYTES;
+  }
+
+  /** Sends a copy compressed, if that is possible; {@link #compressed} follows its result. */
+  boolean compress(Outgoing copy, SendCallback result) {
+    CompressedCopies copies = listener.compressedCopies();
+    if (copies == null) {
+      return false;
+    }
+    compressing.incrementAndGet();
+    copies.send(copy, result);
+    return true;
+  }
+
+  void compressed() {
+    compressing.decrementAndGet();
   }
 
   /** Whether it has stored anything. */
@@ -185,9 +263,19 @@ final class ProducerInstance {
     listener.unreachable(topic);
   }
 
-  /** Whether messages wait for the first one of their lane. */
+  /** Whether there are messages that the client does not have yet. */
   boolean holdsSomeBack() {
-    return lanes().anyMatch(KafkaLane::holdsSomeBack);
+    return compressing.get() > 0 || lanes().anyMatch(KafkaLane::holdsSomeBack);
+  }
+
+  /** Whether the client has messages whose sends have ended. */
+  boolean isStalled() {
+    return lanes().anyMatch(KafkaLane::isStalled);
+  }
+
+  /** Whether a lane that is not stalled has sends in flight. */
+  boolean isBusy() {
+    return lanes().anyMatch(KafkaLane::isBusy);
   }
 
   private Stream<KafkaLane> lanes() {
@@ -198,17 +286,53 @@ final class ProducerInstance {
   void closeLanes() {
     lanes().forEach(KafkaLane::close);
     later.shutdown();
+    lookups.shutdown();
   }
 
-  /** As {@link KafkaLane#failOlder}, in all lanes. */
-  long failOlder(long moment, long now, String why) {
-    long oldest = -1;
+  /** As {@link KafkaLane#checkDeadlines}, in all lanes; returns the longest wait. */
+  long checkDeadlines(long now, long timeout, String noAnswer) {
+    Long ahead = null;
     for (KafkaLane[] ofTopic : lanes.values()) {
       for (KafkaLane lane : ofTopic) {
-        oldest = Math.max(oldest, lane.failOlder(moment, now, why));
+        Long answered = lane.noteAnswers(now);
+        if (answered != null && (ahead == null || answered - ahead < 0)) {
+          ahead = answered;
+        }
       }
     }
-    return oldest;
+    if (ahead != null) {
+      answeredAt = now;
+      brokersAway = false;
+    }
+    if (!isStalled()) {
+      unstalledAt = now;
+    }
+    long longest = -1;
+    for (KafkaLane[] ofTopic : lanes.values()) {
+      for (KafkaLane lane : ofTopic) {
+        longest = Math.max(longest, lane.checkDeadlines(now, ahead, timeout, noAnswer));
+      }
+    }
+    return longest;
+  }
+
+  /** How long no lane has had an answer, in nanoseconds. */
+  long unansweredFor(long now) {
+    return now - answeredAt;
+  }
+
+  /** How long some lane has been stalled, in nanoseconds. */
+  long stalledFor(long now) {
+    return now - unstalledAt;
+  }
+
+  /** A query has reached no broker. */
+  void brokersAway() {
+    brokersAway = true;
+  }
+
+  boolean areBrokersAway() {
+    return brokersAway;
   }
 
   /**
@@ -234,7 +358,7 @@ final class ProducerInstance {
     stop();
     String broke = "its Kafka producer broke (" + why + ")";
     abandon(broke);
-    while (!lanes().allMatch(KafkaLane::isEmpty) || reporting.get() > 0) {
+    while (!lanes().allMatch(KafkaLane::isDrained) || reporting.get() > 0) {
       LockSupport.parkNanos(CHECK_NANOS);
       abandon(broke);
     }
@@ -242,7 +366,6 @@ final class ProducerInstance {
 
   /** Ends all sends in flight. */
   void abandon(String why) {
-    long now = System.nanoTime();
-    failOlder(now, now, why + ". " + KafkaVerdicts.MAY_BE_STORED + ".");
+    lanes().forEach(lane -> lane.abandon(why));
   }
 }

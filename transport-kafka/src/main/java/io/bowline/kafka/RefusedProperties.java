@@ -67,7 +67,7 @@ final class RefusedProperties {
         rules,
         "delivery.timeout.ms",
         Set.of(),
-        "it follows the confirm timeout: set Bowline's confirm timeout instead");
+        "Bowline ends sends itself: set its confirm timeout instead");
     only(
         rules,
         "max.block.ms",

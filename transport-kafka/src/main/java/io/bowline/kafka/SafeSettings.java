@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.zip.Deflater;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
@@ -44,6 +45,12 @@ final class SafeSettings {
 
   /** The client's default. */
   private static final int MAX_REQUEST_SIZE = 1 << 20;
+
+  /** The largest copy before compression: below a broker's {@code socket.request.max.bytes}. */
+  static final int LARGEST_COPY_BYTES = 64 << 20;
+
+  /** Room for what a copy has besides the body of its original. */
+  static final int COPY_HEADROOM_BYTES = 64 << 10;
 
   private final TransportConfig config;
   private final Map<String, String> user;
@@ -103,8 +110,6 @@ final class SafeSettings {
   Map<String, Object> producer() {
     Map<String, Object> settings = common(ProducerConfig.configNames());
     Duration confirm = config.confirmTimeout();
-    // The rest of the confirm timeout is for waiting before the send, and for the client to notice
-    // the timeout.
     Duration block = least(MAX_BLOCK, confirm.dividedBy(10));
     Duration delivery = confirm.minus(block);
     // A linger delays callers that wait for each receipt, and pipelined sends fill batches without
@@ -120,15 +125,29 @@ final class SafeSettings {
     }
     settings.putIfAbsent("request.timeout.ms", millis(least(MAX_REQUEST, delivery.dividedBy(2))));
     if (span(settings, "request.timeout.ms").orElse(room).compareTo(room) > 0) {
-      // The client refuses a request timeout that exceeds the delivery timeout.
+      // Otherwise a dead connection would outlast the sends that wait for it.
       settings.put("request.timeout.ms", millis(room));
     }
     settings.put("acks", "all");
     settings.put("enable.idempotence", true);
     settings.put("max.block.ms", millis(block));
-    settings.put("delivery.timeout.ms", millis(delivery));
+    // KafkaSender has the deadlines: the client's would count the time behind earlier messages.
+    settings.put("delivery.timeout.ms", Integer.MAX_VALUE);
     settings.put("key.serializer", ByteArraySerializer.class);
     settings.put("value.serializer", ByteArraySerializer.class);
+    return settings;
+  }
+
+  /** Of a producer for large copies. The client compares its limits with the uncompressed size. */
+  Map<String, Object> compressing(String codec) {
+    Map<String, Object> settings = producer();
+    int largest = Math.max(LARGEST_COPY_BYTES, largestRequest());
+    settings.put("compression.type", codec);
+    settings.put("compression.gzip.level", Deflater.BEST_COMPRESSION);
+    settings.put("max.request.size", largest);
+    settings.put("buffer.memory", largest);
+    settings.put("linger.ms", 0);
+    settings.computeIfPresent("client.id", (name, id) -> id + "-" + codec);
     return settings;
   }
 

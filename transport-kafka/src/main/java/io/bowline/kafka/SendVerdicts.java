@@ -143,7 +143,7 @@ final class SendVerdicts {
           unknown(
               FIRST_ANSWER,
               TimeoutException.class,
-              "`delivery.timeout.ms` passed, in the buffer or on the way: the client does not say"),
+              "a request had no answer, and `retries` allows no further one"),
           unknown(
               FIRST_ANSWER,
               NotEnoughReplicasException.class,

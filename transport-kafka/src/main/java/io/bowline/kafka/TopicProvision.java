@@ -41,10 +41,14 @@ import org.slf4j.LoggerFactory;
  */
 final class TopicProvision {
   private static final Logger LOG = LoggerFactory.getLogger(TopicProvision.class);
+  private static final String LARGEST = "max.message.bytes";
 
   private final Admin admin;
   private final Duration patience;
   private final Function<String, Fact<KafkaSettings>> settings;
+
+  /** For a dead-letter topic, the topic whose messages it takes. */
+  private final Map<String, String> origins;
 
   /**
    * Uses this client.
@@ -53,9 +57,25 @@ final class TopicProvision {
    * @param settings of new topics
    */
   TopicProvision(Admin admin, Duration patience, Function<String, Fact<KafkaSettings>> settings) {
+    this(admin, patience, settings, Map.of());
+  }
+
+  private TopicProvision(
+      Admin admin,
+      Duration patience,
+      Function<String, Fact<KafkaSettings>> settings,
+      Map<String, String> origins) {
+    this.origins = origins;
     this.admin = admin;
     this.patience = patience;
     this.settings = settings;
+  }
+
+  /** The same, for a topic and its dead-letter topic. */
+  TopicProvision withDeadLettersOf(TopicSpec spec) {
+    Map<String, String> origin =
+        spec.deadLetters().map(dead -> Map.of(dead, spec.topic())).orElse(Map.of());
+    return new TopicProvision(admin, patience, settings, origin);
   }
 
   /** A topic with the replicas and the settings that this cluster accepts. */
@@ -88,6 +108,17 @@ final class TopicProvision {
       return choices;
     }
 
+    Safe withLimit(long bytes) {
+      Map<String, String> more = new TreeMap<>(settings);
+      more.put(LARGEST, Long.toString(bytes));
+      return new Safe(spec, replicas, more);
+    }
+
+    /** Whether it has all of these settings. */
+    boolean covers(Safe wanted) {
+      return settings.entrySet().containsAll(wanted.settings.entrySet());
+    }
+
     NewTopic topic() {
       return new NewTopic(spec.topic(), spec.lanes(), (short) replicas).configs(settings);
     }
@@ -114,7 +145,7 @@ final class TopicProvision {
     if (made.isPresent() || found.isEmpty()) {
       Safe safe = made.orElseGet(() -> Safe.of(spec, replicas(spec)));
       parts.add(Part.absent(mode, "topic " + spec.topic(), safe.toString()));
-      if (made.isPresent() && !safe.equals(Safe.of(spec, safe.replicas))) {
+      if (made.isPresent() && !safe.covers(Safe.of(spec, safe.replicas))) {
         parts.addAll(comparedSettings(spec.topic(), safe.replicas));
       }
     } else {
@@ -216,7 +247,9 @@ final class TopicProvision {
     String topic = wanted.spec.topic();
     String tried = tried("Creating a topic with " + wanted.spec.lanes() + " lanes", wanted.spec);
     Optional<TransportException> refusal = Optional.empty();
-    for (Safe each : wanted.choices()) {
+    List<Safe> choices = new ArrayList<>(wanted.choices());
+    limitForCopies(topic).ifPresent(bytes -> choices.add(0, wanted.withLimit(bytes)));
+    for (Safe each : choices) {
       try {
         KafkaAnswers.await(admin.createTopics(List.of(each.topic())).all(), patience, tried);
         LOG.info("Created topic {}: {}", topic, each);
@@ -237,6 +270,14 @@ final class TopicProvision {
       }
     }
     throw refusal.orElseThrow();
+  }
+
+  /** Empty unless it is the dead-letter topic of a topic whose limit can be read. */
+  private Optional<Long> limitForCopies(String topic) {
+    return Optional.ofNullable(origins.get(topic))
+        .flatMap(origin -> settings.apply(origin).value())
+        .flatMap(ofOrigin -> ofOrigin.number(LARGEST))
+        .map(bytes -> Math.min(Integer.MAX_VALUE, bytes + SafeSettings.COPY_HEADROOM_BYTES));
   }
 
   private static String reason(TransportException refusal) {

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafkaCluster;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
@@ -19,12 +21,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
@@ -131,6 +135,33 @@ final class KafkaClusterIT {
     System.out.printf("[bowline] Without enough replicas a send took %d ms%n", load.slowest.get());
     Set<Verdict> verdicts = Set.copyOf(load.failed.values());
     assertTrue(!verdicts.contains(Verdict.REFUSED), "refused: " + verdicts);
+  }
+
+  /** Its messages exceed the client's buffer. */
+  @Test
+  @Tag("long")
+  void anOfflinePartitionCostsOthersNothing() {
+    String single = PlainKafka.name();
+    Map<Integer, List<Integer>> nodes = Map.of(0, List.of(3), 1, List.of(1));
+    PlainKafka.get(kafka.admin.createTopics(List.of(new NewTopic(single, nodes))).all());
+    transport.admin().ensure(TopicSpec.of(single).lanes(2));
+    assertEquals(2, transport.lanes(single));
+    String large = "x".repeat(100_000);
+    transport.send(PlainKafka.message(single, 0, "k", large)).join();
+    cluster.kill(3);
+    byte[] body = large.getBytes(UTF_8);
+    List<CompletableFuture<Receipt>> held =
+        IntStream.range(0, 400)
+            .mapToObj(i -> transport.send(new Outgoing("m" + i, single, 0, "k", Map.of(), body)))
+            .toList();
+    int healthy = 0;
+    while (!held.stream().allMatch(CompletableFuture::isDone)) {
+      transport.send(PlainKafka.message(single, 1, "k", "healthy")).join();
+      healthy++;
+    }
+    assertEquals(healthy, kafka.end(single, 1));
+    transport.close(); // its client would store what it holds during the next test
+    transport = open();
   }
 
   /** The commit of "old" has a leader epoch that the new topic does not reach. */

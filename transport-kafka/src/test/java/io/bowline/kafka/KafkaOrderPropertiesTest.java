@@ -58,7 +58,9 @@ final class KafkaOrderPropertiesTest {
     Random random = new Random(seed);
     Map<String, List<Integer>> sent = new TreeMap<>();
     try (Transport transport =
-            new Sending(new KafkaSender(this::open, config, LoginWatch.NONE, topic -> {}));
+            new Sending(
+                new KafkaSender(
+                    this::open, config, LoginWatch.NONE, topic -> {}, null, System::nanoTime));
         ReliableProducer producer =
             new ProducerBuilder(new Connected(transport, config, opened -> {}), "shop")
                 .retry(Retry.forever().backoff(Duration.ofNanos(1), Duration.ofMillis(1)))

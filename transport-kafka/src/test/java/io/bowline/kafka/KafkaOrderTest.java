@@ -205,7 +205,7 @@ final class KafkaOrderTest {
     first.answer = null;
     var unused = scene.send("c");
     // The thread of the deadlines forgets ended sends at any time.
-    unused = given.whenComplete((r, failure) -> scene.sender.checkDeadlines(System.nanoTime()));
+    unused = given.whenComplete((r, failure) -> scene.sender.checkDeadlines());
     first.errorNext(new TimeoutException("Expiring 1 record(s)"));
     assertTrue(first.closed(), "it would store c without a");
   }

@@ -30,6 +30,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +39,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
@@ -265,6 +267,43 @@ final class KafkaSecurityIT {
   }
 
   @Test
+  void aRightThatIsTakenAwayRefusesOnlyItsTopicUntilItIsBack() {
+    String own = "revoked-" + PlainKafka.name();
+    try (Transport maker = Transports.open(Patience.config(kafka.server.address()))) {
+      maker.admin().ensure(TopicSpec.of(own).lanes(1));
+    }
+    kafka.grant("rachel", own, AclOperation.WRITE);
+    try (Transport transport = with("rachel", AclOperation.WRITE)) {
+      BooleanSupplier stores =
+          () ->
+              transport
+                  .send(PlainKafka.message(own, 0, "k", "b"))
+                  .handle((receipt, failure) -> receipt != null)
+                  .join();
+      PlainKafka.await(stores);
+      PlainKafka.await(() -> isStored(transport));
+      long before = kafka.plain.end(topic, 0);
+      kafka.revokeAll(own);
+      List<CompletableFuture<Receipt>> others = new ArrayList<>();
+      List<CompletableFuture<Receipt>> refused = new ArrayList<>();
+      PlainKafka.await(() -> !stores.getAsBoolean());
+      for (int i = 0; i < 500; i++) {
+        refused.add(transport.send(PlainKafka.message(own, 0, "k", "b")));
+        others.add(transport.send(PlainKafka.message(topic, 0, "k", "b")));
+      }
+      others.forEach(CompletableFuture::join);
+      assertEquals(before + others.size(), kafka.plain.end(topic, 0));
+      for (CompletableFuture<Receipt> send : refused) {
+        TransportException failure = failure(send);
+        assertFalse(
+            failure.isOfMessage() || failure.verdict() == Verdict.UNKNOWN, failure::toString);
+      }
+      kafka.grant("rachel", own, AclOperation.WRITE);
+      PlainKafka.await(stores);
+    }
+  }
+
+  @Test
   void aServiceThatMayOnlyReadOpensNoProducer() {
     String reader = "reader";
     String group = TOPICS + "readers";
@@ -417,6 +456,7 @@ final class KafkaSecurityIT {
           () -> {
             TransportException failure =
                 failure(transport.send(PlainKafka.message(topic, 0, "k", "b")));
+            assertFalse(failure.isOfMessage(), failure::toString);
             return failure.verdict() == Verdict.REFUSED;
           });
       long millis = (System.nanoTime() - start) / 1_000_000;

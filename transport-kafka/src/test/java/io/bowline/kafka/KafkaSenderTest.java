@@ -91,6 +91,16 @@ final class KafkaSenderTest {
   }
 
   @Test
+  void aRetryForAnotherTopicProvesNothingAgainstARefusal() {
+    scene.producer().retriesOf("orders", 0);
+    scene.producer().retriesOf("reports", 1);
+    CompletableFuture<Receipt> send = scene.send("a");
+    scene.producer().retries = 1;
+    scene.producer().errorNext(new RecordTooLargeException("2 MB"));
+    assertTrue(failure(send).isOfMessage());
+  }
+
+  @Test
   void aRetryLongBeforeTheSendProvesNothingAgainstIt() {
     scene.producer().retries = 1;
     await(

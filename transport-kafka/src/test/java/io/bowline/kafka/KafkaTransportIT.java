@@ -220,19 +220,22 @@ final class KafkaTransportIT {
         .allMatch(CompletableFuture::join);
   }
 
+  /** The topic has stored a message without key, so the next one is not sent alone. */
   @Test
   void aBadRecordIsRefusedAndItsNeighboursMayBeSentAgain() {
     try (Transport transport = Transports.open(config.properties(Map.of("linger.ms", "200")))) {
-      createCompacted();
-      transport.admin().ensure(TopicSpec.of(topic).lanes(1)); // waits until the broker knows it
-      assertEquals(1, transport.lanes(topic)); // as a producer asks before its first send
+      transport.admin().ensure(TopicSpec.of(topic).lanes(1));
       CompletableFuture<Receipt> before;
       CompletableFuture<Receipt> bad;
       CompletableFuture<Receipt> after;
       long end;
       do { // until they go in one batch: a slow machine may send the first or the last alone
-        // The first message of a lane goes alone, and not in one batch with the others.
-        transport.send(PlainKafka.message(topic, 0, "a", "first")).join();
+        kafka.set(topic, "cleanup.policy", "delete");
+        Patience.until(
+            "a message without key is stored",
+            () -> isStored(transport.send(PlainKafka.message(topic, 0, null, "first"))));
+        kafka.set(topic, "cleanup.policy", "compact");
+        transport.send(PlainKafka.message(topic, 0, "a", "second")).join();
         end = kafka.end(topic, 0);
         before = transport.send(PlainKafka.message(topic, 0, "a", "before"));
         bad = transport.send(PlainKafka.message(topic, 0, null, "bad"));
@@ -248,7 +251,6 @@ final class KafkaTransportIT {
     }
   }
 
-  /** The neighbours of a bad message are sent again, and those behind them must wait for that. */
   @Test
   void aBadRecordChangesNoOrder() {
     createCompacted();

@@ -169,8 +169,8 @@ final class SafeSettingsTest {
     long delivery = ((Number) producer.getOrDefault("delivery.timeout.ms", 0)).longValue();
     long request = ((Number) producer.getOrDefault("request.timeout.ms", 0)).longValue();
     assertTrue(block <= 1_000, "a send blocks " + block);
-    assertTrue(block + delivery <= confirm.toMillis(), block + " + " + delivery);
-    assertTrue(request <= delivery, request + " > " + delivery);
+    assertTrue(block + request <= confirm.toMillis(), block + " + " + request);
+    assertEquals(Integer.MAX_VALUE, delivery, "the client gives up nothing by itself");
   }
 
   @Test

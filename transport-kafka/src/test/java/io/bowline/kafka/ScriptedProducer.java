@@ -3,9 +3,12 @@ package io.bowline.kafka;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
 import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -14,6 +17,7 @@ import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +30,12 @@ final class ScriptedProducer extends MockProducer<byte[], byte[]> {
 
   volatile double roomInBuffer = 1000;
 
+  /** What a lookup of partitions throws. */
+  volatile @Nullable RuntimeException lookupFailure;
+
+  /** The callback of each message, by the first byte of its body, to answer out of turn. */
+  private final Map<Character, Callback> callbacks = new ConcurrentHashMap<>();
+
   ScriptedProducer() {
     super(false, null, new ByteArraySerializer(), new ByteArraySerializer());
     metric("record-retry-total", () -> retries);
@@ -33,8 +43,11 @@ final class ScriptedProducer extends MockProducer<byte[], byte[]> {
     metric("buffer-total-bytes", () -> 1000);
   }
 
-  private void metric(String name, java.util.function.DoubleSupplier value) {
-    MetricName full = new MetricName(name, "producer-metrics", "", Map.of());
+  private void metric(String name, DoubleSupplier value) {
+    metric(new MetricName(name, "producer-metrics", "", Map.of()), value);
+  }
+
+  private void metric(MetricName full, DoubleSupplier value) {
     setMockMetrics(
         full,
         new Metric() {
@@ -53,7 +66,23 @@ final class ScriptedProducer extends MockProducer<byte[], byte[]> {
   /** One for each topic: without any, the sender would wait for them. */
   @Override
   public List<PartitionInfo> partitionsFor(String topic) {
+    RuntimeException failure = lookupFailure;
+    if (failure != null) {
+      throw failure;
+    }
     return List.of(new PartitionInfo(topic, 0, null, new Node[0], new Node[0]));
+  }
+
+  /** Confirms one message, whatever was sent before it. */
+  void confirm(char letter) {
+    RecordMetadata stored = new RecordMetadata(new TopicPartition("orders", 0), 7, 0, 0, 0, 0);
+    Objects.requireNonNull(callbacks.get(letter)).onCompletion(stored, null);
+  }
+
+  /** Counts retries of one topic. */
+  void retriesOf(String topic, double count) {
+    Map<String, String> tags = Map.of("topic", topic);
+    metric(new MetricName("record-retry-total", "producer-topic-metrics", "", tags), () -> count);
   }
 
   /** What was handed over so far, in this order. */
@@ -67,6 +96,9 @@ final class ScriptedProducer extends MockProducer<byte[], byte[]> {
   public synchronized Future<RecordMetadata> send(
       ProducerRecord<byte[], byte[]> record, @Nullable Callback callback) {
     Consumer<Callback> scripted = answer;
+    if (callback != null) {
+      callbacks.put((char) record.value()[0], callback);
+    }
     if (scripted == null || callback == null) {
       return super.send(record, callback);
     }

@@ -16,7 +16,9 @@ import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
 import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
@@ -95,6 +97,13 @@ final class SecuredKafka implements AutoCloseable {
   /** Grants a user something on all topics whose names begin so. */
   void grant(String user, String topics, AclOperation... operations) {
     grant(user, new ResourcePattern(ResourceType.TOPIC, topics, PatternType.PREFIXED), operations);
+  }
+
+  /** Takes away what {@link #grant} gave for these topics. */
+  void revokeAll(String topics) {
+    ResourcePattern pattern = new ResourcePattern(ResourceType.TOPIC, topics, PatternType.PREFIXED);
+    AclBindingFilter all = new AclBindingFilter(pattern.toFilter(), AccessControlEntryFilter.ANY);
+    PlainKafka.get(plain.admin.deleteAcls(List.of(all)).all());
   }
 
   void grantGroup(String user, String group, AclOperation... operations) {

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.producer.Producer;
 
@@ -29,6 +30,7 @@ final class SenderScene implements BrokerEvents, AutoCloseable {
   final List<String> reported = new CopyOnWriteArrayList<>();
   final KafkaSender sender;
   private final Duration confirmTimeout;
+  private final AtomicLong skipped = new AtomicLong();
 
   SenderScene(Duration confirmTimeout, LoginWatch watch) {
     this.confirmTimeout = confirmTimeout;
@@ -36,7 +38,14 @@ final class SenderScene implements BrokerEvents, AutoCloseable {
         TransportConfig.of(BrokerAddress.parse("kafka://localhost"))
             .confirmTimeout(confirmTimeout)
             .events(this);
-    sender = new KafkaSender(this::open, config, watch, unreachable::add);
+    sender =
+        new KafkaSender(
+            this::open,
+            config,
+            watch,
+            unreachable::add,
+            null,
+            () -> System.nanoTime() + skipped.get());
     sender.warm("orders"); // opens the first producer
   }
 
@@ -60,7 +69,13 @@ final class SenderScene implements BrokerEvents, AutoCloseable {
   }
 
   CompletableFuture<Receipt> send(String letter, int lane) {
-    byte[] body = {(byte) letter.charAt(0)};
+    return send(letter, lane, 1);
+  }
+
+  /** Sends a message whose id is this letter, and whose body of this size begins with it. */
+  CompletableFuture<Receipt> send(String letter, int lane, int bytes) {
+    byte[] body = new byte[bytes];
+    body[0] = (byte) letter.charAt(0);
     return sender.send(new Outgoing(letter, "orders", lane, "key", Map.of(), body));
   }
 
@@ -73,7 +88,14 @@ final class SenderScene implements BrokerEvents, AutoCloseable {
 
   /** Ends all sends as if their confirm timeout were over. */
   void passDeadlines() {
-    sender.checkDeadlines(System.nanoTime() + confirmTimeout.toNanos());
+    pass(confirmTimeout);
+  }
+
+  /** Lets time pass without an answer. */
+  void pass(Duration time) {
+    sender.checkDeadlines();
+    skipped.addAndGet(time.toNanos());
+    sender.checkDeadlines();
   }
 
   static TransportException failure(CompletableFuture<Receipt> send) {
