@@ -107,7 +107,7 @@ final class FetchedRecords {
   }
 
   /**
-   * If the records exceed their bound, cuts the largest lanes back to their share.
+   * If the records exceed their bound, cuts the largest lanes back to an equal part of it.
    *
    * @param spared lanes that cannot be fetched again
    * @return the lanes whose position has moved back
@@ -122,10 +122,11 @@ final class FetchedRecords {
     }
     List<FetchedLane> largestFirst = new ArrayList<>(turns);
     largestFirst.sort(Comparator.comparingLong(FetchedLane::bytes).reversed());
+    long part = bounds.mostBytes() / turns.size();
     List<Integer> trimmed = new ArrayList<>();
     for (FetchedLane fetched : largestFirst) {
       long before = fetched.bytes();
-      if (excess > 0 && !spared.contains(fetched.lane()) && fetched.trim(share())) {
+      if (excess > 0 && !spared.contains(fetched.lane()) && fetched.trim(part)) {
         excess -= before - fetched.bytes();
         trimmed.add(fetched.lane());
       }

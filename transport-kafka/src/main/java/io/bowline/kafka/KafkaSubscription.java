@@ -25,6 +25,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InterruptException;
@@ -74,6 +75,8 @@ final class KafkaSubscription implements Subscription {
   private final Rebalances rebalances;
   private PausedLanes paused;
   private final Compaction compaction;
+  private final FailedPolls failedPolls;
+  private final ReadFailures readFailures;
   private final OncePerMinute warnings = new OncePerMinute();
   private @Nullable TransportException failure;
   private boolean closed;
@@ -93,6 +96,7 @@ final class KafkaSubscription implements Subscription {
       Duration patience,
       TopicWatch watch,
       Function<Set<Integer>, Map<Integer, LaneLookup>> lookups,
+      SilentLanes silent,
       Compaction compaction) {
     this.clients = clients;
     this.compaction = compaction;
@@ -106,6 +110,8 @@ final class KafkaSubscription implements Subscription {
     this.readAhead = readAhead;
     fetched = new FetchedRecords(lanes, readAhead);
     positions = new StartPositions(lookups, watch, who);
+    failedPolls = new FailedPolls(spec.topic());
+    readFailures = new ReadFailures(watch, positions, failedPolls, silent, who);
     rebalances = new Rebalances(this, listener, who);
     use(clients.get());
   }
@@ -132,6 +138,7 @@ final class KafkaSubscription implements Subscription {
 
   private void join() {
     consumer.subscribe(List.of(spec.topic()), rebalances);
+    readFailures.joining(System.nanoTime());
     compaction.begin(System.nanoTime());
   }
 
@@ -158,7 +165,7 @@ final class KafkaSubscription implements Subscription {
       gather(max, room, now, found);
     }
     while (found.isEmpty() && !Thread.currentThread().isInterrupted()) {
-      settleWithBroker(commits::commit);
+      orEnd(commits::commit);
       gather(max, room, end, found);
       if (end - System.nanoTime() <= 0) {
         break;
@@ -166,7 +173,7 @@ final class KafkaSubscription implements Subscription {
     }
     // For messages that were accepted before or during a rebalance.
     if (!Thread.currentThread().isInterrupted() && (found.isEmpty() || commits.areDue(now))) {
-      settleWithBroker(commits::commit);
+      orEnd(commits::commit);
     }
     return found;
   }
@@ -194,6 +201,20 @@ final class KafkaSubscription implements Subscription {
   private boolean holdsTooMany(int lane) {
     return released.size() >= spec.maxUnsettled()
         && released.size(lane) >= Math.max(1, spec.maxUnsettled() / pausableLanes());
+  }
+
+  @Override
+  public Optional<String> readFailure() {
+    if (closed) {
+      return Optional.empty();
+    }
+    Map<Integer, Long> read = new HashMap<>();
+    for (int lane : held()) {
+      if (isRead(lane) && !positions.waits(lane)) {
+        read.put(lane, fetched.position(lane).offset());
+      }
+    }
+    return readFailures.describe(read, System.nanoTime());
   }
 
   @Override
@@ -255,6 +276,9 @@ final class KafkaSubscription implements Subscription {
       IntUnaryOperator left = lane -> forFetched.applyAsInt(lane) - again.getOrDefault(lane, 0);
       fetched.handOut(max - found.size(), left, found);
     }
+    if (rest == 0) {
+      orEnd(this::trim);
+    }
   }
 
   /** Returns how many of each lane were handed out. */
@@ -268,9 +292,9 @@ final class KafkaSubscription implements Subscription {
     return counts;
   }
 
-  private void settleWithBroker(Runnable commit) {
+  private void orEnd(Runnable call) {
     try {
-      commit.run();
+      call.run();
     } catch (RuntimeException e) {
       throw ended(e);
     }
@@ -282,9 +306,12 @@ final class KafkaSubscription implements Subscription {
   private void fetch(boolean wanted, long waitNanos) {
     try {
       followTopic();
-      positions.decide(System.nanoTime(), fetched::has).forEach(this::continueAt);
+      long now = System.nanoTime();
+      positions.decide(now, fetched::has).forEach(this::continueAt);
       long longest = positions.anyWaits() ? WAITING_POLL_NANOS : LONGEST_POLL_NANOS;
-      paused.update(positions::waits, lane -> !wanted || fetched.isFull(lane));
+      paused.update(
+          positions::waits,
+          lane -> fetched.isFull(lane) || !wanted || failedPolls.rests(lane, now));
       store(consumer.poll(Duration.ofNanos(Math.min(longest, waitNanos))));
     } catch (InterruptException e) {
       // The exception has set the interrupt flag, which ends the caller's loop.
@@ -292,6 +319,11 @@ final class KafkaSubscription implements Subscription {
     } catch (OffsetOutOfRangeException e) {
       e.offsetOutOfRangePartitions().forEach(this::rejected);
     } catch (RuntimeException e) {
+      trouble(e, waitNanos);
+    } catch (Error e) {
+      if (!FailedPolls.isOfCodec(e)) {
+        throw e;
+      }
       trouble(e, waitNanos);
     }
   }
@@ -304,6 +336,7 @@ final class KafkaSubscription implements Subscription {
       int lane = partition.partition();
       if (isRead(lane)) {
         pace.returned(lane, fetched.add(lane, records.records(partition)));
+        readFailures.advanced(lane, now);
       }
     }
     ReadPositions.after(records, consumer)
@@ -313,10 +346,14 @@ final class KafkaSubscription implements Subscription {
               if (isRead(lane)) {
                 if (next.offset() > fetched.position(lane).offset()) {
                   fetched.continuesAt(lane, next);
+                  readFailures.advanced(lane, now);
                 }
                 compaction.fetched(lane, records.records(partition).size(), next.offset(), now);
               }
             });
+  }
+
+  private void trim() {
     for (int lane : fetched.trim(positions.waiting())) {
       paused.rewind(lane);
       compaction.startsAt(lane, fetched.position(lane).offset());
@@ -333,6 +370,7 @@ final class KafkaSubscription implements Subscription {
     // A rebalance may have revoked the lane.
     if (lanes.holds(lane) && !(position == PausedLanes.NOWHERE && paused.evicted(lane))) {
       positions.rejected(lane, position, System.nanoTime());
+      failedPolls.drop(Set.of(lane));
       paused.park(Set.of(lane));
     }
   }
@@ -367,20 +405,50 @@ final class KafkaSubscription implements Subscription {
     rebalances.startOver(lane);
   }
 
-  private void trouble(RuntimeException seen, long waitNanos) {
-    if (KafkaVerdicts.endsSubscription(seen)) {
+  private void trouble(Throwable seen, long waitNanos) {
+    int lane = failedPolls.laneOf(seen, this::isRead).orElse(-1);
+    boolean ofLane = lanes.holds(lane) && !positions.waits(lane);
+    if (!ofLane && KafkaVerdicts.endsSubscription(seen)) {
       throw ended(seen);
     }
-    if (!(seen instanceof RetriableException) && warnings.allows(seen.getClass().getName())) {
-      LOG.warn(
-          "Reading {} failed; each poll retries. If this lasts, check the broker: {}",
-          who,
-          seen.toString());
+    long now = System.nanoTime();
+    if (ofLane) {
+      String why = failedPolls.failed(lane, fetched.position(lane).offset(), seen, now);
+      if (warnings.allows("lane " + lane)) {
+        LOG.warn("Cannot read {}, lane {}: {}. Other lanes continue", who, lane, why);
+      }
+    } else {
+      String why = failedPolls.failed(seen, now);
+      if (!(seen instanceof RetriableException) && warnings.allows(seen.getClass().getName())) {
+        LOG.warn("Cannot read {}, {}. Each poll retries", who, why, seen);
+      }
     }
-    LockSupport.parkNanos(Math.min(AFTER_TROUBLE_NANOS, waitNanos));
+    orEnd(() -> reposition(seen, ofLane ? lane : -1, now));
+    if (!ofLane) {
+      LockSupport.parkNanos(Math.min(AFTER_TROUBLE_NANOS, waitNanos));
+    }
   }
 
-  private TransportException ended(RuntimeException seen) {
+  /**
+   * Makes the client drop the batch that it cannot read. With an exception that is not its own, it
+   * has also dropped the records that it had collected of other lanes, and moved past them.
+   *
+   * @param failed the lane of the failure; negative if it is not known
+   */
+  private void reposition(Throwable seen, int failed, long now) {
+    List<Integer> placed = held().stream().filter(lane -> !positions.waits(lane)).toList();
+    if (failed >= 0) {
+      paused.evict(failed);
+    } else if (FailedPolls.isOfBatch(seen)) {
+      failedPolls.search(placed, now);
+      placed.forEach(paused::evict);
+    }
+    if (!(seen instanceof KafkaException)) {
+      placed.stream().filter(this::isRead).forEach(paused::rewind);
+    }
+  }
+
+  private TransportException ended(Throwable seen) {
     TransportException end = KafkaVerdicts.exception(Moment.POLLED, "Reading " + who, seen);
     failure = end;
     return end;
@@ -411,6 +479,7 @@ final class KafkaSubscription implements Subscription {
 
   /** These lanes were assigned. They are read once their positions are known. */
   void take(Set<Integer> fresh) {
+    readFailures.joined();
     lanes.assign(fresh);
     long now = System.nanoTime();
     fresh.forEach(lane -> positions.assigned(lane, now));
@@ -440,12 +509,19 @@ final class KafkaSubscription implements Subscription {
     return patience;
   }
 
+  /** The group has taken these lanes away, and this member has to join again. */
+  void lose(Set<Integer> gone) {
+    drop(gone);
+    readFailures.joining(System.nanoTime());
+  }
+
   /** These lanes were revoked: drops everything that was fetched or is held of them. */
   void drop(Set<Integer> gone) {
     lanes.drop(gone);
     fetched.drop(gone);
     released.drop(gone);
     pace.drop(gone);
+    failedPolls.drop(gone);
     paused.gone(gone);
     positions.drop(gone);
   }

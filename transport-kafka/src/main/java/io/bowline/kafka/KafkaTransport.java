@@ -233,6 +233,7 @@ final class KafkaTransport implements Transport {
             config.connectTimeout(),
             watch(topic, requests),
             requests::lanes,
+            new SilentLanes(requests::ends),
             new Compaction(requests::cleanupPolicy, requests::hasTransactions, spec.topic()));
     try {
       subscription.start();

@@ -19,10 +19,14 @@ import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.ProducerState;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
@@ -52,10 +56,66 @@ final class ReadingRequests {
   }
 
   private CompletableFuture<TopicWatch.Seen> topic(int millis) {
+    return described(millis)
+        .thenApply(found -> new TopicWatch.Seen(found.topicId(), found.partitions().size()));
+  }
+
+  private CompletableFuture<TopicDescription> described(int millis) {
     DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs(millis);
     return plain(admin.describeTopics(List.of(topic), options).allTopicNames())
-        .thenApply(found -> Objects.requireNonNull(found.get(topic)))
-        .thenApply(found -> new TopicWatch.Seen(found.topicId(), found.partitions().size()));
+        .thenApply(found -> Objects.requireNonNull(found.get(topic)));
+  }
+
+  /** The ends of lanes without their open transactions, for {@link SilentLanes}. */
+  Map<Integer, CompletableFuture<Long>> ends(Set<Integer> lanes) {
+    CompletableFuture<Map<Integer, CompletableFuture<Long>>> asked =
+        described(MILLIS).thenApply(found -> ends(lanes, found));
+    Map<Integer, CompletableFuture<Long>> ends = new HashMap<>();
+    for (int lane : lanes) {
+      ends.put(lane, asked.thenCompose(all -> Objects.requireNonNull(all.get(lane))));
+    }
+    return ends;
+  }
+
+  /** A lane without a leader is left out of the request, which would wait for one. */
+  private Map<Integer, CompletableFuture<Long>> ends(Set<Integer> lanes, TopicDescription found) {
+    Map<Integer, Node> leaders = new HashMap<>();
+    Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
+    for (TopicPartitionInfo info : found.partitions()) {
+      if (lanes.contains(info.partition()) && info.leader() != null && !info.leader().isEmpty()) {
+        leaders.put(info.partition(), info.leader());
+        wanted.put(partition(info.partition()), OffsetSpec.latest());
+      }
+    }
+    ListOffsetsResult result =
+        admin.listOffsets(
+            wanted, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED).timeoutMs(MILLIS));
+    Map<Integer, CompletableFuture<Long>> ends = new HashMap<>();
+    for (int lane : lanes) {
+      Node leader = leaders.get(lane);
+      ends.put(
+          lane,
+          leader == null
+              ? CompletableFuture.failedFuture(
+                  new KafkaException(
+                      "there is no leader. Start a broker that has an in-sync replica"))
+              : plain(result.partitionResult(partition(lane)))
+                  .thenApply(end -> end.offset())
+                  .exceptionallyCompose(failure -> unanswered(leader, failure)));
+    }
+    return ends;
+  }
+
+  private static CompletableFuture<Long> unanswered(Node leader, Throwable failure) {
+    return CompletableFuture.failedFuture(
+        new KafkaException(
+            ("requests to the leader, broker %d at %s:%d, fail with %s. Check that broker, and that"
+                    + " this address can be reached from here")
+                .formatted(
+                    leader.id(),
+                    leader.host(),
+                    leader.port(),
+                    KafkaAnswers.cause(failure).getClass().getSimpleName())));
   }
 
   /**

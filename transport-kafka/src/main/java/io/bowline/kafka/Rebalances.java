@@ -46,8 +46,8 @@ final class Rebalances implements ConsumerRebalanceListener {
   @Override
   public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
     Set<Integer> lanes = lanes(partitions);
+    subscription.take(lanes);
     if (!lanes.isEmpty()) {
-      subscription.take(lanes);
       report(() -> listener.assigned(lanes));
     }
   }
@@ -71,7 +71,7 @@ final class Rebalances implements ConsumerRebalanceListener {
               + " session.timeout.ms), or the broker forgot it. Their messages will be redelivered",
           who,
           lanes);
-      subscription.drop(lanes);
+      subscription.lose(lanes);
       report(() -> listener.lost(lanes));
     }
   }

@@ -57,6 +57,9 @@ final class StartPositions {
     /** The look-ups in a row by which the commit belongs to another log. */
     int contradictions;
 
+    /** Why the look-ups fail, and what to do. */
+    @Nullable String failure;
+
     Waiting(OptionalLong rejected, long now) {
       this.rejected = rejected;
       since = now;
@@ -126,6 +129,18 @@ final class StartPositions {
     return waiting.keySet();
   }
 
+  /** Why lanes have no position, if their look-ups fail. */
+  Map<Integer, String> failures() {
+    Map<Integer, String> reasons = new HashMap<>();
+    waiting.forEach(
+        (lane, state) -> {
+          if (state.failure != null) {
+            reasons.put(lane, state.failure);
+          }
+        });
+    return reasons;
+  }
+
   /** Whether any lane has no position. */
   boolean anyWaits() {
     return !waiting.isEmpty();
@@ -147,9 +162,13 @@ final class StartPositions {
     waiting.forEach(
         (lane, state) -> {
           try {
-            decide(lane, state, now)
-                .filter(start -> start.kind() != Kind.AHEAD || !hasRecords.test(lane))
-                .ifPresent(starts::add);
+            Start start = decide(lane, state, now).orElse(null);
+            if (start != null) {
+              state.failure = null;
+              if (start.kind() != Kind.AHEAD || !hasRecords.test(lane)) {
+                starts.add(start);
+              }
+            }
           } catch (CompletionException e) {
             failed(lane, state, e, now);
           }
@@ -236,6 +255,9 @@ final class StartPositions {
   private void failed(int lane, Waiting state, CompletionException failure, long now) {
     rethrowIfFinal(failure);
     state.askAgain(now);
+    state.failure =
+        "the look-up of the position fails: %s. Check the lane's leader and the group's coordinator"
+            .formatted(KafkaAnswers.cause(failure).toString().replaceFirst("\\.$", ""));
     if (now - state.since >= QUIET_NANOS && warnings.allows("lookup")) {
       LOG.warn(
           "{} lane {} is not read, because the look-up of its position fails; it is retried. If"

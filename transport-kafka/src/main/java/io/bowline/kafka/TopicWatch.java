@@ -2,12 +2,14 @@
 package io.bowline.kafka;
 
 import io.bowline.transport.ConsumingConnection;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +59,7 @@ final class TopicWatch {
   private int inARow;
   private volatile boolean inDoubt;
   private volatile boolean lost;
+  private volatile @Nullable String failure;
   private volatile boolean closed;
 
   /**
@@ -107,11 +110,26 @@ final class TopicWatch {
     lost =
         failure != null
             && !(KafkaAnswers.cause(failure) instanceof UnknownTopicOrPartitionException);
+    this.failure = failure == null ? null : explained(KafkaAnswers.cause(failure));
     if (lost) {
       connection.unanswered(this, "no broker of the cluster answers");
     } else {
       connection.answered(this);
     }
+  }
+
+  private static String explained(Throwable seen) {
+    if (seen instanceof UnknownTopicOrPartitionException) {
+      return "the topic does not exist. Create it again, or stop this consumer";
+    }
+    return seen instanceof TimeoutException
+        ? "no broker of the cluster answers. Check the network, and that the brokers run"
+        : "the look-up of the topic fails: " + seen + ". Check the login and the permissions";
+  }
+
+  /** Why the last request failed, and what to do; empty if it did not. */
+  Optional<String> failure() {
+    return Optional.ofNullable(failure);
   }
 
   private void count(Seen seen) {

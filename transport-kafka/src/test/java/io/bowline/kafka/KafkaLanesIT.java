@@ -2,7 +2,6 @@
 package io.bowline.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.JavaCommand;
@@ -11,12 +10,9 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterEach;
@@ -95,21 +91,9 @@ final class KafkaLanesIT {
       @TempDir Path folder)
       throws IOException, InterruptedException {
     store(lanes, messages, bytes, codec, batchBytes);
-    List<String> command =
+    Programs.run(
         JavaCommand.of(StallingReader.class, address, protocol, topic, "" + lanes, "" + messages)
-            .maxHeap("56m")
-            .toList(folder.resolve("arguments"));
-    Path output = folder.resolve("output");
-    Process reader =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    try {
-      assertTrue(reader.waitFor(3 * Patience.limit().toMillis(), TimeUnit.MILLISECONDS));
-      assertEquals(0, reader.exitValue(), Files.readString(output));
-    } finally {
-      reader.destroyForcibly();
-    }
+            .maxHeap("56m"),
+        folder);
   }
 }

@@ -79,6 +79,7 @@ final class KafkaSubscriptionTest {
         Duration.ofSeconds(1),
         watch,
         broker,
+        new SilentLanes(lanes -> Map.of()),
         new Compaction(
             () -> CompletableFuture.completedFuture(Optional.of("delete")),
             lane -> CompletableFuture.completedFuture(false),
@@ -261,10 +262,10 @@ final class KafkaSubscriptionTest {
   void recordsBeyondTheBoundAreFetchedAgainAndNotCommitted() {
     store(LANE_0, 0, 800, LARGE);
     pollWithoutRoomUntil(() -> consumer.paused().equals(Set.of(LANE_0)));
-    assertEquals(256, consumer.position(LANE_0));
+    assertEquals(768, consumer.position(LANE_0));
     subscription.poll(1_000, PATIENCE).forEach(subscription::accept);
     subscription.poll(0, Duration.ZERO);
-    assertEquals(offset(LANE_0, 256), consumer.lastCommit);
+    assertEquals(offset(LANE_0, 768), consumer.lastCommit);
   }
 
   private void pollWithoutRoomUntil(BooleanSupplier holds) {

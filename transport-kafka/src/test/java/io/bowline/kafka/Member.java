@@ -3,6 +3,7 @@ package io.bowline.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.testkit.Patience;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
@@ -41,6 +42,20 @@ final class Member implements AutoCloseable {
   List<String> receive(String... texts) {
     pollUntil(() -> texts().containsAll(List.of(texts)));
     return texts();
+  }
+
+  /** Polls until a failure to read that begins with this text is reported, and returns it. */
+  String failure(String start) {
+    String[] last = {""};
+    Patience.until(
+        "reading fails with " + start,
+        () -> {
+          deliveries.addAll(subscription.poll(10, WAIT));
+          last[0] = subscription.readFailure().orElse("");
+          return last[0].startsWith(start);
+        },
+        () -> last[0]);
+    return last[0];
   }
 
   void acceptAll() {
