@@ -113,6 +113,15 @@ final class InvisibleLeases<T> {
     }
   }
 
+  /** A renewal that was due was not requested; it is due again in a moment. */
+  void postponed(T held, long now) {
+    Lease lease = leases.get(held);
+    if (lease != null) {
+      lease.renewing = false;
+      nextDue = Math.min(nextDue, now + AGAIN_NANOS);
+    }
+  }
+
   /** A renewal failed, so the lease is given up. */
   void failed(T held) {
     Lease lease = leases.get(held);

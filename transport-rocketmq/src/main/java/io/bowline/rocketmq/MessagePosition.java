@@ -57,6 +57,20 @@ record MessagePosition(String queue, long offset, String messageId) {
         new MessagePosition(queue, offset, id), parts[1], parts[3].equals(IN_ORDER), from);
   }
 
+  /**
+   * The handle that settles a message after its lease was changed. In an unordered group the broker
+   * records the new lease as a batch that starts at this message, and finds it only by that start.
+   * A proxy in local mode (5.5.0) leaves the start of the original batch in the handle.
+   */
+  static String afterRenewal(String handle) {
+    String[] parts = handle.split(" ", -1);
+    if (parts.length < 8 || parts[3].equals(IN_ORDER) || !OFFSET.matcher(parts[7]).matches()) {
+      return handle;
+    }
+    parts[0] = parts[7];
+    return String.join(" ", parts);
+  }
+
   /** The queue's number, or 0 if unknown. */
   int queueNumber() {
     String number = queue.substring(queue.lastIndexOf('/') + 1);

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageView;
+import org.apache.rocketmq.client.java.message.MessageViewImpl;
 
 /**
  * One consumer of the client, with the data of its subscription.
@@ -43,7 +44,14 @@ record RocketMember(
   }
 
   CompletableFuture<Void> changeInvisible(MessageView view, Duration span) {
-    return safely(() -> consumer.changeInvisibleDurationAsync(view, span));
+    return safely(() -> consumer.changeInvisibleDurationAsync(view, span))
+        .thenRun(() -> correctHandle(view));
+  }
+
+  private static void correctHandle(MessageView view) {
+    if (view instanceof MessageViewImpl known) {
+      known.setReceiptHandle(MessagePosition.afterRenewal(known.getReceiptHandle()));
+    }
   }
 
   private static CompletableFuture<Void> safely(AsyncCall call) {

@@ -73,6 +73,11 @@ final class Settlements {
   /** Renews the leases that are due. */
   void renew(long now) {
     for (Held held : leases.due(now)) {
+      if (held.acknowledging && !held.ordered) {
+        // It would start a new lease, which the acknowledgement in flight does not end.
+        leases.postponed(held, now);
+        continue;
+      }
       MessageView view = held.view;
       CompletableFuture<?> unused =
           member
