@@ -6,6 +6,9 @@ import io.bowline.transport.Verdict;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
+import java.util.AbstractSet;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,8 +53,45 @@ final class Clients {
     }
     Set<String> known = ConcurrentHashMap.newKeySet();
     known.addAll(Set.of(topics));
+    return (Producer) started(madeProducer(configuration, known));
+  }
+
+  /**
+   * A producer for all topics, which announces none. The client announces each topic that it ever
+   * tried, and a proxy refuses the whole session if one of them is not permitted. Only
+   * transactional messages need the announcement.
+   */
+  Producer sender(ClientConfiguration configuration) throws ClientException {
+    ClientImpl made;
+    try {
+      made = madeProducer(configuration, new NoTopics());
+    } catch (TransportException otherClient) {
+      return producer(configuration);
+    }
+    return (Producer) started(made);
+  }
+
+  /** Stays empty. */
+  private static final class NoTopics extends AbstractSet<String> {
+    @Override
+    public boolean add(String topic) {
+      return false;
+    }
+
+    @Override
+    public Iterator<String> iterator() {
+      return Collections.emptyIterator();
+    }
+
+    @Override
+    public int size() {
+      return 0;
+    }
+  }
+
+  private static ClientImpl madeProducer(ClientConfiguration configuration, Set<String> topics) {
     Class<?>[] types = {ClientConfiguration.class, Set.class, int.class, TransactionChecker.class};
-    return (Producer) started(channels, made(PRODUCER, types, configuration, known, 1, null));
+    return made(PRODUCER, types, configuration, topics, 1, null);
   }
 
   /** A member of a group that reads one topic; a receive waits this long. */
@@ -70,12 +110,13 @@ final class Clients {
           .build();
     }
     Class<?>[] types = {ClientConfiguration.class, String.class, Duration.class, Map.class};
-    return (SimpleConsumer)
-        started(channels, made(CONSUMER, types, configuration, group, await, topics));
+    return (SimpleConsumer) started(made(CONSUMER, types, configuration, group, await, topics));
   }
 
-  private static ClientImpl started(VerifiedChannels channels, ClientImpl client) {
-    channels.give(client);
+  private ClientImpl started(ClientImpl client) {
+    if (channels != null) {
+      channels.give(client);
+    }
     client.startAsync().awaitRunning();
     return client;
   }

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the state of the connection from the results of sends, because the client does not report
- * connections: it is lost when a request was cut or timed out, and restored by the next answer.
- * Thread-safe.
+ * connections: it is lost when a request was cut or nothing is answered, and restored by the next
+ * answer. Thread-safe.
  */
 final class ConnectionState {
   /** All connections for sending, as one. */
@@ -39,15 +39,16 @@ final class ConnectionState {
       if (failure != null && RocketVerdicts.isTooBusy(failure)) {
         tooBusy(failure);
       }
-    } else if (RocketVerdicts.isCut(failure) || RocketVerdicts.isDeadline(failure)) {
-      lost(failure);
+    } else if (RocketVerdicts.isCut(failure)) {
+      lost(RocketVerdicts.described(failure));
     }
   }
 
-  private synchronized void lost(Throwable failure) {
+  /** The connection is lost, until the next answer. */
+  synchronized void lost(String why) {
     if (!lost && !closed) {
       lost = true;
-      events.lost(SENDING, RocketVerdicts.described(failure));
+      events.lost(SENDING, why);
     }
   }
 

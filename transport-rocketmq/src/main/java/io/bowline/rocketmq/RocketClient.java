@@ -157,7 +157,7 @@ final class RocketClient {
   /** A producer that never retries by itself. */
   Producer producer() {
     return within(
-        "opening a producer", () -> clients.producer(configuration(settings.sendRequestTimeout())));
+        "opening a producer", () -> clients.sender(configuration(settings.sendRequestTimeout())));
   }
 
   /**

@@ -9,7 +9,6 @@ import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
-import io.bowline.transport.Verdict;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
@@ -100,15 +99,27 @@ final class RocketMessages {
       bytes += each.getKey().getBytes(UTF_8).length + each.getValue().getBytes(UTF_8).length + 2;
     }
     if (bytes > MAX_PROPERTY_BYTES) {
-      throw new TransportException(
-          Verdict.REFUSED,
+      throw TransportException.ofMessage(
           "%s was not sent: its headers and key take %d bytes, RocketMQ carries at most %d"
-              .formatted(message, bytes, MAX_PROPERTY_BYTES));
+              .formatted(message, bytes, MAX_PROPERTY_BYTES),
+          null);
     }
+    String topic = topic(message.topic());
+    try {
+      return built(message, topic, properties);
+    } catch (IllegalArgumentException e) {
+      throw TransportException.ofMessage(
+          "%s was not sent: RocketMQ does not allow one of its headers, keys or its tag: %s"
+              .formatted(message, e.getMessage()),
+          e);
+    }
+  }
+
+  private Message built(Outgoing message, String topic, Map<String, String> properties) {
     MessageBuilder builder =
         client
             .newMessageBuilder()
-            .setTopic(topic(message.topic()))
+            .setTopic(topic)
             .setMessageGroup(groupOf(message.lane()))
             .setBody(message.body().length == 0 ? PLACEHOLDER : message.body());
     properties.forEach(builder::addProperty);

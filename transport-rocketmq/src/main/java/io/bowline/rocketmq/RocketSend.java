@@ -16,7 +16,7 @@ final class RocketSend {
   private enum Stage {
     /** Waits for earlier sends of its key. */
     WAITING,
-    /** Waits for the thread that calls the client. */
+    /** Waits for its start, or for the thread that calls the client. */
     QUEUED,
     /** The client has it, so the broker may. */
     SENT,
@@ -26,8 +26,8 @@ final class RocketSend {
   final Outgoing message;
   final Message written;
 
-  /** The time of the request, by {@link System#nanoTime}. */
-  final long since = System.nanoTime();
+  /** Written before the stage changes to SENT. */
+  private ReplaceableProducer.@Nullable Request request;
 
   private final SendCallback callback;
   private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.WAITING);
@@ -48,29 +48,39 @@ final class RocketSend {
   }
 
   /** The client is about to get it; false if it has ended before. */
-  boolean begin() {
+  boolean begin(ReplaceableProducer.Request by) {
+    request = by;
     return stage.compareAndSet(Stage.QUEUED, Stage.SENT);
   }
 
-  /** What ends a send, depending on whether the client has had the message. */
+  /** What ends a send. */
   interface End {
-    void report(SendCallback callback, boolean sent);
+    /**
+     * Reports the outcome.
+     *
+     * @param sent the request, if the client has had the message
+     */
+    void report(SendCallback callback, ReplaceableProducer.@Nullable Request sent);
   }
 
-  /** Ends it, unless it has ended; returns whether this call did. */
-  boolean end(End with) {
+  /**
+   * Ends it, unless it has ended.
+   *
+   * @param reported runs after the report, and before the next send of the key starts
+   */
+  void end(End with, Runnable reported) {
     Stage before = stage.getAndSet(Stage.ENDED);
     if (before == Stage.ENDED) {
-      return false;
+      return;
     }
     try {
-      with.report(callback, before == Stage.SENT);
+      with.report(callback, before == Stage.SENT ? request : null);
     } catch (RuntimeException failure) {
       log.warn("The callback of {} failed", message, failure);
     }
+    reported.run();
     if (before != Stage.WAITING && next != null) {
       next.run();
     }
-    return true;
   }
 }

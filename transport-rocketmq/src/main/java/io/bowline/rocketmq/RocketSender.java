@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.rocketmq.SendPacing.Ticket;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.SendCallback;
@@ -30,14 +31,13 @@ final class RocketSender {
   private final RocketSettings settings;
   private final RocketMessages messages;
   private final ReplaceableProducer producer;
-  private final long patience;
   private final KeySends sends = new KeySends();
 
   /** Topics that have existed, for which "not found" means that their brokers are unavailable. */
   private final Set<String> seen = ConcurrentHashMap.newKeySet();
 
-  /** Limited by the producer: each send waits at most the confirm timeout. */
-  private final Set<RocketSend> inFlight = ConcurrentHashMap.newKeySet();
+  /** Limited by the producer's window. */
+  private final SendPacing<RocketSend> pacing;
 
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(
@@ -52,7 +52,7 @@ final class RocketSender {
     this.settings = settings;
     this.messages = messages;
     this.producer = producer;
-    patience = settings.confirmTimeout().toNanos();
+    pacing = new SendPacing<>(settings.confirmTimeout(), System.nanoTime());
     long every =
         Math.max(1, Math.min(MOST_LATE.toMillis(), settings.confirmTimeout().toMillis() / 10));
     var unused =
@@ -78,8 +78,9 @@ final class RocketSender {
       callback.failed(failure(message, e));
       return;
     }
-    inFlight.add(send);
-    sends.add(message, ended -> start(send, ended));
+    Ticket<RocketSend> ticket =
+        pacing.add(send, message.topic(), message.lane(), message.body().length, System.nanoTime());
+    sends.add(message, ended -> ready(ticket, ended));
   }
 
   private static TransportException closedBefore(Outgoing message) {
@@ -87,66 +88,70 @@ final class RocketSender {
         Verdict.REFUSED, message + " was not sent: this transport is closed");
   }
 
-  private void start(RocketSend send, Runnable ended) {
-    if (!send.queue(ended)) {
+  /** The earlier sends of its key have ended. */
+  private void ready(Ticket<RocketSend> ticket, Runnable ended) {
+    if (!ticket.send.queue(ended)) {
       ended.run();
-      return;
+    } else if (pacing.ready(ticket, System.nanoTime())) {
+      start(ticket);
     }
+  }
+
+  private void start(Ticket<RocketSend> ticket) {
     try {
-      thread.execute(() -> call(send));
+      thread.execute(() -> call(ticket));
     } catch (RejectedExecutionException e) {
-      end(send, (callback, sent) -> callback.failed(closedBefore(send.message)));
+      end(ticket, false, (callback, sent) -> callback.failed(closedBefore(ticket.send.message)));
     }
   }
 
   /** Calls the client, unless the time limit passed while the message waited. */
-  private void call(RocketSend send) {
-    if (send.begin()) {
-      producer.send(
-          send.written,
+  private void call(Ticket<RocketSend> ticket) {
+    Outgoing message = ticket.send.message;
+    ReplaceableProducer.Request request = producer.request(ticket.send.written);
+    if (ticket.send.begin(request)) {
+      request.send(
           receipt -> {
-            saw(send.message.topic());
-            end(send, (callback, sent) -> callback.confirmed(receipt(send.message, receipt)));
+            saw(message.topic());
+            end(ticket, true, (callback, sent) -> callback.confirmed(receipt(message, receipt)));
           },
           failure ->
-              end(send, (callback, sent) -> callback.failed(failure(send.message, failure))));
+              end(
+                  ticket,
+                  RocketVerdicts.isAnswer(failure),
+                  (callback, sent) -> callback.failed(failure(message, failure))));
     }
   }
 
-  private void end(RocketSend send, RocketSend.End with) {
-    if (send.end(with)) {
-      inFlight.remove(send);
-      if (closed) {
-        synchronized (inFlight) {
-          inFlight.notifyAll();
-        }
-      }
-    }
+  private void end(Ticket<RocketSend> ticket, boolean answered, RocketSend.End with) {
+    ticket.send.end(
+        with, () -> pacing.ended(ticket, answered, System.nanoTime()).forEach(this::start));
   }
 
-  /** Ends overdue sends. */
   private void failOverdue() {
-    long now = System.nanoTime();
-    for (RocketSend send : inFlight) {
-      if (now - send.since >= patience) {
-        giveUp(send, "within " + settings.confirmTimeout());
-      }
+    for (Ticket<RocketSend> ticket : pacing.overdue(System.nanoTime())) {
+      giveUp(ticket, "within " + settings.confirmTimeout());
     }
   }
 
-  private void giveUp(RocketSend send, String when) {
+  private void giveUp(Ticket<RocketSend> ticket, String when) {
     end(
-        send,
-        (callback, sent) ->
-            callback.failed(
-                new TransportException(
-                    sent ? Verdict.UNKNOWN : Verdict.NOT_STORED,
-                    "%s had no answer from RocketMQ at %s %s%s"
-                        .formatted(
-                            send.message,
-                            settings.endpoints(),
-                            when,
-                            sent ? "" : ": it was still waiting for earlier sends"))));
+        ticket,
+        false,
+        (callback, sent) -> {
+          if (sent != null) {
+            sent.abandon();
+          }
+          callback.failed(
+              new TransportException(
+                  sent != null ? Verdict.UNKNOWN : Verdict.NOT_STORED,
+                  "%s had no answer from RocketMQ at %s %s%s"
+                      .formatted(
+                          ticket.send.message,
+                          settings.endpoints(),
+                          when,
+                          sent != null ? "" : ": it was still waiting for earlier sends")));
+        });
   }
 
   private static Receipt receipt(Outgoing message, SendReceipt receipt) {
@@ -158,32 +163,27 @@ final class RocketSender {
     if (RocketVerdicts.unwrapped(failure) instanceof TransportException ours) {
       return ours;
     }
-    return new TransportException(
-        RocketVerdicts.of(failure, seen.contains(message.topic())),
+    String text =
         "%s was not confirmed by RocketMQ at %s: %s"
-            .formatted(message, settings.endpoints(), RocketVerdicts.described(failure)),
-        failure);
+            .formatted(message, settings.endpoints(), RocketVerdicts.described(failure));
+    return RocketVerdicts.isOfMessage(failure)
+        ? TransportException.ofMessage(text, failure)
+        : new TransportException(
+            RocketVerdicts.of(failure, seen.contains(message.topic())), text, failure);
   }
 
   /** Refuses new sends, waits for those in flight, at most the confirm timeout, and ends. */
   void close() {
     closed = true;
     try {
-      awaitNone(System.nanoTime() + patience);
+      pacing.awaitNone();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     clock.shutdown();
     thread.shutdownNow();
-    inFlight.forEach(send -> giveUp(send, "before the transport was closed"));
+    producer.stopReplacing();
+    pacing.all().forEach(ticket -> giveUp(ticket, "before the transport was closed"));
     producer.close();
-  }
-
-  private void awaitNone(long end) throws InterruptedException {
-    synchronized (inFlight) {
-      for (long left = patience; !inFlight.isEmpty() && left > 0; left = end - System.nanoTime()) {
-        TimeUnit.NANOSECONDS.timedWait(inFlight, left);
-      }
-    }
   }
 }

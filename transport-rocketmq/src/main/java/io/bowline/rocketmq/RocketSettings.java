@@ -24,7 +24,7 @@ final class RocketSettings {
   /** The most messages that a proxy returns at once. */
   static final int MAX_BATCH = 32;
 
-  private static final Duration LONGEST_REQUEST = Duration.ofSeconds(10);
+  private static final int CONFIRM_TIMEOUTS_PER_REQUEST = 10;
   private static final Duration LONGEST_LEASE = Duration.ofHours(12);
   private static final Pattern DURATION = Pattern.compile("(\\d{1,9})(ms|s|m)");
   private static final List<String> LOOPBACK = List.of("127.0.0.1", "localhost", "[::1]", "::1");
@@ -189,9 +189,12 @@ final class RocketSettings {
     return config.confirmTimeout();
   }
 
-  /** The longest wait for one answer of a send. */
+  /**
+   * The deadline that gRPC needs for a request. It only ends a send whose predecessors were
+   * answered all this time; others are cancelled when they are overdue.
+   */
   Duration sendRequestTimeout() {
-    return shorter(config.confirmTimeout(), LONGEST_REQUEST);
+    return config.confirmTimeout().multipliedBy(CONFIRM_TIMEOUTS_PER_REQUEST);
   }
 
   private Optional<String> text(String option) {
@@ -252,10 +255,6 @@ final class RocketSettings {
 
   private static boolean local(String hostAndPort) {
     return LOOPBACK.contains(hostAndPort.substring(0, hostAndPort.lastIndexOf(':')));
-  }
-
-  private static Duration shorter(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? one : other;
   }
 
   private static TransportException refused(String message) {

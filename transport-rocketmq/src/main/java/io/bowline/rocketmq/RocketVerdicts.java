@@ -11,11 +11,13 @@ import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.java.exception.BadRequestException;
 import org.apache.rocketmq.client.java.exception.ForbiddenException;
+import org.apache.rocketmq.client.java.exception.InternalErrorException;
 import org.apache.rocketmq.client.java.exception.LiteSubscriptionQuotaExceededException;
 import org.apache.rocketmq.client.java.exception.LiteTopicQuotaExceededException;
 import org.apache.rocketmq.client.java.exception.NotFoundException;
@@ -37,6 +39,16 @@ import org.apache.rocketmq.shaded.io.grpc.StatusRuntimeException;
  * HA_NOT_AVAILABLE} (SLAVE_NOT_AVAILABLE), an InternalErrorException.
  */
 final class RocketVerdicts {
+  private static final Set<Code> MESSAGE_FAULTS =
+      Set.of(
+          Code.PAYLOAD_TOO_LARGE,
+          Code.MESSAGE_BODY_TOO_LARGE,
+          Code.MESSAGE_BODY_EMPTY,
+          Code.MESSAGE_PROPERTIES_TOO_LARGE,
+          Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
+          Code.ILLEGAL_MESSAGE_KEY,
+          Code.ILLEGAL_MESSAGE_TAG);
+
   private RocketVerdicts() {}
 
   /**
@@ -49,6 +61,9 @@ final class RocketVerdicts {
     Throwable cause = unwrapped(failure);
     if (cause instanceof TransportException ours) {
       return ours.verdict();
+    }
+    if (isOfMessage(cause)) {
+      return Verdict.REFUSED;
     }
     if (cause instanceof TooManyRequestsException) {
       return Verdict.NOT_STORED;
@@ -63,6 +78,21 @@ final class RocketVerdicts {
       return isRefusal(cause) ? Verdict.REFUSED : Verdict.UNKNOWN;
     }
     return wasNeverSent(cause) ? Verdict.NOT_STORED : ofTheClientItself(cause);
+  }
+
+  /**
+   * Whether a message was refused for a fault of its own. The proxy has no code for a message that
+   * passes its own limits and exceeds the broker's.
+   */
+  static boolean isOfMessage(Throwable failure) {
+    Throwable cause = unwrapped(failure);
+    if (cause instanceof InternalErrorException) {
+      return says(cause, "the message is illegal, maybe msg body or properties length");
+    }
+    if (cause instanceof ClientException) {
+      return MESSAGE_FAULTS.stream().anyMatch(code -> hasCode(cause, code));
+    }
+    return cause instanceof IOException && says(cause, "Message body size exceeds");
   }
 
   /**
@@ -161,9 +191,6 @@ final class RocketVerdicts {
     String text = String.valueOf(cause.getMessage());
     if (cause instanceof IllegalArgumentException) {
       return text.startsWith("No writable message queue") ? Verdict.NOT_STORED : Verdict.REFUSED;
-    }
-    if (cause instanceof IOException && text.startsWith("Message body size exceeds")) {
-      return Verdict.REFUSED;
     }
     if (cause instanceof IllegalStateException && text.startsWith("Producer is not running")) {
       return Verdict.REFUSED;

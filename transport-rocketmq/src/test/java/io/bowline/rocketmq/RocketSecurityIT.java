@@ -195,6 +195,59 @@ final class RocketSecurityIT {
 
   @Test
   @Order(1)
+  void aForbiddenTopicKeepsNoOtherFromBeingWritten() throws Exception {
+    String forbidden = topic + ".other";
+    try (Transport boss = secured.open()) {
+      boss.admin().ensure(TopicSpec.of(topic));
+      boss.admin().ensure(TopicSpec.of(forbidden));
+    }
+    String user = "writer" + UUID.randomUUID().toString().substring(0, 8);
+    allow(user, "Topic:" + RocketNames.topic(topic));
+    try (Transport writer = openAtProxy(user)) {
+      TransportException refused = failure(writer, forbidden);
+      assertEquals(Verdict.REFUSED, refused.verdict());
+      assertFalse(refused.isOfMessage());
+      writer.send(message(topic, "allowed")).join();
+    }
+  }
+
+  @Test
+  @Order(1)
+  void sendingRecoversWhenARefusedLoginIsCorrected() throws Exception {
+    try (Transport boss = secured.open()) {
+      boss.admin().ensure(TopicSpec.of(topic));
+    }
+    String user = "writer" + UUID.randomUUID().toString().substring(0, 8);
+    allow(user, "Topic:" + RocketNames.topic(topic));
+    DefaultMQAdminExt tools = bossTools();
+    try (Transport used = openAtProxy(user);
+        Transport unused = openAtProxy(user)) {
+      used.send(message(topic, "before")).join();
+      tools.updateUser(server.broker(), user, "another" + PASSWORD, "Normal", "enable");
+      Patience.until("the login is refused", () -> !isConfirmed(used));
+      for (Transport each : List.of(used, unused)) {
+        TransportException refused = failure(each, topic);
+        assertEquals(Verdict.REFUSED, refused.verdict());
+        assertFalse(refused.isOfMessage());
+      }
+      tools.updateUser(server.broker(), user, PASSWORD, "Normal", "enable");
+      Patience.until("both send again", () -> isConfirmed(used) && isConfirmed(unused));
+    } finally {
+      close(tools);
+    }
+  }
+
+  private static Transport openAtProxy(String user) {
+    String proxyOnly = server.address().substring(0, server.address().indexOf('?'));
+    return openAt(proxyOnly, user + ":" + PASSWORD + "@", Map.of("ssl", "false"));
+  }
+
+  private boolean isConfirmed(Transport by) {
+    return by.send(message(topic, "text")).handle((receipt, failure) -> failure == null).join();
+  }
+
+  @Test
+  @Order(1)
   void whoMayNotReadSettingsHasNoPass() throws Exception {
     try (Transport boss = secured.open()) {
       boss.admin().ensure(TopicSpec.of(topic));

@@ -40,6 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What a send does on the wire, with a proxy of the client's own classes that obeys the test. */
 final class RocketSendsTest {
   private static final Duration PATIENCE = Patience.limit();
+  private static final byte[] BODY = new byte[8 << 10];
 
   /** What was reported of connections, in order. */
   private static final class RecordedEvents implements BrokerEvents {
@@ -188,6 +189,50 @@ final class RocketSendsTest {
       reported.await("lost sending");
       sentAgain(transport);
       reported.await("restored sending");
+    }
+  }
+
+  @Test
+  void aBurstOverASlowLinkIsConfirmedAndSentOnce() {
+    try (Transport transport = open(Duration.ofSeconds(8))) {
+      transport.send(message("k", "before")).join();
+      long connections = way.connections();
+      way.latency(Duration.ofMillis(250)); // at most 256 KiB a second, so more than 12 s for all
+      List<CompletableFuture<Receipt>> sends = new ArrayList<>();
+      for (int i = 0; i < 400; i++) {
+        String key = i % 100 == 0 ? "busy" : "k" + i;
+        sends.add(transport.send(new Outgoing("m" + i, "topic", i % 4, key, Map.of(), BODY)));
+      }
+      sends.forEach(CompletableFuture::join);
+      way.forward();
+      assertEquals(401, fake.sends().size());
+      assertEquals(connections, way.connections());
+      assertEquals(List.of(), List.copyOf(reported.events));
+    }
+  }
+
+  @Test
+  void aLaneWithoutAnswersTimesOutAloneAndReplacesNoClient() {
+    fake.answers(
+        request ->
+            Optional.of(Code.OK)
+                .filter(ok -> !request.getMessages(0).getTopic().getName().equals("dead")));
+    try (Transport transport = open(Duration.ofSeconds(6))) {
+      transport.send(message("k", "before")).join();
+      long connections = way.connections();
+      List<CompletableFuture<Receipt>> dead = new ArrayList<>();
+      for (int i = 0; i < 200; i++) {
+        dead.add(transport.send(new Outgoing("m" + i, "dead", 0, "k" + i % 50, Map.of(), BODY)));
+      }
+      Patience.until(
+          "the sends without an answer have ended",
+          () -> {
+            transport.send(message("k", "healthy")).join();
+            return dead.stream().allMatch(CompletableFuture::isDone);
+          });
+      assertEquals(Verdict.UNKNOWN, failure(dead.get(0)));
+      assertEquals(connections, way.connections());
+      assertEquals(List.of(), List.copyOf(reported.events));
     }
   }
 

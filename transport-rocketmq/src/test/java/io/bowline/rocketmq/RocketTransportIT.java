@@ -3,6 +3,8 @@ package io.bowline.rocketmq;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,13 +27,16 @@ import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.apache.rocketmq.common.TopicConfig;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -114,6 +119,52 @@ final class RocketTransportIT {
     } finally {
       startNewGroupsAtTheEnd(false);
     }
+  }
+
+  @Test
+  void aMessageThatRocketMqCannotStoreIsRefusedAloneForItsOwnFault() {
+    ensure(8);
+    Map<String, String> many = new HashMap<>();
+    IntStream.range(0, 200).forEach(i -> many.put("h" + i, "v"));
+    byte[] small = {1};
+    List<Outgoing> faulty =
+        List.of(
+            new Outgoing("body", topic, 0, "a", Map.of(), new byte[5 << 20]),
+            new Outgoing("count", topic, 0, "c", many, small),
+            new Outgoing("proxy", topic, 0, "d", Map.of("h", "v".repeat(20_000)), small),
+            new Outgoing("ours", topic, 0, "e", Map.of("h", "v".repeat(40_000)), small),
+            new Outgoing("key", topic, 0, "k".repeat(20_000), Map.of(), small));
+    List<CompletableFuture<Receipt>> sends = faulty.stream().map(transport::send).toList();
+    send(0, 50);
+    for (CompletableFuture<Receipt> send : sends) {
+      TransportException refused = failure(send);
+      assertTrue(refused.isOfMessage(), refused.getMessage());
+    }
+    for (String wrong : List.of(topic + ".missing", "no/name")) {
+      TransportException refused =
+          failure(transport.send(new Outgoing("id", wrong, 0, "k", Map.of(), small)));
+      assertEquals(Verdict.REFUSED, refused.verdict());
+      assertFalse(refused.isOfMessage(), refused.getMessage());
+    }
+  }
+
+  @Test
+  void aMessageAboveOnlyTheLimitOfTheBrokerIsRefusedForItsOwnFault() throws Exception {
+    ensure(8);
+    String limit = operator.setting("maxMessageSize");
+    operator.set("maxMessageSize", Integer.toString(3 << 20));
+    try {
+      TransportException refused =
+          failure(transport.send(new Outgoing("id", topic, 0, "k", Map.of(), new byte[7 << 19])));
+      assertTrue(refused.isOfMessage(), refused.getMessage());
+    } finally {
+      operator.set("maxMessageSize", limit);
+    }
+  }
+
+  private static TransportException failure(CompletableFuture<Receipt> send) {
+    return assertInstanceOf(
+        TransportException.class, assertThrows(CompletionException.class, send::join).getCause());
   }
 
   @Test

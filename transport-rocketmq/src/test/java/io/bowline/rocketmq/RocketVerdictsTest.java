@@ -156,6 +156,9 @@ final class RocketVerdictsTest {
     assertEquals(expected, RocketVerdicts.of(failure, false));
     assertEquals(expected, RocketVerdicts.of(new CompletionException(failure), false));
     assertTrue(RocketVerdicts.isAnswer(failure));
+    boolean ofMessage =
+        code.name().matches("PAYLOAD_.*|MESSAGE_(BODY_|PROPERTIES_).*|ILLEGAL_MESSAGE_(TAG|.*KEY)");
+    assertEquals(ofMessage, RocketVerdicts.isOfMessage(failure));
   }
 
   @Test
