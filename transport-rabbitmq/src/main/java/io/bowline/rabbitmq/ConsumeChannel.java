@@ -27,7 +27,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntPredicate;
-import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -210,17 +209,14 @@ final class ConsumeChannel {
   /**
    * Adapts the prefetch of each lane, and acknowledges the accepted messages unless a change waits.
    *
-   * @param idle whether some handlers have no work
-   * @param starved whether the unsettled messages of a lane leave the handlers without work
-   * @param room how many messages of a lane are wanted
    * @return false if the broker did not answer
    */
-  boolean adapt(boolean idle, IntPredicate starved, IntUnaryOperator room) {
+  boolean adapt(PollDemand demand) {
     boolean answered =
         forEachLane(
             (lane, consumer, now) -> {
               consumer.collect(now);
-              consumer.adapt(idle, starved.test(lane), room.applyAsInt(lane) == 0, now);
+              consumer.adapt(lane, demand, now);
             });
     if (!isFilling()) {
       flush();

@@ -160,29 +160,30 @@ final class LaneConsumer {
     announced = ready;
   }
 
-  /**
-   * Changes the prefetch if that is due.
-   *
-   * @param idle whether some handlers have no work
-   * @param starved whether the unsettled messages leave the handlers without work
-   * @param paused whether the lane has no room, so that more messages would only wait
-   */
-  void adapt(boolean idle, boolean starved, boolean paused, long now) throws IOException {
+  /** Changes the prefetch if that is due. A lane without room gets no larger one. */
+  void adapt(int lane, PollDemand demand, long now) throws IOException {
     if (replacement == Replacement.NEVER || outgrown || window.collected() > 0) {
       filling = false;
       return;
     }
-    int wanted = wanted(idle, paused, now);
+    boolean paused = demand.room().applyAsInt(lane) == 0;
+    int wanted = wanted(demand.idle(), paused, now);
     boolean wasFilling = filling;
     filling = false;
-    if (starved && !paused && window.isExhausted() && extend(window.unsettled(), most())) {
+    boolean starved = !paused && window.isExhausted() && demand.starved().test(lane);
+    if (starved && extend(Math.max(wanted, window.unsettled()), most())) {
       return;
     }
     if (wanted == window.prefetch() || now - nextChange < 0) {
       return;
     }
     if (window.isFull()) {
-      replace(wanted, wanted > window.prefetch());
+      if (demand.hasTime(now)) {
+        replace(wanted, wanted > window.prefetch());
+      } else {
+        filling = true; // stays without credit until its turn
+        fillingSince = now;
+      }
     } else if (wasFilling && now - fillingSince > fillTime()) {
       nextChange = now + AFTER_ATTEMPT; // without a backlog the prefetch has no effect
     } else {

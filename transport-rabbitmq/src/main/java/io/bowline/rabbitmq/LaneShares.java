@@ -27,6 +27,9 @@ final class LaneShares {
 
   private final List<LaneShare> shares = new ArrayList<>();
 
+  /** The channel that is adapted first: the one after the last that had time. */
+  private int turn;
+
   LaneShares(
       ConsumeTarget target,
       SupervisedConnection consuming,
@@ -86,6 +89,21 @@ final class LaneShares {
       }
     }
     return true;
+  }
+
+  /** Adapts the open channels in turn, until the broker does not answer. */
+  void adapt(PollDemand demand) {
+    int first = turn;
+    for (int i = 0; i < shares.size(); i++) {
+      int share = (first + i) % shares.size();
+      if (demand.hasTime(System.nanoTime())) {
+        turn = (share + 1) % shares.size();
+      }
+      ConsumeChannel channel = shares.get(share).channel();
+      if (channel != null && !channel.adapt(demand)) {
+        return;
+      }
+    }
   }
 
   boolean anyChannel(Predicate<ConsumeChannel> condition) {

@@ -5,8 +5,8 @@ import java.time.Duration;
 
 /**
  * Chooses the prefetch of a lane: as many messages as its handlers finished in the last 2 to 4 s,
- * so that a message waits about that long. It counts and does not extrapolate, because slow
- * handlers finish in bursts. Pure; times are nanoseconds of a monotonic clock.
+ * so that a message waits about that long. It counts, because slow handlers finish in bursts. Only
+ * while handlers are idle at the start of a backlog does it extrapolate, from that start. Pure; times are nanoseconds of a monotonic clock.
  */
 final class PrefetchRule {
   static final long PERIOD = Duration.ofSeconds(2).toNanos();
@@ -14,11 +14,15 @@ final class PrefetchRule {
   /** While handlers are idle, more messages may bring more keys. */
   private static final int IDLE_FACTOR = 3;
 
+  /** Limits the extrapolation, since the first messages may be quicker than the rest. */
+  private static final int MOST_EXTRAPOLATION = 4;
+
   /** Limits one step, so that a slow link is not filled with more than it carries in time. */
   private static final int MOST_GROWTH = 8;
 
   private final int least;
   private long periodStart;
+  private long busySince;
   private int accepted;
   private int acceptedBefore;
   private int fewestHeld;
@@ -42,6 +46,7 @@ final class PrefetchRule {
   PrefetchRule(int least, long now) {
     this.least = least;
     this.periodStart = now;
+    this.busySince = now;
   }
 
   /** A message was finished. */
@@ -53,7 +58,10 @@ final class PrefetchRule {
   int prefetch(Load load, long now) {
     observe(load, now);
     long recent = (long) accepted + acceptedBefore;
-    long wider = Math.min(load.most, Math.max(least, load.idle ? recent * IDLE_FACTOR : recent));
+    busySince = recent == 0 && load.held == 0 ? now : busySince;
+    long scale = Math.max(1, Math.min(MOST_EXTRAPOLATION, PERIOD / Math.max(1, now - busySince)));
+    long needed = load.idle ? recent * scale * IDLE_FACTOR : recent;
+    long wider = Math.min(load.most, Math.max(least, needed));
     boolean lastStep = wider == load.most && 4 * wider > 5L * load.prefetch;
     if (wider >= 2L * load.prefetch || lastStep) {
       return (int) Math.min(wider, (long) MOST_GROWTH * load.prefetch);

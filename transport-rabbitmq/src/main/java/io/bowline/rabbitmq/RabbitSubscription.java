@@ -149,7 +149,7 @@ final class RabbitSubscription implements Subscription {
     do {
       heard = signal.rings();
       reopen();
-      shares.allChannels(channel -> channel.adapt(idle, wanted, room));
+      shares.adapt(new PollDemand(idle, wanted, room, System.nanoTime()));
       collect(max, room, true, polled);
       // An empty poll promises that no acknowledgement waits.
       filling = polled.isEmpty() && shares.anyChannel(ConsumeChannel::isFilling);

@@ -19,7 +19,15 @@ final class PrefetchRuleTest {
   @Test
   void idleHandlersGetMoreKeys() {
     accept(16);
-    assertEquals(48, rule.prefetch(new Load(8, 8, 1_000, true), 1));
+    assertEquals(48, rule.prefetch(new Load(8, 8, 1_000, true), PERIOD - 1));
+  }
+
+  @Test
+  void idleHandlersAtTheStartOfABacklogGetWhatTheirRateSoFarNeeds() {
+    rule.prefetch(new Load(8, 0, 1_000, true), 10 * PERIOD);
+    accept(50);
+    assertEquals(600, rule.prefetch(new Load(128, 128, 1_000, true), 10 * PERIOD + 1));
+    assertEquals(300, rule.prefetch(new Load(128, 128, 1_000, true), 10 * PERIOD + PERIOD / 2));
   }
 
   @Test
