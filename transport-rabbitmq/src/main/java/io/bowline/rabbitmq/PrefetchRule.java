@@ -6,7 +6,8 @@ import java.time.Duration;
 /**
  * Chooses the prefetch of a lane: as many messages as its handlers finished in the last 2 to 4 s,
  * so that a message waits about that long. It counts, because slow handlers finish in bursts. Only
- * while handlers are idle at the start of a backlog does it extrapolate, from that start. Pure; times are nanoseconds of a monotonic clock.
+ * while handlers are idle at the start of a backlog does it extrapolate, from that start. Pure;
+ * times are nanoseconds of a monotonic clock.
  */
 final class PrefetchRule {
   static final long PERIOD = Duration.ofSeconds(2).toNanos();

@@ -201,6 +201,19 @@ class RabbitDeliveriesIT {
   }
 
   @Test
+  void aLaneKeepsItsOrderWhenMoreWasReturnedThanItsPrefetchAllows() throws IOException {
+    scene.ensure(1);
+    send(0, 150, i -> "k");
+    try (Subscription grown = subscribe(scene.transport(), new Diary())) {
+      take(grown, 150);
+    }
+    crashWith(5);
+    try (Subscription limitedTo100 = scene.subscribe(new Diary())) {
+      assertEquals("m0", RabbitScene.text(RabbitScene.next(limitedTo100)));
+    }
+  }
+
+  @Test
   void whatAPolicyDropsAtACloseIsReportedWithoutTheManagementApi() {
     limitByPolicy(1);
     scene.ensure(1);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.rabbitmq.RabbitScene.Diary;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
+import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
@@ -17,6 +18,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -25,6 +27,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each lane has a prefetch of its own, and what stops one lane stops no other. */
@@ -51,7 +54,8 @@ final class RabbitLaneFlowIT {
       List<Delivery> first = take(member, 8, lane -> lane == 0 ? 3 : 0);
       assertTrue(member.release(first.get(7), Duration.ZERO));
       assertEquals(ids(1, 0, 100), ids(take(member, 100, lane -> lane == 0 ? 0 : 7)));
-      assertTrue(ready(0) >= 84, "the paused lane has fetched " + (100 - ready(0)));
+      Patience.until(
+          "the paused lane has its first prefetch", () -> ready(0) == 92, () -> ready(0));
       assertEquals(ids(0, 7, 100), ids(take(member, 93, lane -> 5)));
     }
   }
@@ -88,16 +92,24 @@ final class RabbitLaneFlowIT {
   @Test
   void aLaneReportsItsLargestPrefetchUntilAMessageIsAccepted() {
     scene.ensure(1);
-    send(0, 2_010, 10);
+    send(0, 2_100, 10);
     try (Subscription member = subscribe(scene.transport())) {
       int most = isRabbitMq3() ? 1_000 : 2_000;
       List<Delivery> held = take(member, 500, lane -> 500);
       assertEquals(Optional.empty(), member.limitReached(0));
-      held.addAll(take(member, most - 500, lane -> 500));
+      Patience.until(
+          "the limit is reached",
+          () -> {
+            held.addAll(member.poll(500, WAIT));
+            return member.limitReached(0).isPresent();
+          },
+          held::size);
+      // After some seconds without an acknowledgement it changes to the first prefetch, of 16.
+      assertTrue(held.size() == most || held.size() == most + 16, "it holds " + held.size());
       assertEquals(
-          Optional.of("its prefetch of " + most / 1_000 + ",000 messages is used up"),
-          member.limitReached(0));
-      assertTrue(member.accept(held.get(most - 1)));
+          String.format(Locale.ROOT, "its prefetch of %,d messages is used up", held.size()),
+          member.limitReached(0).orElseThrow());
+      assertTrue(member.accept(held.get(held.size() - 1)));
       assertEquals(Optional.empty(), member.limitReached(0));
     }
   }
@@ -145,6 +157,38 @@ final class RabbitLaneFlowIT {
       assertEquals(ids(0, 0, 1), ids(take(member, 1, lane -> 1)));
       scene.plain().queueDelete(queue(1));
       awaitFailure(member, "none");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void theConsumerTimeoutOfAStalledLaneEndsNoOtherLane() throws IOException {
+    try (LocalRabbit server = LocalRabbit.startNewest()) {
+      server.control("eval", "application:set_env(rabbit, channel_tick_interval, 500).");
+      try (RabbitScene own = new RabbitScene(server)) {
+        Map<String, Object> hasty =
+            Map.of(
+                "x-queue-type",
+                "quorum",
+                "x-single-active-consumer",
+                true,
+                "x-consumer-timeout",
+                5_000);
+        own.plain().queueDeclare(RabbitNames.queue(own.topic(), "g", 0), true, false, false, hasty);
+        own.ensure(2);
+        own.confirmed(own.message(0, "stalled"));
+        own.confirmed(own.message(1, "healthy"));
+        try (Subscription member = own.subscribe(diary)) {
+          Delivery healthy = take(member, 1, lane -> lane).get(0);
+          take(member, 1, lane -> 1);
+          Patience.until(
+              "the broker ends the stalled lane",
+              () -> member.poll(0, WAIT).isEmpty() && !diary.lanes("lost").isEmpty());
+          assertEquals(Set.of(0), diary.lanes("lost"));
+          assertTrue(member.accept(healthy));
+          assertEquals("stalled", RabbitScene.text(RabbitScene.next(member)));
+        }
+      }
     }
   }
 
