@@ -19,7 +19,7 @@ public record OutboxHealth(Status status, List<String> reasons, Pending pending)
   public enum Status {
     /** It sends, or waits for messages. */
     UP,
-    /** Messages wait too long, keys are parked, or the store does not answer. */
+    /** Messages fail or wait too long, keys are parked, or the store does not answer. */
     DEGRADED,
     /** It was closed. */
     CLOSED
@@ -32,8 +32,12 @@ public record OutboxHealth(Status status, List<String> reasons, Pending pending)
 
   /** What is to be said of it. */
   static OutboxHealth of(
-      Pending pending, Duration oldestAtMost, boolean beats, Optional<String> failure) {
-    List<String> reasons = new ArrayList<>();
+      Pending pending,
+      Duration oldestAtMost,
+      boolean beats,
+      Optional<String> failure,
+      List<String> stalls) {
+    List<String> reasons = new ArrayList<>(stalls);
     if (!beats) {
       reasons.add(
           "The store does not renew the leases of this relay, which sends nothing meanwhile");

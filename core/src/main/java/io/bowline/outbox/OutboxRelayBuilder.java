@@ -41,7 +41,7 @@ public final class OutboxRelayBuilder {
   Duration lease = DEFAULT_LEASE;
   int threads = DEFAULT_THREADS;
   Duration warnAfter = DEFAULT_WARN_AFTER;
-  private Retry retry = Retry.forever().backoff(DEFAULT_FIRST_BACKOFF, DEFAULT_LONGEST_BACKOFF);
+  Retry retry = Retry.forever().backoff(DEFAULT_FIRST_BACKOFF, DEFAULT_LONGEST_BACKOFF);
   @Nullable MeterRegistry registry;
   final ProducerBuilder producer;
 
@@ -82,8 +82,8 @@ public final class OutboxRelayBuilder {
   }
 
   /**
-   * The back-off of a key after a failure: 50 ms by default, doubling up to 5 s; {@link
-   * OutboxRelay#retryNow} ends it.
+   * The back-off of a key, and of a topic or its lane, after a failure: 50 ms by default, doubling
+   * up to 5 s; {@link OutboxRelay#retryNow} ends it.
    *
    * @throws IllegalArgumentException unless {@code 0 < first <= longest}
    */

@@ -40,6 +40,11 @@ public record OutboxRow(long id, long number, Message message, boolean again) {
     return message.key().<Object>map(key -> new Line(message.topic(), key)).orElse(id);
   }
 
+  /** The same, marked as sent before under its number. */
+  OutboxRow sentBefore() {
+    return new OutboxRow(id, number, message, true);
+  }
+
   String messageId() {
     return message.id().orElseThrow();
   }

@@ -18,7 +18,8 @@ import java.util.Set;
  * returns what is there, from the lowest id on, however late it was committed; so rows may only be
  * removed by {@link #finish} and {@link #park}. Implementations are thread-safe, limit their own
  * waits, and throw if they cannot do something. The kit {@code OutboxStoreConformance} of the
- * testkit checks them.
+ * testkit checks them. Implement {@link SeekableOutboxStore} too, so that an offline topic delays
+ * no other.
  */
 public interface OutboxStore {
   /** The name of the outbox, for people. */
@@ -118,8 +119,8 @@ public interface OutboxStore {
   }
 
   /**
-   * Parks a message that the broker refused, with all messages of its key, including later ones,
-   * until it is unparked; a message without a key alone.
+   * Parks a message that was refused for a fault of its own, with all messages of its key,
+   * including later ones, until it is unparked; a message without a key alone.
    *
    * @return false, and nothing is changed, if another relay has taken over the lane
    */

@@ -84,7 +84,22 @@ final class ReadPacing {
 
   /** Sets what is known after a turn. */
   void knows(int rows, long bytes) {
-    many = rows >= SHOWN || bytes >= LARGE;
+    many = areMany(rows, bytes);
+  }
+
+  /** Whether these rows are too many to be returned by each shared query. */
+  static boolean areMany(int rows, long bytes) {
+    return rows >= SHOWN || bytes >= LARGE;
+  }
+
+  /** Whether more is read while so much is in memory, and moves. */
+  static boolean hasRoom(int rows, long bytes) {
+    return rows <= FEW && bytes < MOST_BYTES;
+  }
+
+  /** Whether there may be rows that it has not read. */
+  boolean isAsked() {
+    return asked;
   }
 
   /**
@@ -127,9 +142,13 @@ final class ReadPacing {
    * MariaDB and MySQL load a whole message to compute its size.
    */
   int rows(LaneQueue queue) {
+    return queue.size() + queue.unfinished() + newRows();
+  }
+
+  /** The same for a query that returns no known rows. */
+  int newRows() {
     long fitting = unsure ? FEWEST : 2 * READ_BYTES / Math.max(1, size);
-    int fresh = (int) Math.max(FEWEST, Math.min(BATCH, fitting));
-    return queue.size() + queue.unfinished() + fresh;
+    return (int) Math.max(FEWEST, Math.min(BATCH, fitting));
   }
 
   private void measure(List<OutboxRow> rows) {

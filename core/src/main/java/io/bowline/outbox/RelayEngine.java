@@ -10,7 +10,10 @@ import io.bowline.transport.OncePerMinute;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -19,7 +22,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -30,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The threads of a relay: one renews leases and shares lanes, one reads new messages, some process
- * lanes.
+ * lanes, and others wait for the producer on behalf of one destination each.
  */
 final class RelayEngine {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
@@ -46,6 +51,12 @@ final class RelayEngine {
   /** The shortest time between two queries, however often the relay is woken. */
   private static final long LEAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
+  /** The most threads that wait for a destination; beyond that the threads of the lanes wait. */
+  private static final int MOST_WAITING = 512;
+
+  /** How long such a thread is kept without work, in seconds. */
+  private static final int IDLE_SECONDS = 10;
+
   private static final Pending NOTHING = new Pending(0, Duration.ZERO, 0);
 
   private final OutboxStore store;
@@ -57,6 +68,7 @@ final class RelayEngine {
   private final ExecutorService turns;
   private final ScheduledExecutorService keeper;
   private final ExecutorService reader;
+  private final ExecutorService senders;
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
   private final OutboxMeters meters;
   private final RelayWork work;
@@ -77,7 +89,17 @@ final class RelayEngine {
     this.keeper = Machine.REAL.timer(named("leases"), true);
     this.reader = Executors.newSingleThreadExecutor(named("asker"));
     this.meters = new OutboxMeters(settings.registry, store.name());
-    this.work = new RelayWork(settings, producer, numbers, clock, turns, meters);
+    this.senders =
+        new ThreadPoolExecutor(
+            0,
+            MOST_WAITING,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            named("sender"),
+            (task, pool) -> task.run());
+    Runnable lookedUp = () -> lanes.forEach(RelayLane::lookedUp);
+    this.work = new RelayWork(settings, producer, numbers, clock, turns, senders, lookedUp, meters);
     for (int lane = 0; lane < store.lanes(); lane++) {
       lanes.add(new RelayLane(lane, work));
     }
@@ -167,7 +189,7 @@ final class RelayEngine {
         wake();
       }
     }
-    for (RelayLane lane : lanes.stream().filter(RelayLane::stays).limit(share.give()).toList()) {
+    for (RelayLane lane : lanes.stream().filter(RelayLane::mayLeave).limit(share.give()).toList()) {
       var unused = lane.leave();
     }
   }
@@ -211,6 +233,7 @@ final class RelayEngine {
     }
     log.info("Relay {} of outbox {} retries everything now", relay, store.name());
     producer.retryNow();
+    work.destinations().retryNow();
     lanes.forEach(RelayLane::retryNow);
     wake();
     keeper.execute(this::beat);
@@ -233,12 +256,20 @@ final class RelayEngine {
     lanes.stream().filter(RelayLane::isBusy).forEach(RelayLane::signal);
     List<LaneLease> small = new ArrayList<>();
     List<LaneLease> large = new ArrayList<>();
+    Map<LaneLease, Long> skipping = new HashMap<>();
     for (RelayLane lane : lanes) {
-      lane.looks().ifPresent((lane.readsLarge() ? large : small)::add);
+      LaneLease mine = lane.lease();
+      OptionalLong position = lane.position();
+      if (mine != null && position.isPresent()) {
+        skipping.put(mine, position.getAsLong());
+      } else {
+        lane.looks().ifPresent((lane.readsLarge() ? large : small)::add);
+      }
     }
     boolean found =
-        work.readNewRows(small, large, (lease, rows) -> lanes.get(lease.lane()).shown(lease, rows));
-    return found || small.size() + large.size() < held();
+        work.readNewRows(
+            small, large, skipping, (lease, rows) -> lanes.get(lease.lane()).shown(lease, rows));
+    return found || small.size() + large.size() + skipping.size() < held();
   }
 
   // The end.
@@ -247,7 +278,9 @@ final class RelayEngine {
     if (closed.get()) {
       return new OutboxHealth(OutboxHealth.Status.CLOSED, List.of("It was closed"), pending);
     }
-    return OutboxHealth.of(pending, warnAfter, beats, work.recentFailure());
+    List<Stall> stalls = lanes.stream().flatMap(lane -> lane.stalls().stream()).toList();
+    List<String> stalled = Stall.reasons(stalls, warnAfter, clock.nanos());
+    return OutboxHealth.of(pending, warnAfter, beats, work.recentFailure(), stalled);
   }
 
   boolean close(Duration timeout) {
@@ -268,6 +301,7 @@ final class RelayEngine {
     producer.close(Duration.ofNanos(Math.max(0, end - clock.nanos())));
     turns.shutdown();
     reader.shutdown();
+    senders.shutdown();
     leave();
     awaitEnd(turns, end);
     awaitEnd(reader, end);

@@ -2,10 +2,13 @@
 package io.bowline.outbox;
 
 import io.bowline.outbox.LaneQueue.Refused;
+import io.bowline.outbox.LaneQueue.Stalls;
 import io.bowline.producer.SendException;
+import io.bowline.transport.TransportException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -25,8 +28,11 @@ final class RelayLane {
   /** The longest time until a confirmed message is deleted. */
   private static final long FINISHED_WITHIN = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The delay before a message that could not be handed over is retried. */
-  private static final long AGAIN_AFTER = TimeUnit.SECONDS.toNanos(1);
+  /** How often stalled destinations and keys are searched. */
+  private static final long CHECKED_EVERY = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** For a body of up to 32 KiB the producer has room, whatever other destinations hold. */
+  private static final int SMALL = 32 * 1_024;
 
   private final int lane;
   private final RelayWork work;
@@ -34,10 +40,14 @@ final class RelayLane {
   private final AtomicInteger signals = new AtomicInteger();
 
   /** Confined to the turns. */
-  private final LaneQueue queue = new LaneQueue();
+  private final LaneQueue queue;
 
   private final ReadPacing pacing;
 
+  /** Null if the store cannot read past rows. */
+  private final @Nullable LaneBypass bypass;
+
+  private long checked;
   private long firstConfirmed;
 
   /** The bytes of this lane that {@link RelayMemory} counts. */
@@ -48,6 +58,11 @@ final class RelayLane {
   private volatile boolean ending;
   private volatile CompletableFuture<Boolean> left = new CompletableFuture<>();
   private volatile boolean busy;
+  private volatile boolean overdue;
+  private volatile List<Stall> stalls = List.of();
+
+  /** The position of the bypass, while it skips rows. */
+  private volatile OptionalLong position = OptionalLong.empty();
 
   /** Whether rows of the last query still wait for a turn: no more are read before. */
   private volatile boolean shown;
@@ -55,7 +70,13 @@ final class RelayLane {
   RelayLane(int lane, RelayWork work) {
     this.lane = lane;
     this.work = work;
-    this.pacing = new ReadPacing(work.nanos());
+    this.checked = work.nanos();
+    this.pacing = new ReadPacing(checked);
+    this.queue = new LaneQueue(work.destinations()::of);
+    this.bypass =
+        work.store() instanceof SeekableOutboxStore store
+            ? new LaneBypass(store, queue, work.destinations(), work.skipped(), checked)
+            : null;
   }
 
   @Nullable LaneLease lease() {
@@ -65,6 +86,26 @@ final class RelayLane {
   /** Whether the lane is leased and will be kept. */
   boolean stays() {
     return lease != null && !leaving;
+  }
+
+  /** Whether it can be released soon: a release waits for all messages in flight. */
+  boolean mayLeave() {
+    return stays() && !overdue;
+  }
+
+  /** What did not move at the last check. */
+  List<Stall> stalls() {
+    return stalls;
+  }
+
+  /** The id behind which it reads, if it skips rows. */
+  OptionalLong position() {
+    return position;
+  }
+
+  /** A topic was looked up. */
+  void lookedUp() {
+    report(LaneQueue::lookedUp);
   }
 
   /** Whether it is being released and was not leased again. */
@@ -123,7 +164,9 @@ final class RelayLane {
     events.add(
         known -> {
           shown = false;
-          if (reader.equals(lease)) {
+          if (bypass != null && bypass.isActive()) {
+            pacing.ask();
+          } else if (reader.equals(lease)) {
             pacing.shown(rows, learned(rows), work.nanos());
           }
         });
@@ -162,6 +205,13 @@ final class RelayLane {
       work.troubled(lane, failure);
     }
     busy = queue.size() > 0 || queue.isFinishing() || queue.hasConfirmed();
+    overdue = queue.hasOverdue();
+    stalls = busy ? stalls : List.of();
+    position =
+        bypass != null && bypass.isActive()
+            ? OptionalLong.of(bypass.position())
+            : OptionalLong.empty();
+    busy |= position.isPresent();
     pacing.knows(queue.size(), queue.bytes());
     work.memory().changed(queue.bytes() - heldBytes);
     heldBytes = queue.bytes();
@@ -179,26 +229,82 @@ final class RelayLane {
     queue.looked(looked);
     LaneLease mine = lease;
     if (mine == null || !work.isHeld()) {
-      queue.lost();
+      forget();
       leftIfIdle(null);
       return;
     }
-    if (leaving) {
+    check();
+    if (leaving && !(queue.hasOverdue() && stay())) {
       settle(mine, true);
       leftIfIdle(mine);
       return;
     }
-    send();
+    send(mine);
+    if (bypass != null && bypass.isActive()) {
+      readPast(bypass, mine);
+      return;
+    }
     settle(mine, false);
     if (mine.equals(lease) && pacing.wantsMore(queue, work.memory().isFull(), work.nanos())) {
       read(mine);
-      send();
+      send(mine);
+    }
+  }
+
+  /** Cancels a release, which would stop all keys until a stalled destination is back. */
+  private synchronized boolean stay() {
+    leaving = ending;
+    return !leaving;
+  }
+
+  private void forget() {
+    queue.lost();
+    stalls = List.of();
+    if (bypass != null) {
+      bypass.clear();
+    }
+  }
+
+  /** Finds stalled destinations and keys, and takes their rows out of the way. */
+  private void check() {
+    long now = work.nanos();
+    if (now - checked < CHECKED_EVERY) {
+      return;
+    }
+    checked = now;
+    Stalls found = queue.stalls(now);
+    stalls = List.copyOf(found.groups().values());
+    for (Stall stall : stalls) {
+      if (stall.messageId() == null) {
+        stall.destination().handOvers().withdraw();
+      }
+    }
+    if (bypass != null && bypass.update(found, work.memory().isFull(), now)) {
+      pacing.ask();
+    }
+  }
+
+  private void readPast(LaneBypass past, LaneLease mine) {
+    boolean full = work.memory().isFull();
+    boolean wanted = past.wantsMore(pacing.isAsked(), full, work.nanos());
+    settle(mine, wanted);
+    if (!wanted || queue.unfinished() > 0 || !mine.equals(lease)) {
+      return;
+    }
+    int most = pacing.newRows();
+    pacing.begins();
+    List<OutboxRow> rows = past.read(mine, most, full ? 1 : ReadPacing.READ_BYTES, work.nanos());
+    boolean more = rows == null || !rows.isEmpty();
+    pacing.ended(rows == null ? List.of() : rows, more, work.nanos());
+    send(mine);
+    if (rows != null && more) {
+      signal();
     }
   }
 
   private void leftIfIdle(@Nullable LaneLease mine) {
     if (leaving && queue.inFlight() == 0 && !queue.isFinishing()) {
-      queue.lost();
+      forget();
       try {
         if (mine != null) {
           lease = null;
@@ -224,58 +330,96 @@ final class RelayLane {
     return queue.size() > before;
   }
 
-  private void send() {
+  private void send(LaneLease mine) {
     long now = work.nanos();
+    queue.unknownDestinations().forEach(unknown -> work.lookUp(lane, unknown));
     while (work.isHeld()) {
       Optional<OutboxRow> next = queue.next(now);
       if (next.isEmpty()) {
         return;
       }
-      send(next.get());
+      Destination destination = queue.destination(next.get().id());
+      Attempt attempt = new Attempt(mine, next.get(), destination);
+      if (stalls.isEmpty() && next.get().size() <= SMALL && destination.isFree()) {
+        attempt.send(); // saves a change of threads
+      } else {
+        destination.handOvers().add(attempt);
+      }
     }
   }
 
-  private void send(OutboxRow row) {
-    try {
+  /** One message on its way to the broker. Its result is applied in a turn. */
+  private final class Attempt implements HandOvers.HandOver {
+    private final LaneLease reader;
+    private final OutboxRow row;
+    private final Object line;
+    private final Destination destination;
+
+    Attempt(LaneLease reader, OutboxRow row, Destination destination) {
+      this.reader = reader;
+      this.row = row;
+      this.line = row.line();
+      this.destination = destination;
+    }
+
+    @Override
+    public boolean isWanted() {
+      return reader.equals(lease) && !leaving && work.isHeld() && destination.accepts(line);
+    }
+
+    @Override
+    public void giveBack() {
+      long now = work.nanos();
+      destination.released(line, now);
+      report(known -> known.failed(row.id(), now));
+    }
+
+    @Override
+    public void send() {
       RelayWork.Sending sending = work.send(row);
-      var unused =
-          sending
-              .result()
-              .whenComplete(
-                  (receipt, failure) -> {
-                    boolean used = !ending && sending.isNumberUsed(failure);
-                    events.add(
-                        used
-                            ? known -> numberUsed(known, row)
-                            : known -> ended(known, row, failure));
-                    signal();
-                  });
-    } catch (RuntimeException failure) {
-      ended(queue, row, failure);
+      var unused = sending.result().whenComplete((receipt, failure) -> ended(sending, failure));
+    }
+
+    private void ended(RelayWork.Sending sending, @Nullable Throwable failure) {
+      long now = work.nanos();
+      if (failure == null) {
+        destination.confirmed(now);
+        report(known -> confirmed(known, row, now));
+      } else if (!ending && sending.isNumberUsed(failure)) {
+        // Retrying it unchanged would block its key for as long as this relay runs.
+        destination.released(line, now);
+        work.numberUsed(row);
+        report(known -> known.numberUsed(row.id(), now));
+      } else if (isOfMessage(failure)) {
+        destination.released(line, now);
+        report(known -> known.refused(row.id(), work.reason(failure)));
+      } else {
+        String cause = Stall.causeOf(failure);
+        destination.failed(line, cause, now);
+        work.notSent(lane, destination, failure);
+        report(known -> known.failed(row.id(), cause, sending.usedUp(failure), now));
+      }
     }
   }
 
-  /** Retrying it unchanged would block its key for as long as this relay runs. */
-  private void numberUsed(LaneQueue known, OutboxRow row) {
-    known.numberUsed(row.id(), work.nanos());
-    work.numberUsed(row);
+  private void report(Consumer<LaneQueue> event) {
+    events.add(event);
+    signal();
   }
 
-  private void ended(LaneQueue known, OutboxRow row, @Nullable Throwable failure) {
-    long now = work.nanos();
-    if (failure == null) {
-      firstConfirmed = known.hasConfirmed() ? firstConfirmed : now;
-      pacing.progressed(now);
-      known.confirmed(row.id());
-      work.sent();
-    } else if (failure instanceof SendException send && send.isRefused()) {
-      known.refused(row.id(), work.reason(send));
-    } else if (failure instanceof NoNumber) {
-      known.refused(row.id(), work.reason(failure));
-    } else {
-      known.failed(row.id(), now + AGAIN_AFTER);
-      work.notSent(lane, failure);
-    }
+  private static boolean isOfMessage(Throwable failure) {
+    return failure instanceof NoNumber
+        || (failure instanceof SendException send
+            && send.isRefused()
+            && send.getCause() instanceof TransportException broker
+            && broker.isOfMessage());
+  }
+
+  private void confirmed(LaneQueue known, OutboxRow row, long now) {
+    firstConfirmed = known.hasConfirmed() ? firstConfirmed : now;
+    pacing.progressed(now);
+    known.confirmed(row.id());
+    work.sent();
   }
 
   /** Parks refused messages and deletes confirmed ones, several at a time. */
@@ -339,7 +483,7 @@ final class RelayLane {
   private void lostTo(LaneLease mine) {
     if (mine.equals(lease)) {
       lease = null;
-      queue.lost();
+      forget();
       work.tookOver(mine);
     }
   }

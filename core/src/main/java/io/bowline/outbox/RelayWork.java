@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox;
 
+import io.bowline.machine.Machine;
 import io.bowline.outbox.LaneQueue.Refused;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
@@ -11,10 +12,12 @@ import io.bowline.transport.Receipt;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +40,9 @@ final class RelayWork {
   private final QueryCounter queries = new QueryCounter();
   private final BatchedDeletes finished;
   private final RelayMemory memory = new RelayMemory();
+  private final AtomicLong skipped = new AtomicLong();
+  private final Destinations destinations;
+  private final Runnable lookedUp;
   private final String source;
   private volatile long heldUntil;
   private volatile @Nullable Trouble trouble;
@@ -44,13 +50,27 @@ final class RelayWork {
   /** The last failure. */
   private record Trouble(long at, String failure) {}
 
+  /**
+   * @param blocking threads for calls that may block on one destination
+   * @param lookedUp is called after a topic was looked up
+   */
   RelayWork(
       OutboxRelayBuilder settings,
       ReliableProducer producer,
       RowNumbers numbers,
       SteadyClock clock,
       Executor threads,
+      Executor blocking,
+      Runnable lookedUp,
       OutboxMeters meters) {
+    this.destinations =
+        new Destinations(
+            topic -> 1, // the producer does not reveal the lanes of a topic
+            settings.retry,
+            Machine.REAL.random(),
+            blocking,
+            clock::nanos);
+    this.lookedUp = lookedUp;
     this.store = settings.store;
     this.source = settings.producer.source();
     this.producer = producer;
@@ -70,6 +90,20 @@ final class RelayWork {
     return memory;
   }
 
+  Destinations destinations() {
+    return destinations;
+  }
+
+  /** How many rows all lanes skip. */
+  AtomicLong skipped() {
+    return skipped;
+  }
+
+  /** Looks up the topic of a destination, without waiting. */
+  void lookUp(int lane, Destination unknown) {
+    destinations.lookUp(unknown, nanos(), failure -> notSent(lane, unknown, failure), lookedUp);
+  }
+
   QueryCounter queries() {
     return queries;
   }
@@ -77,9 +111,14 @@ final class RelayWork {
   /**
    * Passes new rows to the lanes; whether there were any. One query serves all lanes with small
    * messages; the others get an empty list and read by themselves.
+   *
+   * @param skipping lanes that skip rows, with their positions
    */
   boolean readNewRows(
-      List<LaneLease> small, List<LaneLease> large, BiConsumer<LaneLease, List<OutboxRow>> lanes) {
+      List<LaneLease> small,
+      List<LaneLease> large,
+      Map<LaneLease, Long> skipping,
+      BiConsumer<LaneLease, List<OutboxRow>> lanes) {
     queries.begin();
     try {
       Map<LaneLease, List<OutboxRow>> first =
@@ -91,7 +130,12 @@ final class RelayWork {
       large.stream()
           .filter(lease -> ready.contains(lease.lane()))
           .forEach(lease -> lanes.accept(lease, List.of()));
-      return !first.isEmpty() || !ready.isEmpty();
+      Set<LaneLease> behind =
+          !skipping.isEmpty() && store instanceof SeekableOutboxStore seekable
+              ? seekable.readAfter(skipping, 1, 1).keySet()
+              : Set.of();
+      behind.forEach(lease -> lanes.accept(lease, List.of()));
+      return !first.isEmpty() || !ready.isEmpty() || !behind.isEmpty();
     } finally {
       queries.end();
     }
@@ -137,10 +181,23 @@ final class RelayWork {
           && failure instanceof SendException send
           && send.getCause() instanceof NumberUsedException;
     }
+
+    /** Whether the producer would refuse its number as used after this failure. */
+    boolean usedUp(Throwable failure) {
+      return numberChecked && failure instanceof SendException send && send.attempts() > 0;
+    }
   }
 
-  /** Sends a message, and waits while the producer's window is full. */
+  /** Sends a message, and waits while the producer's window is full. Never throws. */
   Sending send(OutboxRow row) {
+    try {
+      return sendWithNumber(row);
+    } catch (RuntimeException | Error failure) {
+      return new Sending(CompletableFuture.failedFuture(failure), false);
+    }
+  }
+
+  private Sending sendWithNumber(OutboxRow row) {
     boolean numbered = store.numbered() && row.message().key().isPresent();
     if (!numbered) {
       return new Sending(producer.send(row.message()), false);
@@ -172,11 +229,12 @@ final class RelayWork {
   }
 
   /** Logs a failed send, which is repeated. */
-  void notSent(int lane, Throwable failure) {
-    if (warnings.allows("send")) {
+  void notSent(int lane, Destination destination, Throwable failure) {
+    if (warnings.allows("send " + destination.topic())) {
       log.warn(
-          "A message of outbox {}, lane {}, could not be sent; it stays in the outbox and is"
+          "A message to {} of outbox {}, lane {}, could not be sent; it stays in the outbox and is"
               + " retried, while later messages of its key wait. Logged at most once a minute",
+          destination,
           store.name(),
           lane,
           failure);

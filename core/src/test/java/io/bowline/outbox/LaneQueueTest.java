@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** What one lane of an outbox may send when. */
 final class LaneQueueTest {
-  private final LaneQueue queue = new LaneQueue();
+  private final LaneQueue queue = TestDestinations.queue();
 
   private static OutboxRow row(long id, String key) {
     return new OutboxRow(id, 0, Message.to("t").key(key).id("m" + id).text("abc"));
@@ -206,7 +206,7 @@ final class LaneQueueTest {
   /** A table, a broker and a relay of one lane, by chance. */
   private static final class Run {
     final Random random;
-    final LaneQueue queue = new LaneQueue();
+    final LaneQueue queue = TestDestinations.queue();
     final TreeMap<Long, OutboxRow> table = new TreeMap<>();
     final List<Long> inFlight = new ArrayList<>();
     final List<OutboxRow> arrivals = new ArrayList<>();

@@ -13,7 +13,7 @@ final class ReadPacingTest {
   private static final int LARGE = 1_000_000;
 
   private final ReadPacing appetite = new ReadPacing(0);
-  private final LaneQueue queue = new LaneQueue();
+  private final LaneQueue queue = TestDestinations.queue();
 
   private static List<OutboxRow> rows(int count, int bytes) {
     List<OutboxRow> rows = new ArrayList<>();

@@ -67,9 +67,11 @@ final class RelayDecisionsTest {
     Duration minute = Duration.ofMinutes(1);
     Pending fine = new Pending(7, minute, 0);
     assertEquals(
-        OutboxHealth.Status.UP, OutboxHealth.of(fine, minute, true, Optional.empty()).status());
+        OutboxHealth.Status.UP,
+        OutboxHealth.of(fine, minute, true, Optional.empty(), List.of()).status());
     Pending late = new Pending(7, minute.plusMillis(1), 2);
-    OutboxHealth bad = OutboxHealth.of(late, minute, false, Optional.of("OutOfMemoryError"));
+    OutboxHealth bad =
+        OutboxHealth.of(late, minute, false, Optional.of("OutOfMemoryError"), List.of());
     assertEquals(OutboxHealth.Status.DEGRADED, bad.status());
     assertEquals(4, bad.reasons().size(), () -> "" + bad);
   }

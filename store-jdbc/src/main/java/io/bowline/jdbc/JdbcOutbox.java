@@ -8,9 +8,9 @@ import io.bowline.message.Message;
 import io.bowline.message.Names;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
-import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
+import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * JdbcStoreException} if the database fails. Thread-safe; methods that change a setting return a
  * new object for the same rows.
  */
-public final class JdbcOutbox implements OutboxStore {
+public final class JdbcOutbox implements SeekableOutboxStore {
   /** The default limit of {@link #mostPending}: 1,000,000 messages. */
   public static final long DEFAULT_MOST_PENDING = 1_000_000;
 
@@ -326,7 +326,24 @@ public final class JdbcOutbox implements OutboxStore {
   @Override
   public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
     return transactions.run(
-        "Reading outbox " + name, t -> new OutboxRows(t, name).readFirst(leases, most, bytes));
+        "Reading outbox " + name,
+        t -> new OutboxRows(t, name).readFirst(leases, Map.of(), most, bytes));
+  }
+
+  @Override
+  public Map<LaneLease, List<OutboxRow>> readAfter(
+      Map<LaneLease, Long> positions, int most, long bytes) {
+    List<LaneLease> leases = List.copyOf(positions.keySet());
+    return transactions.run(
+        "Reading outbox " + name,
+        t -> new OutboxRows(t, name).readFirst(leases, positions, most, bytes));
+  }
+
+  @Override
+  public long sumOfIds(LaneLease lease, long last) {
+    return transactions.run(
+        "Checking lane " + lease.lane() + " of outbox " + name,
+        t -> new OutboxRows(t, name).sumOfIds(lease.lane(), last));
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
 import io.bowline.sequence.SequenceKey;
+import io.bowline.transport.OncePerMinute;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -17,9 +18,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The parked keys of an outbox, in one transaction. */
 final class OutboxParking {
+  private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
+  private static final OncePerMinute WARNINGS = new OncePerMinute();
+
   /** The most characters of a reason. */
   private static final int REASON = 1_000;
 
@@ -44,6 +50,8 @@ final class OutboxParking {
       "select id, key_number from bowline_outbox where outbox = ? and lane = ? and line_key = ?"
           + " and id > ? order by id";
   private static final String MESSAGE = "select message from bowline_outbox where id = ?";
+  private static final String NAMES =
+      "select line_key, topic, key_name, message_id from bowline_outbox where id = ?";
   private static final String NUMBER = "update bowline_outbox set key_number = ? where id = ?";
 
   /** How many rows of a key one transaction unparks: 500. */
@@ -73,16 +81,64 @@ final class OutboxParking {
   private void put(LaneLease lease, OutboxRow row, String reason) throws SQLException {
     Message message = row.message();
     byte[] line = OutboxTables.line(message);
-    State state = state(line);
-    if (state == null) {
-      insert(line, lease.lane(), message, reason);
-    } else if (state.isReturning()) {
-      parkAnew(line, message, reason); // this ends its unparking
-    }
+    put(line, lease.lane(), Shown.of(message), reason);
     OutboxRows rows = new OutboxRows(transaction, outbox);
     var refused = Map.of(lease, Map.of(row.id(), message.id().orElseThrow()));
     rows.move(
         rows.unchanged(refused).getOrDefault(lease, List.of()), OutboxTables.aside(lease.lane()));
+  }
+
+  private void put(byte[] line, int lane, Shown message, String reason) throws SQLException {
+    State state = state(line);
+    if (state == null) {
+      insert(line, lane, message, reason);
+    } else if (state.isReturning()) {
+      parkAnew(line, message, reason); // this ends its unparking
+    }
+  }
+
+  /** The columns that name a message for people. */
+  private record Shown(String topic, String key, String id) {
+    static Shown of(Message message) {
+      return new Shown(
+          RowKey.shown(message.topic()),
+          RowKey.shown(message.key().orElse("")),
+          RowKey.shown(message.id().orElse("")));
+    }
+  }
+
+  /** Parks the key of a row whose message cannot be decoded, if the lease is still valid. */
+  void parkUnreadable(LaneLease lease, long id, String failure) throws SQLException {
+    byte[] line;
+    Shown message;
+    try (PreparedStatement select = transaction.prepare(NAMES)) {
+      select.setLong(1, id);
+      try (ResultSet row = select.executeQuery()) {
+        if (!row.next()) {
+          return;
+        }
+        line = row.getBytes(1);
+        message = new Shown(row.getString(2), row.getString(3), row.getString(4));
+      }
+    }
+    if (!new OutboxLanes(transaction, outbox).isHeld(lease)) {
+      return;
+    }
+    String reason =
+        "Row %d of table bowline_outbox cannot be read: %s. Correct or delete it, then unpark"
+            .formatted(id, failure);
+    put(line, lease.lane(), message, reason);
+    new OutboxRows(transaction, outbox).move(List.of(id), OutboxTables.aside(lease.lane()));
+    if (WARNINGS.allows(outbox)) {
+      log.warn(
+          "Message {} to topic {} in outbox {}, lane {}, is parked with all later ones of its key."
+              + " {}. Logged at most once a minute",
+          message.id,
+          message.topic,
+          outbox,
+          lease.lane(),
+          reason);
+    }
   }
 
   /**
@@ -97,19 +153,19 @@ final class OutboxParking {
     new OutboxLanes(transaction, outbox).lock(lane); // as a relay does
     boolean free = state(line) == null;
     if (free) {
-      insert(line, lane, none, reason);
+      insert(line, lane, Shown.of(none), reason);
     }
     return free;
   }
 
-  private void insert(byte[] line, int lane, Message message, String reason) throws SQLException {
+  private void insert(byte[] line, int lane, Shown message, String reason) throws SQLException {
     try (PreparedStatement insert = transaction.prepare(PARK)) {
       insert.setString(1, outbox);
       insert.setBytes(2, line);
       insert.setInt(3, lane);
-      insert.setString(4, RowKey.shown(message.topic()));
-      insert.setString(5, RowKey.shown(message.key().orElse("")));
-      insert.setString(6, RowKey.shown(message.id().orElse("")));
+      insert.setString(4, message.topic);
+      insert.setString(5, message.key);
+      insert.setString(6, message.id);
       insert.setString(7, cut(reason));
       insert.setLong(8, transaction.now());
       insert.executeUpdate();
@@ -123,10 +179,9 @@ final class OutboxParking {
     return reason.substring(0, end).replace('\0', '?');
   }
 
-  private void parkAnew(byte[] line, Message message, String reason) throws SQLException {
-    String id = RowKey.shown(message.id().orElse(""));
+  private void parkAnew(byte[] line, Shown message, String reason) throws SQLException {
     long now = transaction.now();
-    transaction.update(PARKED_ANEW, id, cut(reason), now, outbox, line);
+    transaction.update(PARKED_ANEW, message.id, cut(reason), now, outbox, line);
   }
 
   /**

@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Pending;
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -25,16 +26,28 @@ final class OutboxRows {
   /** The most bytes of a message that is read with its row; larger ones are read separately. */
   private static final int SMALL = 4_096;
 
+  /** The most rows that one read looks at for further rows of parked keys. */
+  private static final int SWEPT = 5_000;
+
   /** Also returns whether any key of the outbox is parked. */
-  static final String READ =
+  private static final String OF_A_LANE =
       "select id, key_number, line_key, lane, octet_length(message),"
           + " case when octet_length(message) <= "
           + SMALL
           + " then message end,"
           + " exists (select 1 from bowline_outbox_parked where outbox = ?)"
-          + " from bowline_outbox where outbox = ? and lane = ? order by id";
+          + " from bowline_outbox where outbox = ? and lane = ?";
 
-  private static final int PARAMETERS = 4;
+  static final String READ = OF_A_LANE + " order by id";
+
+  /** Ordered as the index is, so that the database does not choose the primary key. */
+  private static final String AFTER = " and id > ? order by outbox, lane, id";
+
+  static final String READ_AFTER = OF_A_LANE + AFTER;
+  private static final String KEYS_AFTER =
+      "select id, line_key from bowline_outbox where outbox = ? and lane = ?" + AFTER;
+  static final String SUM =
+      "select sum(id) from bowline_outbox where outbox = ? and lane = ? and id <= ?";
   private static final String LARGE =
       "select id, key_number, message from bowline_outbox where id in (%s)";
   private static final String PARKED_ANYWHERE =
@@ -73,7 +86,7 @@ final class OutboxRows {
    * A row as it was read.
    *
    * @param size bytes of its body, or of the whole message if it is large
-   * @param row null if the message is large, and has to be read separately
+   * @param row null if the message is large or unreadable, and has to be read separately
    * @param anyParked whether any key of the outbox was parked then
    */
   private record Found(
@@ -82,15 +95,23 @@ final class OutboxRows {
     static Found of(ResultSet row) throws SQLException {
       long id = row.getLong(1);
       byte[] small = row.getBytes(6);
-      OutboxRow whole = small == null ? null : decoded(id, row.getLong(2), small);
+      OutboxRow whole = small == null ? null : Decoded.of(id, row.getLong(2), small).row;
       long size = whole == null ? row.getLong(5) : whole.message().body().length;
       ByteBuffer line = ByteBuffer.wrap(row.getBytes(3));
       return new Found(id, line, row.getInt(4), size, whole, row.getBoolean(7));
     }
   }
 
-  private static OutboxRow decoded(long id, long number, byte[] message) {
-    return new OutboxRow(id, Math.abs(number), OutboxCodec.decode(message), number < 0);
+  /** A message, or why it cannot be read. */
+  private record Decoded(@Nullable OutboxRow row, String failure) {
+    static Decoded of(long id, long number, byte[] message) {
+      try {
+        return new Decoded(
+            new OutboxRow(id, Math.abs(number), OutboxCodec.decode(message), number < 0), "");
+      } catch (IllegalStateException | IllegalArgumentException unreadable) {
+        return new Decoded(null, String.valueOf(unreadable.getMessage()));
+      }
+    }
   }
 
   /**
@@ -99,18 +120,23 @@ final class OutboxRows {
    */
   List<OutboxRow> read(LaneLease lease, int most, long bytes) throws SQLException {
     ParkedKeys parked = parked(lease.lane());
-    List<Found> rows = withoutParked(lease, found(List.of(lease), most), parked);
-    return messages(within(rows, bytes));
+    List<Found> rows = withoutParked(lease, found(List.of(lease), Map.of(), most), parked);
+    return messages(lease, within(rows, bytes));
   }
 
-  /** The first rows of several lanes, by one query; without empty lanes. */
-  Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes)
+  /**
+   * The first rows of several lanes, by one query; without empty lanes.
+   *
+   * @param after for each lane the id behind which it is read; empty to read all from their starts
+   */
+  Map<LaneLease, List<OutboxRow>> readFirst(
+      List<LaneLease> leases, Map<LaneLease, Long> after, int most, long bytes)
       throws SQLException {
-    List<Found> found = leases.isEmpty() ? List.of() : found(leases, most);
+    List<Found> found = leases.isEmpty() ? List.of() : found(leases, after, most);
     ParkedKeys parked = ParkedKeys.NONE;
     if (!found.isEmpty() && found.get(0).anyParked) {
-      parked = parkedAnywhere();
-      found = found(leases, most);
+      parked = leases.size() == 1 ? parked(leases.get(0).lane()) : parkedAnywhere();
+      found = found(leases, after, most);
     }
     Map<Integer, List<Found>> byLane = new HashMap<>();
     found.forEach(one -> byLane.computeIfAbsent(one.lane, lane -> new ArrayList<>()).add(one));
@@ -128,10 +154,23 @@ final class OutboxRows {
     Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
     for (var one : first.entrySet()) {
       List<Found> rows = one.getValue().subList(0, Math.min(left, one.getValue().size()));
-      read.put(one.getKey(), messages(rows));
+      read.put(one.getKey(), messages(one.getKey(), rows));
       left -= rows.size();
     }
     return read;
+  }
+
+  /** The sum of the ids of a lane up to this one, modulo 2^64. */
+  long sumOfIds(int lane, long last) throws SQLException {
+    try (PreparedStatement select = transaction.prepare(SUM)) {
+      select.setString(1, outbox);
+      select.setInt(2, lane);
+      select.setLong(3, last);
+      try (ResultSet row = select.executeQuery()) {
+        BigDecimal sum = row.next() ? row.getBigDecimal(1) : null;
+        return sum == null ? 0 : sum.longValue();
+      }
+    }
   }
 
   private static List<LaneLease> inOrder(List<LaneLease> leases) {
@@ -139,16 +178,22 @@ final class OutboxRows {
   }
 
   /** The first rows of each of these lanes, ordered by id. */
-  private List<Found> found(List<LaneLease> leases, int most) throws SQLException {
+  private List<Found> found(List<LaneLease> leases, Map<LaneLease, Long> after, int most)
+      throws SQLException {
     int lanes = IdList.padded(leases);
     List<Found> all = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(readFirst(lanes))) {
+    String query = ofLanes(after.isEmpty() ? READ : READ_AFTER, lanes);
+    try (PreparedStatement select = transaction.prepare(query)) {
+      int at = 0;
       for (int i = 0; i < lanes; i++) {
-        int before = PARAMETERS * i;
-        select.setString(before + 1, outbox);
-        select.setString(before + 2, outbox);
-        select.setInt(before + 3, i < leases.size() ? leases.get(i).lane() : OutboxTables.NO_LANE);
-        select.setInt(before + 4, most);
+        LaneLease lease = i < leases.size() ? leases.get(i) : null;
+        select.setString(++at, outbox);
+        select.setString(++at, outbox);
+        select.setInt(++at, lease == null ? OutboxTables.NO_LANE : lease.lane());
+        if (!after.isEmpty()) {
+          select.setLong(++at, lease == null ? 0 : after.getOrDefault(lease, 0L));
+        }
+        select.setInt(++at, most);
       }
       try (ResultSet row = select.executeQuery()) {
         while (row.next()) {
@@ -161,8 +206,8 @@ final class OutboxRows {
   }
 
   /** The query for this number of lanes. */
-  private String readFirst(int lanes) {
-    String read = transaction.dialect().limit(READ);
+  private String ofLanes(String ofOne, int lanes) {
+    String read = transaction.dialect().limit(ofOne);
     return lanes == 1
         ? read
         : String.join(" union all ", Collections.nCopies(lanes, "(" + read + ")"));
@@ -178,7 +223,7 @@ final class OutboxRows {
       to.add(found);
     }
     if (!aside.isEmpty()) {
-      putAside(lease, aside);
+      putAside(lease, aside, rows.isEmpty());
     }
     return rows;
   }
@@ -195,34 +240,44 @@ final class OutboxRows {
     return rows;
   }
 
-  /** The messages of rows; without those that another relay has deleted meanwhile. */
-  private List<OutboxRow> messages(List<Found> rows) throws SQLException {
+  /**
+   * The messages of rows; without those that another relay has deleted meanwhile. An unreadable row
+   * is parked with its key.
+   */
+  private List<OutboxRow> messages(LaneLease lease, List<Found> rows) throws SQLException {
     List<Long> apart = new ArrayList<>();
     for (Found one : rows) {
       if (one.row == null) {
         apart.add(one.id);
       }
     }
-    Map<Long, OutboxRow> large = large(apart);
+    Map<Long, Decoded> large = large(apart);
     List<OutboxRow> all = new ArrayList<>(rows.size());
+    Set<ByteBuffer> stopped = new HashSet<>();
     for (Found one : rows) {
-      OutboxRow row = one.row == null ? large.get(one.id) : one.row;
-      if (row != null) {
-        all.add(row);
+      Decoded decoded = one.row == null ? large.get(one.id) : new Decoded(one.row, "");
+      if (decoded == null || (!stopped.isEmpty() && stopped.contains(one.line))) {
+        continue;
+      }
+      if (decoded.row != null) {
+        all.add(decoded.row);
+      } else {
+        stopped.add(one.line);
+        new OutboxParking(transaction, outbox).parkUnreadable(lease, one.id, decoded.failure);
       }
     }
     return all;
   }
 
-  private Map<Long, OutboxRow> large(List<Long> all) throws SQLException {
-    Map<Long, OutboxRow> large = new HashMap<>();
+  private Map<Long, Decoded> large(List<Long> all) throws SQLException {
+    Map<Long, Decoded> large = new HashMap<>();
     for (List<Long> ids : IdList.parts(all)) {
       try (PreparedStatement select = transaction.prepare(LARGE.formatted(IdList.marks(ids)))) {
         IdList.set(select, 0, ids);
         try (ResultSet row = select.executeQuery()) {
           while (row.next()) {
             long id = row.getLong(1);
-            large.put(id, decoded(id, row.getLong(2), row.getBytes(3)));
+            large.put(id, Decoded.of(id, row.getLong(2), row.getBytes(3)));
           }
         }
       }
@@ -245,15 +300,41 @@ final class OutboxRows {
     }
   }
 
-  /** Checks again under the lock of the lane, since the key may have been unparked meanwhile. */
-  private void putAside(LaneLease lease, List<Found> aside) throws SQLException {
+  /**
+   * Checks again under the lock of the lane, since the key may have been unparked meanwhile.
+   *
+   * @param more whether many rows of parked keys may follow these
+   */
+  private void putAside(LaneLease lease, List<Found> aside, boolean more) throws SQLException {
     if (!new OutboxLanes(transaction, outbox).isHeld(lease)) {
       return;
     }
     ParkedKeys still = parked(lease.lane());
-    List<Long> ids =
-        aside.stream().filter(one -> still.have(one.line, one.id)).map(Found::id).toList();
+    List<Long> ids = new ArrayList<>();
+    aside.stream().filter(one -> still.have(one.line, one.id)).forEach(one -> ids.add(one.id));
+    if (more) {
+      ids.addAll(parkedAfter(lease.lane(), aside.get(aside.size() - 1).id, still));
+    }
     move(ids, OutboxTables.aside(lease.lane()));
+  }
+
+  /** The ids of the next rows of parked keys, without reading their messages. */
+  private List<Long> parkedAfter(int lane, long after, ParkedKeys parked) throws SQLException {
+    List<Long> ids = new ArrayList<>();
+    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(KEYS_AFTER))) {
+      select.setString(1, outbox);
+      select.setInt(2, lane);
+      select.setLong(3, after);
+      select.setInt(4, SWEPT);
+      try (ResultSet row = select.executeQuery()) {
+        while (row.next()) {
+          if (parked.have(ByteBuffer.wrap(row.getBytes(2)), row.getLong(1))) {
+            ids.add(row.getLong(1));
+          }
+        }
+      }
+    }
+    return ids;
   }
 
   /** Moves rows to another lane. */
@@ -292,8 +373,10 @@ final class OutboxRows {
 
   /** Reads the message itself, since the column with its id may be truncated. */
   private boolean holds(long id, String messageId) throws SQLException {
-    OutboxRow row = large(List.of(id)).get(id);
-    return row != null && row.message().id().orElseThrow().equals(messageId);
+    Decoded found = large(List.of(id)).get(id);
+    return found != null
+        && found.row != null
+        && found.row.message().id().orElseThrow().equals(messageId);
   }
 
   /** Compares the name here, so that the database has no other index to choose. */

@@ -88,5 +88,8 @@ final class OutboxPlanIT {
     String read = OutboxRows.READ + " limit 100";
     assertByIndex(plan(read, "'" + name + "'", "'" + name + "'", "7"));
     assertByIndex(plan(OutboxRows.READY, "'" + name + "'", "'relay'"));
+    String after = OutboxRows.READ_AFTER + " limit 100";
+    assertByIndex(plan(after, "'" + name + "'", "'" + name + "'", "7", "1"));
+    assertByIndex(plan(OutboxRows.SUM, "'" + name + "'", "7", Long.toString(Long.MAX_VALUE)));
   }
 }

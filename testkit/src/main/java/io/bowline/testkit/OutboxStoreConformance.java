@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
+import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -405,6 +407,42 @@ public abstract class OutboxStoreConformance {
     assertEquals(List.of("2"), idsOf(store, leases));
     assertTrue(store.unpark(store.parked(MANY).get(0).token()));
     assertEquals(List.of("1", "2"), idsOf(store, leases));
+  }
+
+  private SeekableOutboxStore seekable() {
+    OutboxStore store = open();
+    assumeTrue(store instanceof SeekableOutboxStore, "it cannot read from an id on");
+    return (SeekableOutboxStore) store;
+  }
+
+  @Test
+  final void aLaneIsReadBehindAnId() {
+    SeekableOutboxStore store = seekable();
+    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"), keyed("k", "4"));
+    LaneLease lease = full(store, takeAll(store, relay(), LONG));
+    List<OutboxRow> rows = read(store, lease);
+    assertEquals(List.of("1", "2"), idsAfter(store, lease, 0));
+    assertEquals(List.of("2", "3"), idsAfter(store, lease, rows.get(0).id()));
+    assertEquals(List.of(), idsAfter(store, lease, rows.get(3).id()));
+  }
+
+  private static List<String> idsAfter(SeekableOutboxStore store, LaneLease lease, long id) {
+    return ids(store.readAfter(Map.of(lease, id), 2, ALL_BYTES).getOrDefault(lease, List.of()));
+  }
+
+  @Test
+  final void theSumOfIdsIsThatOfTheWaitingRowsOfALane() {
+    SeekableOutboxStore store = seekable();
+    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
+    List<LaneLease> leases = takeAll(store, relay(), LONG);
+    LaneLease lease = full(store, leases);
+    long first = read(store, lease).get(0).id();
+    long second = read(store, lease).get(1).id();
+    for (LaneLease one : leases) {
+      assertEquals(one.equals(lease) ? first + second : 0, store.sumOfIds(one, second));
+    }
+    assertTrue(store.finish(lease, List.of(first)));
+    assertEquals(second, store.sumOfIds(lease, second));
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
+import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import io.bowline.testkit.memory.InMemoryOutboxStore;
@@ -22,10 +23,10 @@ final class BrokenOutboxes {
   private BrokenOutboxes() {}
 
   /** A healthy one, of which a defect overrides a part. */
-  static class Healthy implements OutboxStore {
-    final OutboxStore behind;
+  static class Healthy implements SeekableOutboxStore {
+    final SeekableOutboxStore behind;
 
-    Healthy(OutboxStore behind) {
+    Healthy(SeekableOutboxStore behind) {
       this.behind = behind;
     }
 
@@ -67,6 +68,17 @@ final class BrokenOutboxes {
     @Override
     public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
       return behind.read(lease, most, bytes);
+    }
+
+    @Override
+    public Map<LaneLease, List<OutboxRow>> readAfter(
+        Map<LaneLease, Long> positions, int most, long bytes) {
+      return behind.readAfter(positions, most, bytes);
+    }
+
+    @Override
+    public long sumOfIds(LaneLease lease, long last) {
+      return behind.sumOfIds(lease, last);
     }
 
     @Override
@@ -148,6 +160,37 @@ final class BrokenOutboxes {
                 public boolean finish(LaneLease lease, List<Long> ids) {
                   memory.lose(ids);
                   return true;
+                }
+              });
+    }
+  }
+
+  /** Reads from the start of a lane, whatever the position. */
+  @CaughtBy("aLaneIsReadBehindAnId")
+  static final class IgnoresPositions extends Shared {
+    IgnoresPositions() {
+      super(
+          behind ->
+              new Healthy(behind) {
+                @Override
+                public Map<LaneLease, List<OutboxRow>> readAfter(
+                    Map<LaneLease, Long> positions, int most, long bytes) {
+                  return readFirst(List.copyOf(positions.keySet()), most, bytes);
+                }
+              });
+    }
+  }
+
+  /** Leaves the last id out of the sum. */
+  @CaughtBy("theSumOfIdsIsThatOfTheWaitingRowsOfALane")
+  static final class SumsOneTooFew extends Shared {
+    SumsOneTooFew() {
+      super(
+          behind ->
+              new Healthy(behind) {
+                @Override
+                public long sumOfIds(LaneLease lease, long last) {
+                  return super.sumOfIds(lease, last - 1);
                 }
               });
     }

@@ -5,9 +5,9 @@ import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
-import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
+import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * An outbox in memory, for tests. Appended messages are committed at once. Several relays of this
  * JVM can share it. Thread-safe.
  */
-public final class InMemoryOutboxStore implements OutboxStore {
+public final class InMemoryOutboxStore implements SeekableOutboxStore {
   /** The maximum number of waiting messages: 100,000. */
   public static final int MOST = 100_000;
 
@@ -39,14 +39,16 @@ public final class InMemoryOutboxStore implements OutboxStore {
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
   private long lastId;
 
-  private record Waiting(OutboxRow row, long since) {
-    int lane() {
-      Message message = row.message();
+  private record Waiting(OutboxRow row, long since, int lane, String line) {
+    Waiting(OutboxRow row, long since) {
+      this(row, since, laneOf(row.message()), lineOf(row.message()));
+    }
+
+    private static int laneOf(Message message) {
       return Lanes.of(message.key().orElse(message.id().orElseThrow()), LANES);
     }
 
-    String line() {
-      Message message = row.message();
+    private static String lineOf(Message message) {
       return message.topic() + message.key().map(key -> "/k" + key).orElse("/i" + message.id());
     }
   }
@@ -185,10 +187,39 @@ public final class InMemoryOutboxStore implements OutboxStore {
 
   @Override
   public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
+    return read(lease, 0, most, bytes);
+  }
+
+  @Override
+  public Map<LaneLease, List<OutboxRow>> readAfter(
+      Map<LaneLease, Long> positions, int most, long bytes) {
+    Map<LaneLease, List<OutboxRow>> first = new LinkedHashMap<>();
+    long left = bytes;
+    for (Map.Entry<LaneLease, Long> lane : positions.entrySet()) {
+      List<OutboxRow> read = read(lane.getKey(), lane.getValue(), most, Math.max(1, left));
+      if (!read.isEmpty()) {
+        first.put(lane.getKey(), left > 0 ? read : List.of());
+      }
+      left -= read.stream().mapToLong(row -> row.message().body().length).sum();
+    }
+    return first;
+  }
+
+  @Override
+  public long sumOfIds(LaneLease lease, long last) {
+    synchronized (lock) {
+      return rows.headMap(last, true).values().stream()
+          .filter(one -> one.lane() == lease.lane() && !parked.containsKey(one.line()))
+          .mapToLong(one -> one.row.id())
+          .sum();
+    }
+  }
+
+  private List<OutboxRow> read(LaneLease lease, long after, int most, long bytes) {
     synchronized (lock) {
       List<OutboxRow> read = new ArrayList<>();
       long size = 0;
-      for (Waiting one : rows.values()) {
+      for (Waiting one : rows.tailMap(after, false).values()) {
         if (size >= bytes || read.size() >= most) {
           break;
         }
