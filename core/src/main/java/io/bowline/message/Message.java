@@ -22,6 +22,9 @@ public final class Message {
   /** The longest header name, in characters. */
   public static final int MAX_HEADER_NAME = 120;
 
+  /** The header with the {@linkplain #type type} of a message: {@value}. */
+  public static final String TYPE = "bowline-type";
+
   private static final byte[] NO_BODY = {};
 
   private final Address address;
@@ -102,6 +105,16 @@ public final class Message {
    */
   public Message header(String name, String value) {
     return headers(Collections.singletonMap(name, Objects.requireNonNull(value, "value")));
+  }
+
+  /**
+   * Names the type of the message, so that a consumer can choose a handler by {@link
+   * Received#type}. Sets the header {@value #TYPE}.
+   *
+   * @throws IllegalArgumentException if the name is blank
+   */
+  public Message type(String name) {
+    return header(TYPE, Names.required("type", name));
   }
 
   /** Adds all of these headers; see {@link #header}. */

@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -16,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * thread-safe; the body array is not copied, so do not change it.
  */
 public final class Received {
+  private static final List<String> TYPE_HEADERS =
+      List.of(
+          Message.TYPE, "__TypeId__", "ce_type", "ce-type", "cloudEvents_type", "cloudEvents:type");
+
   private final Source source;
   private final @Nullable String key;
   private final Map<String, String> headers;
@@ -212,6 +218,16 @@ public final class Received {
   /** The key, if it has one. */
   public Optional<String> key() {
     return Optional.ofNullable(key);
+  }
+
+  /**
+   * The name of its type, from the first of these headers that it has: {@value Message#TYPE},
+   * Spring's {@code __TypeId__}, and the type of a CloudEvent in binary mode ({@code ce_type},
+   * {@code ce-type}, {@code cloudEvents_type}, {@code cloudEvents:type}). It is the sender's text:
+   * never load a class by it.
+   */
+  public Optional<String> type() {
+    return TYPE_HEADERS.stream().map(headers()::get).filter(Objects::nonNull).findFirst();
   }
 
   /** The sender's headers, without the stamp; unmodifiable. */

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer;
+
+import io.bowline.message.Names;
+import io.bowline.message.Received;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses a handler by the {@linkplain Received#type type} of a message, for a topic with several
+ * types. All of them are handled by one consumer, so the order of a key holds across types.
+ *
+ * <pre>{@code
+ * TypeRoutes<Handler> routes =
+ *     TypeRoutes.<Handler>empty()
+ *         .on("order.placed", Handler.typed(placed, (order, message) -> bill(order)))
+ *         .on("order.cancelled", Handler.typed(cancelled, (order, message) -> refund(order)));
+ * bowline.consumer("orders", "billing").start(message -> routes.of(message).handle(message));
+ * }</pre>
+ *
+ * <p>Names are compared exactly, and no class is loaded by a name. Immutable.
+ *
+ * @param <H> any kind of handler
+ */
+public final class TypeRoutes<H> {
+  /** The most characters of an unknown name in an error. */
+  private static final int LONGEST_SHOWN = 200;
+
+  private final Map<String, H> handlers;
+  private final @Nullable H others;
+
+  private TypeRoutes(Map<String, H> handlers, @Nullable H others) {
+    this.handlers = handlers;
+    this.others = others;
+  }
+
+  /** Without any type. */
+  public static <H> TypeRoutes<H> empty() {
+    return new TypeRoutes<>(Map.of(), null);
+  }
+
+  /**
+   * The same with a handler for this type.
+   *
+   * @throws IllegalArgumentException if the name is blank, or has a handler already
+   */
+  public TypeRoutes<H> on(String type, H handler) {
+    Map<String, H> more = new TreeMap<>(handlers);
+    if (more.put(Names.required("type", type), Objects.requireNonNull(handler)) != null) {
+      throw new IllegalArgumentException("Type " + type + " has a handler already");
+    }
+    return new TypeRoutes<>(more, others);
+  }
+
+  /**
+   * The same with a handler for messages of all other types, and for those without a type. One that
+   * does nothing skips them.
+   */
+  public TypeRoutes<H> otherwise(H handler) {
+    return new TypeRoutes<>(handlers, Objects.requireNonNull(handler));
+  }
+
+  /**
+   * The handler for a message.
+   *
+   * @throws Unprocessable if there is none: the message is dead-lettered at once
+   */
+  public H of(Received message) {
+    String type = message.type().orElse(null);
+    H handler = type == null ? null : handlers.get(type);
+    if (handler != null) {
+      return handler;
+    }
+    if (others != null) {
+      return others;
+    }
+    throw new Unprocessable(
+        "Message %s of %s has %s, and there are handlers only for %s. Add a handler, or let the sender name one of these"
+            .formatted(message.id(), message.topic(), shown(type), handlers.keySet()));
+  }
+
+  private static String shown(@Nullable String type) {
+    if (type == null) {
+      return "no type header";
+    }
+    String start = type.length() > LONGEST_SHOWN ? type.substring(0, LONGEST_SHOWN) + "…" : type;
+    return "the type '" + start.replaceAll("\\p{Cntrl}", "?") + "'";
+  }
+}
