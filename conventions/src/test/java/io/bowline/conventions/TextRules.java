@@ -89,7 +89,11 @@ final class TextRules {
     String module = file.module();
     boolean harmless = module.isEmpty() || module.equals("conventions");
     boolean settings = module.equals("testkit") && file.name().startsWith("Local");
-    if (harmless || settings || file.name().startsWith("logback")) {
+    // These refuse a client's types as parameters of a listener.
+    boolean refusals =
+        module.equals("spring-boot")
+            && file.name().matches("Listener(Arguments|ParametersTest).java");
+    if (harmless || settings || refusals || file.name().startsWith("logback")) {
       return Stream.empty();
     }
     return BROKER_PACKAGES.entrySet().stream()

@@ -19,7 +19,7 @@ public final class BowlineHealthAutoConfiguration {
 
   @Bean
   ServiceParts bowlineParts(
-      ListenerLifecycle listeners,
+      ListenerRegistry listeners,
       ObjectProvider<RelayLifecycle> relay,
       ObjectProvider<ReliableConsumer> others) {
     return new ServiceParts(listeners, relay.getIfAvailable(), others.orderedStream().toList());

@@ -6,6 +6,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import org.springframework.aot.hint.annotation.Reflective;
 
 /**
  * Calls a method of a bean for each message of a topic.
@@ -17,26 +18,51 @@ import java.lang.annotation.Target;
  * }
  * }</pre>
  *
- * <p>The method has one parameter for the value of the message: {@code String}, {@code byte[]} or a
- * type that is read from JSON by the application's mapper. It may also have, in any order, a {@link
- * io.bowline.message.Received}, and with {@link #inbox} a {@link java.sql.Connection}. With a
- * {@code List} of values or of {@code Received} it gets several messages at once. If it returns,
- * the message is acknowledged; if it throws, the message is retried. Consumers start after the
- * application has started, and stop before anything that they use. Further settings are made by a
- * {@link ConsumerCustomizer}.
+ * <p>The method has at most one parameter for the value of the message: {@code String}, {@code
+ * byte[]}, a type that is read from JSON by the application's mapper, or Spring's {@code
+ * Message<T>} of one of these; {@code @Valid} is applied. It may also have, in any order,
+ * parameters with {@code @Header} or {@code @Headers}, a {@link io.bowline.message.Received}, and
+ * with {@link #inbox} a {@link java.sql.Connection}. With a {@code List} of values or of {@code
+ * Received} it gets several messages at once.
  *
- * <p>Texts may contain placeholders: {@code "${beans.topic}"}.
+ * <p>The message is acknowledged when the method returns, or when the {@code CompletionStage} or
+ * {@code Mono} that it returns completes. If it fails, the message is retried. A message that
+ * cannot be read, is not valid or lacks a required header is dead-lettered at once. A method that
+ * cannot work ends the start of the application.
+ *
+ * <p>Texts may contain placeholders and expressions: {@code "${beans.topic}"}, {@code
+ * "#{@names.group()}"}. Further settings are the properties {@code bowline.listener.*} and {@code
+ * bowline.listeners.<id>.*}, and beans of type {@link ConsumerCustomizer}. {@link ListenerRegistry}
+ * pauses and resumes listeners.
  */
+@Reflective(ListenerHints.class)
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
 public @interface BowlineListener {
+
+  /** The name under which {@code @Header} finds the key of a message: {@value}. */
+  String KEY = "bowline_key";
 
   /** The topic. */
   String topic();
 
   /** The group, whose members share the messages. */
   String group();
+
+  /** Its name in properties and in the {@link ListenerRegistry}; by default its group. */
+  String id() default "";
+
+  /**
+   * The {@linkplain io.bowline.message.Received#type types} of the messages that it takes; {@code
+   * "*"} stands for all that no other method takes. Methods with the same topic and group and
+   * different types share one consumer, so the order of a key holds across them. A message of a
+   * type that none of them takes is dead-lettered.
+   *
+   * <p>By default a single method takes all messages. Each of several methods takes the class of
+   * its value, by its simple and its full name, and the subclasses of a sealed one.
+   */
+  String[] types() default {};
 
   /** The topic for messages that cannot be processed; without it they block their key. */
   String deadLetters() default "";

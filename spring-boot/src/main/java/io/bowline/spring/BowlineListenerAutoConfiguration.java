@@ -3,17 +3,20 @@ package io.bowline.spring;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.codec.jackson.JacksonCodec;
-import io.bowline.spring.ListenerLifecycle.Parts;
 import java.lang.reflect.Type;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
+import org.springframework.messaging.handler.invocation.HandlerMethodArgumentResolver;
+import org.springframework.validation.Validator;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -24,23 +27,38 @@ import tools.jackson.databind.json.JsonMapper;
       "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration",
       "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration"
     })
+@EnableConfigurationProperties(ListenerProperties.class)
 public final class BowlineListenerAutoConfiguration {
 
   @Bean
-  static ListenerScan bowlineListenerScan() {
-    return new ListenerScan();
+  static ListenerScan bowlineListenerScan(ConfigurableListableBeanFactory beans) {
+    return new ListenerScan(beans);
   }
 
   @Bean
-  ListenerLifecycle bowlineListeners(
+  ListenerRegistry bowlineListeners(
       ListenerScan scan,
       Brokers brokers,
-      ObjectProvider<ValueCodecs> codecs,
-      ObjectProvider<ListenerInboxes> inboxes,
-      ObjectProvider<ConsumerCustomizer> customizers,
+      ListenerProperties properties,
+      ConfigurableListableBeanFactory beans,
       Environment environment) {
-    Parts parts = new Parts(codecs, inboxes, customizers, environment::resolveRequiredPlaceholders);
-    return new ListenerLifecycle(scan, brokers, parts);
+    ListenerProperties.requireKnown(environment);
+    ListenerValues values =
+        new ListenerValues(
+            beans.getBeanProvider(ValueCodecs.class), beans.getBeanProvider(Validator.class));
+    ObjectProvider<HandlerMethodArgumentResolver> resolvers =
+        beans.getBeanProvider(HandlerMethodArgumentResolver.class);
+    return new ListenerRegistry(
+        scan,
+        new Listener.Factory(
+            new ListenerTexts(beans),
+            properties,
+            () -> ListenerArguments.Sources.of(values, resolvers.orderedStream(), beans)),
+        new ListenerConsumers(
+            brokers,
+            beans.getBeanProvider(ListenerInboxes.class),
+            beans.getBeanProvider(ConsumerCustomizer.class),
+            environment));
   }
 
   /** With Jackson 3, as on Boot 4. */

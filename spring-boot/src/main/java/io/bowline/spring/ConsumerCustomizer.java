@@ -8,9 +8,10 @@ import io.bowline.consumer.ConsumerBuilder;
 public interface ConsumerCustomizer {
 
   /**
-   * Sets what the annotation cannot say.
+   * Sets what neither annotation nor properties can say; it comes after both.
    *
-   * @param listener the annotation, with its placeholders as they are written
+   * @param listener the annotation, with its placeholders as they are written; of several methods
+   *     with one consumer, that of the first
    */
   void customize(ConsumerBuilder consumer, BowlineListener listener);
 }

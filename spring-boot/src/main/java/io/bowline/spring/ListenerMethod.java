@@ -1,128 +1,139 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import io.bowline.message.Codec;
-import io.bowline.message.Received;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Parameter;
-import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.Type;
-import java.sql.Connection;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.messaging.handler.annotation.SendTo;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils;
+import reactor.core.publisher.Mono;
 
-/** A method with {@link BowlineListener}, and what it is called with. Thread-safe. */
+/**
+ * A method with {@link BowlineListener} on its bean, and how its result is awaited. Thread-safe.
+ */
 final class ListenerMethod {
+  private static final String MONO = "reactor.core.publisher.Mono";
+
+  /** Packages whose annotations do nothing on a listener of Bowline. */
+  private static final List<String> FOREIGN =
+      List.of("org.springframework.kafka.", "org.springframework.amqp.");
+
   private final Object bean;
-  private final Method method;
+  private final Class<?> beanClass;
+  private final Method declared;
+  private final Method invocable;
   private final BowlineListener listener;
-
-  /** One argument of a call. */
-  private interface Argument {
-    @Nullable Object of(List<Received> messages, @Nullable Connection connection);
-  }
-
-  /** What is called for a message, or for several if the method takes a list. */
-  interface Call {
-    void with(List<Received> messages, @Nullable Connection connection) throws Exception;
-  }
 
   /**
    * A method of a bean.
    *
-   * @throws IllegalStateException if it returns a value, since that would be lost
+   * @throws IllegalStateException if a message could be acknowledged before its work is done, or an
+   *     annotation of the method would be ignored
    */
-  ListenerMethod(Object bean, Method method, BowlineListener listener) {
+  ListenerMethod(Object bean, Method declared, BowlineListener listener) {
     this.bean = bean;
-    this.method = method;
+    this.beanClass = AopUtils.getTargetClass(bean);
+    this.declared = declared;
+    this.invocable = AopUtils.selectInvocableMethod(declared, bean.getClass());
     this.listener = listener;
-    if (method.getReturnType() != void.class) {
-      throw refused("it returns a value: make it void, and return when the work is done");
+    checkResult();
+    checkAnnotations();
+    ReflectionUtils.makeAccessible(invocable);
+  }
+
+  private void checkResult() {
+    if (declared.getReturnType() != void.class && !isAsynchronous()) {
+      throw refused(
+          "it returns a value, which would be lost: make it void, or return a CompletionStage or a"
+              + " Mono");
     }
-    ReflectionUtils.makeAccessible(method);
+    boolean async =
+        AnnotatedElementUtils.hasAnnotation(declared, Async.class)
+            || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class)
+            || AnnotatedElementUtils.hasAnnotation(declared.getDeclaringClass(), Async.class);
+    if (async && !isAsynchronous()) {
+      throw refused(
+          "with @Async it returns before its work is done, and a failure would be acknowledged:"
+              + " remove @Async and set concurrency, or return a CompletableFuture");
+    }
+  }
+
+  private void checkAnnotations() {
+    if (AnnotatedElementUtils.hasAnnotation(declared, SendTo.class)) {
+      throw refused("@SendTo is not supported: send from within the method, best by the outbox");
+    }
+    for (Annotation annotation : declared.getAnnotations()) {
+      Class<?> type = annotation.annotationType();
+      if (isForeign(type) && !type.getSimpleName().matches(".*Listeners?")) {
+        throw refused(
+            "@%s would be ignored: remove it, and see deadLetters, types and bowline.listener.retry"
+                .formatted(type.getSimpleName()));
+      }
+    }
+  }
+
+  private static boolean isForeign(Class<?> type) {
+    return FOREIGN.stream().anyMatch(type.getName()::startsWith);
   }
 
   BowlineListener listener() {
     return listener;
   }
 
-  /** Whether it takes a list of messages. */
-  boolean takesBatches() {
-    return List.of(method.getParameterTypes()).contains(List.class);
+  /** As the class of the bean declares it. */
+  Method declared() {
+    return declared;
   }
 
-  /**
-   * Calls of the method.
-   *
-   * @param codecs reads values that are neither text nor bytes
-   * @throws IllegalStateException if the method has parameters that cannot be given
-   */
-  Call call(Supplier<ValueCodecs> codecs) {
-    List<Argument> arguments = new ArrayList<>();
-    int values = 0;
-    for (Parameter parameter : method.getParameters()) {
-      if (parameter.getType() == Connection.class) {
-        if (!listener.inbox()) {
-          throw refused("it has a Connection, which only inbox = true provides");
-        }
-        arguments.add((messages, connection) -> connection);
-        continue;
-      }
-      Type type = parameter.getParameterizedType();
-      boolean list = parameter.getType() == List.class;
-      if (list != takesBatches()) {
-        throw refused("it has parameters for one message beside those for a list of messages");
-      }
-      Type element =
-          list && type instanceof ParameterizedType of ? of.getActualTypeArguments()[0] : type;
-      values += element == Received.class ? 0 : 1;
-      Function<Received, ?> value = value(element, codecs);
-      arguments.add(
-          list
-              ? (messages, connection) -> messages.stream().map(value).toList()
-              : (messages, connection) -> value.apply(messages.get(0)));
-    }
-    if (values > 1) {
-      throw refused("it has several parameters for the value of one message");
-    }
-    return (messages, connection) ->
-        invoke(arguments.stream().map(one -> one.of(messages, connection)).toArray());
+  /** Without proxies. */
+  Class<?> beanClass() {
+    return beanClass;
   }
 
-  private static Function<Received, ?> value(Type type, Supplier<ValueCodecs> codecs) {
-    if (type == Received.class) {
-      return message -> message;
-    }
-    if (type == String.class) {
-      return Received::text;
-    }
-    if (type == byte[].class) {
-      return Received::body;
-    }
-    Codec<?> codec = codecs.get().of(type);
-    return message -> message.body(codec);
+  /** Whether it returns before its work is done. */
+  boolean isAsynchronous() {
+    Class<?> result = declared.getReturnType();
+    return CompletionStage.class.isAssignableFrom(result) || result.getName().equals(MONO);
   }
 
-  private void invoke(@Nullable Object[] arguments) throws Exception {
+  /** Calls it; returns the end of its work. */
+  CompletionStage<?> invoke(@Nullable Object[] arguments) throws Exception {
+    Object result = null;
     try {
-      method.invoke(bean, arguments);
+      result = invocable.invoke(bean, arguments);
     } catch (InvocationTargetException thrown) {
       ReflectionUtils.rethrowException(thrown.getTargetException());
     }
+    if (!isAsynchronous()) {
+      return Listener.DONE;
+    }
+    if (result == null) {
+      throw new IllegalStateException(this + " returned null, so it is not known when it is done");
+    }
+    return result instanceof CompletionStage<?> stage ? stage : Reactor.subscribe(result);
   }
 
-  private IllegalStateException refused(String why) {
+  /** Loaded only if the application has Reactor. */
+  private static final class Reactor {
+    static CompletionStage<?> subscribe(Object mono) {
+      return ((Mono<?>) mono).toFuture();
+    }
+  }
+
+  /** The error for a mistake in its declaration. */
+  IllegalStateException refused(String why) {
     return new IllegalStateException(
-        "%s cannot handle messages, since %s".formatted(method.toGenericString(), why));
+        "%s cannot handle messages, since %s".formatted(declared.toGenericString(), why));
   }
 
   @Override
   public String toString() {
-    return method.getDeclaringClass().getSimpleName() + "." + method.getName();
+    return beanClass.getSimpleName() + "." + declared.getName();
   }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The consumers and the relay of this service, as they are now. Thread-safe. */
 final class ServiceParts {
-  private final ListenerLifecycle listeners;
+  private final ListenerRegistry listeners;
   private final @Nullable RelayLifecycle relay;
   private final List<ReliableConsumer> others;
 
@@ -23,7 +23,7 @@ final class ServiceParts {
    * @param others consumers that the application built itself
    */
   ServiceParts(
-      ListenerLifecycle listeners, @Nullable RelayLifecycle relay, List<ReliableConsumer> others) {
+      ListenerRegistry listeners, @Nullable RelayLifecycle relay, List<ReliableConsumer> others) {
     this.listeners = listeners;
     this.relay = relay;
     this.others = others;

@@ -91,7 +91,7 @@ final class Shop {
   }
 
   /** Boot's own configurations, which Boot 4 has in packages of their own. */
-  private static AutoConfigurations boot(String... names) {
+  static AutoConfigurations boot(String... names) {
     return AutoConfigurations.of(Stream.of(names).map(Shop::bootClass).toArray(Class<?>[]::new));
   }
 

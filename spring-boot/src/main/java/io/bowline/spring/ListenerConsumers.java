@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import io.bowline.LateStart;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.jdbc.JdbcInbox;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.core.env.Environment;
+
+/** Starts the consumers of listeners. */
+record ListenerConsumers(
+    Brokers brokers,
+    ObjectProvider<ListenerInboxes> inboxes,
+    ObjectProvider<ConsumerCustomizer> customizers,
+    Environment environment) {
+
+  /** Starts one: at once, or later if the broker is away. */
+  LateStart<RunningListener> start(Listener listener) {
+    if (!brokers.areKnown()) {
+      throw new IllegalStateException(
+          listener + " has @BowlineListener, and there is no broker: set bowline.address");
+    }
+    ListenerInboxes opener = listener.settings().inbox() ? inboxes(listener) : null;
+    return brokers.start("consumer of " + listener, () -> open(listener, opener));
+  }
+
+  private ListenerInboxes inboxes(Listener listener) {
+    ListenerInboxes opener = inboxes.getIfAvailable();
+    if (opener == null) {
+      throw new IllegalStateException(
+          listener
+              + " has an inbox, which needs spring-jdbc, one DataSource and one"
+              + " PlatformTransactionManager");
+    }
+    return opener;
+  }
+
+  private RunningListener open(Listener listener, @Nullable ListenerInboxes opener) {
+    ListenerSettings.Declared declared = listener.settings().declared();
+    ConsumerBuilder builder =
+        brokers.get(declared.broker()).consumer(declared.topic(), declared.group());
+    Boolean virtual = environment.getProperty("spring.threads.virtual.enabled", Boolean.class);
+    if (virtual != null) {
+      builder.virtualThreads(virtual && Runtime.version().feature() >= 21); // as Boot does
+    }
+    listener.settings().applyTo(builder);
+    BowlineListener annotation = listener.methods().get(0).listener();
+    customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
+    if (opener == null) {
+      return new RunningListener(start(builder, listener, annotation.batch()), null);
+    }
+    JdbcInbox inbox = opener.open(declared.group());
+    try {
+      ReliableConsumer consumer =
+          listener.takesBatches()
+              ? builder.startBatches(annotation.batch(), inbox.batchHandler(listener::handle))
+              : builder.start(
+                  inbox.handler(
+                      (message, connection) -> listener.handle(List.of(message), connection)));
+      return new RunningListener(consumer, inbox);
+    } catch (RuntimeException | Error failure) {
+      inbox.close();
+      throw failure;
+    }
+  }
+
+  private static ReliableConsumer start(ConsumerBuilder builder, Listener listener, int batch) {
+    if (listener.takesBatches()) {
+      return builder.startBatches(batch, messages -> listener.handle(messages, null));
+    }
+    return listener.isAsynchronous()
+        ? builder.startAsync(message -> listener.begin(List.of(message), null))
+        : builder.start(message -> listener.handle(List.of(message), null));
+  }
+}

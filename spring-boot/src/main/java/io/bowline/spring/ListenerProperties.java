@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
+import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
+import org.springframework.core.env.Environment;
+import org.springframework.util.unit.DataSize;
+
+/**
+ * The properties {@code bowline.listener.*} and {@code bowline.listeners.<id>.*}.
+ *
+ * @param listener Settings of all listeners. What an annotation says comes first.
+ * @param listeners Settings by the id of a listener, which is its group by default. They come
+ *     before its annotation.
+ */
+@ConfigurationProperties("bowline")
+record ListenerProperties(
+    @DefaultValue Settings listener, @DefaultValue Map<String, Settings> listeners) {
+
+  /** What happens to a message whose type no method takes. */
+  enum UnknownTypes {
+    /** It is dead-lettered at once. */
+    DEAD_LETTER,
+    /** It is acknowledged without a call. */
+    SKIP
+  }
+
+  /**
+   * Settings of a listener; null where they are not set.
+   *
+   * @param autoStartup Whether it starts with the application. Default: true.
+   * @param concurrency Most messages that are handled at once. Default: 16, or fewer with an inbox.
+   * @param deadLetters Topic for messages that cannot be processed; empty for none.
+   * @param inbox Whether the method runs in a transaction that also records the message. Default:
+   *     false.
+   * @param retry How failed messages are tried again.
+   * @param fatal Exceptions that are not retried, with their subclasses.
+   * @param retryable Exceptions that are retried although a superclass is fatal.
+   * @param circuitBreaker Holds messages back while the handler fails again and again.
+   * @param rateLimit Most calls per second in this process. Default: no limit.
+   * @param parkKey Whether later messages of a key follow one to the dead letters. Default: false.
+   * @param unknownTypes What happens to a message whose type no method takes. Default: dead-letter.
+   * @param stuckAfter Duration of a call after which health is DOWN. Default: 5m.
+   * @param redeliveredFor How long after its effect a message may come again, as by the retention
+   *     of the topic. Default: 7d.
+   * @param maxInMemory Most that is held in memory.
+   */
+  record Settings(
+      @Nullable Boolean autoStartup,
+      @Nullable Integer concurrency,
+      @Nullable String deadLetters,
+      @Nullable Boolean inbox,
+      @DefaultValue Retries retry,
+      @Nullable List<Class<? extends Throwable>> fatal,
+      @Nullable List<Class<? extends Throwable>> retryable,
+      @DefaultValue Breaker circuitBreaker,
+      @Nullable Double rateLimit,
+      @Nullable Boolean parkKey,
+      @Nullable UnknownTypes unknownTypes,
+      @Nullable Duration stuckAfter,
+      @Nullable Duration redeliveredFor,
+      @DefaultValue Memory maxInMemory) {}
+
+  /**
+   * Retries.
+   *
+   * @param attempts Most attempts, the first included. Default: 5.
+   * @param backoff Wait before the second attempt; it doubles with each one. Default: 100ms.
+   * @param maxBackoff Longest wait between attempts. Default: 30s, or the first wait if that is
+   *     longer.
+   */
+  record Retries(
+      @Nullable Integer attempts, @Nullable Duration backoff, @Nullable Duration maxBackoff) {}
+
+  /**
+   * A circuit breaker.
+   *
+   * @param failures Consecutive failures that open it. Without it, or with 0, there is none.
+   * @param backoff Wait before the first probe; it doubles with each one. Default: 1s.
+   * @param maxBackoff Longest wait between probes. Default: 1m, or the first wait if that is
+   *     longer.
+   * @param exceptions Exceptions that count, also as causes. Default: all.
+   */
+  record Breaker(
+      @Nullable Integer failures,
+      @Nullable Duration backoff,
+      @Nullable Duration maxBackoff,
+      @Nullable List<Class<? extends Throwable>> exceptions) {}
+
+  /**
+   * Limits of memory.
+   *
+   * @param messages Most messages. Default: 32000.
+   * @param bytes Most bytes of bodies, keys and headers. Default: 64MB.
+   */
+  record Memory(@Nullable Integer messages, @Nullable DataSize bytes) {}
+
+  /** Fails for a property of listeners that does not exist, such as a misspelt one. */
+  static void requireKnown(Environment environment) {
+    Binder binder = Binder.get(environment);
+    BindHandler strict =
+        new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter());
+    binder.bind("bowline.listener", Bindable.of(Settings.class), strict);
+    binder.bind("bowline.listeners", Bindable.mapOf(String.class, Settings.class), strict);
+  }
+
+  /** The settings for this id only; null if it has none. */
+  @Nullable Settings own(String id) {
+    return listeners.entrySet().stream()
+        .filter(entry -> relaxed(entry.getKey()).equals(relaxed(id)))
+        .map(Map.Entry::getValue)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Fails for settings of an id that no listener has. */
+  void requireUsed(Set<String> ids) {
+    for (String id : listeners.keySet()) {
+      if (ids.stream().noneMatch(known -> relaxed(known).equals(relaxed(id)))) {
+        throw new IllegalStateException(
+            "bowline.listeners.%s would be ignored, since no listener has this id. The ids are %s; write one with dots as bowline.listeners[a.b]"
+                .formatted(id, ids));
+      }
+    }
+  }
+
+  /** As the name of an environment variable can say it. */
+  private static String relaxed(String id) {
+    return id.toLowerCase(Locale.ROOT).replaceAll("[-_.]", "");
+  }
+}

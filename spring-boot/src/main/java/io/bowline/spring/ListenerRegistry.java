@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import io.bowline.LateStart;
+import io.bowline.consumer.ReliableConsumer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * The bean that runs the {@link BowlineListener} methods, and pauses, resumes, stops and starts
+ * them by {@linkplain BowlineListener#id id}. Listeners start last and stop first, so that whatever
+ * they use is there. An id that several listeners have means all of them. Every method that takes
+ * an id throws {@link IllegalArgumentException} if no listener has it. Thread-safe.
+ */
+public final class ListenerRegistry implements SmartLifecycle {
+  private final ListenerScan scan;
+  private final Listener.Factory factory;
+  private final ListenerConsumers consumers;
+  private final List<ListenerRun> runs = new CopyOnWriteArrayList<>();
+  private volatile boolean scanned;
+  private volatile boolean started;
+
+  ListenerRegistry(ListenerScan scan, Listener.Factory factory, ListenerConsumers consumers) {
+    this.scan = scan;
+    this.factory = factory;
+    this.consumers = consumers;
+  }
+
+  /** The ids of all listeners, sorted; empty before the application has started. */
+  public Set<String> ids() {
+    return Collections.unmodifiableSet(new TreeSet<>(runs.stream().map(ListenerRun::id).toList()));
+  }
+
+  /**
+   * The consumers of a listener, for their health, backlog, gaps and parked keys. There is none
+   * while it is stopped or waits for the broker. Do not close them: use {@link #stop(String)}.
+   */
+  public List<ReliableConsumer> consumers(String id) {
+    return with(id).stream().flatMap(run -> run.consumer().stream()).toList();
+  }
+
+  /**
+   * Starts no more calls of a listener until {@link #resume}; running ones finish. It keeps its
+   * lanes. One that does not run yet starts only when it is resumed.
+   *
+   * @param reason shown in its health
+   */
+  public void pause(String id, String reason) {
+    with(id).forEach(run -> run.pause(reason));
+  }
+
+  /** Ends a pause; does nothing if there is none. */
+  public void resume(String id) {
+    with(id).forEach(ListenerRun::resume);
+  }
+
+  /**
+   * Starts a listener that was stopped or has {@code auto-startup=false}; does nothing if it runs.
+   */
+  public void start(String id) {
+    with(id).forEach(ListenerRun::start);
+  }
+
+  /** Stops a listener, so that other members take its lanes. Waits up to 15 s for running calls. */
+  public void stop(String id) {
+    stopTogether(with(id));
+  }
+
+  private List<ListenerRun> with(String id) {
+    List<ListenerRun> found = runs.stream().filter(run -> run.id().equals(id)).toList();
+    if (found.isEmpty()) {
+      throw new IllegalArgumentException(
+          "No listener has the id %s. %s"
+              .formatted(
+                  id,
+                  scanned
+                      ? "The ids are " + ids()
+                      : "Listeners are known once the application has started"));
+    }
+    return found;
+  }
+
+  /** Starts all listeners, except those with {@code auto-startup=false}. Spring calls this. */
+  @Override
+  public void start() {
+    if (!scanned) {
+      add(scan.all(this::addLate));
+      scanned = true;
+      factory.properties().requireUsed(ids());
+    }
+    started = true;
+    try {
+      startByThemselves(runs);
+    } catch (RuntimeException | Error failure) {
+      stop();
+      throw failure;
+    }
+  }
+
+  private List<ListenerRun> add(List<ListenerMethod> methods) {
+    List<ListenerRun> fresh =
+        factory.of(methods).stream()
+            .map(one -> new ListenerRun(one, () -> consumers.start(one)))
+            .toList();
+    runs.addAll(fresh);
+    return fresh;
+  }
+
+  /** Adds the methods of a bean that was created after the start. */
+  private synchronized void addLate(List<ListenerMethod> methods) {
+    List<ListenerMethod> all = new ArrayList<>(methods);
+    runs.forEach(run -> all.addAll(run.listener.methods()));
+    for (Listener listener : factory.of(all)) {
+      List<ListenerMethod> sharing = listener.methods();
+      if (!methods.containsAll(sharing) && !Collections.disjoint(methods, sharing)) {
+        throw sharing
+            .get(0)
+            .refused(
+                "its bean was created after the consumer of its topic and group had started with"
+                    + " other methods. Let its @Bean method return its class, or remove @Lazy");
+      }
+    }
+    List<ListenerRun> fresh = add(methods);
+    if (started) {
+      startByThemselves(fresh);
+    }
+  }
+
+  private static void startByThemselves(List<ListenerRun> some) {
+    some.stream()
+        .filter(run -> run.listener.settings().startsByItself())
+        .forEach(ListenerRun::start);
+  }
+
+  /** The consumers that run or wait for the broker. */
+  List<LateStart<RunningListener>> running() {
+    return runs.stream().flatMap(run -> run.running().stream()).toList();
+  }
+
+  /** Stops all listeners. Spring calls this. */
+  @Override
+  public void stop() {
+    started = false;
+    stopTogether(runs);
+  }
+
+  /** At the same time, since each waits for its handlers. */
+  private static void stopTogether(List<ListenerRun> some) {
+    List<Thread> closing = some.stream().map(one -> new Thread(one::stop, "bowline-stop")).toList();
+    closing.forEach(Thread::start);
+    for (Thread one : closing) {
+      try {
+        one.join();
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+  }
+
+  @Override
+  public boolean isRunning() {
+    return started;
+  }
+}

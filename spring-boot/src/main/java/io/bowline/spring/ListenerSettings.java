@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import io.bowline.consumer.CircuitBreaker;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.retry.Retry;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.unit.DataSize;
+
+/**
+ * The settings of one listener. Each is the first that is set of: the properties for its id, its
+ * annotation, the properties for all listeners, and the default of a consumer.
+ */
+final class ListenerSettings {
+  private static final int DEFAULT_ATTEMPTS = 5;
+
+  private final Declared declared;
+  private final ListenerProperties.@Nullable Settings own;
+  private final ListenerProperties.Settings all;
+
+  /**
+   * What annotations say, with placeholders filled in.
+   *
+   * @param deadLetters empty if not said
+   * @param concurrency 0 if not said
+   */
+  record Declared(
+      String id,
+      String broker,
+      String topic,
+      String group,
+      String deadLetters,
+      int concurrency,
+      boolean inbox) {
+
+    static Declared of(ListenerMethod method, ListenerTexts texts) {
+      BowlineListener listener = method.listener();
+      String topic = texts.of(method, listener.topic());
+      String group = texts.of(method, listener.group());
+      if (topic.isBlank() || group.isBlank()) {
+        throw method.refused("its topic or its group is empty");
+      }
+      if (listener.concurrency() < 0 || listener.batch() < 1) {
+        throw method.refused("its concurrency is negative, or its batch is less than 1");
+      }
+      String id = texts.of(method, listener.id());
+      return new Declared(
+          id.isEmpty() ? group : id,
+          texts.of(method, listener.broker()),
+          topic,
+          group,
+          texts.of(method, listener.deadLetters()),
+          listener.concurrency(),
+          listener.inbox());
+    }
+
+    /** The same for methods that share the messages of a topic. */
+    List<String> subscription() {
+      return List.of(broker, topic, group);
+    }
+  }
+
+  ListenerSettings(Declared declared, ListenerProperties properties) {
+    this.declared = declared;
+    this.own = properties.own(declared.id);
+    this.all = properties.listener();
+  }
+
+  Declared declared() {
+    return declared;
+  }
+
+  private <T> Optional<T> get(Function<ListenerProperties.Settings, @Nullable T> setting) {
+    return get(setting, null);
+  }
+
+  private <T> Optional<T> get(
+      Function<ListenerProperties.Settings, @Nullable T> setting, @Nullable T annotated) {
+    T value = own == null ? null : setting.apply(own);
+    if (value == null) {
+      value = annotated != null ? annotated : setting.apply(all);
+    }
+    return Optional.ofNullable(value);
+  }
+
+  boolean startsByItself() {
+    return get(one -> one.autoStartup()).orElse(true);
+  }
+
+  boolean inbox() {
+    return get(one -> one.inbox(), declared.inbox ? Boolean.TRUE : null).orElse(false);
+  }
+
+  boolean skipsUnknownTypes() {
+    return get(one -> one.unknownTypes()).equals(Optional.of(ListenerProperties.UnknownTypes.SKIP));
+  }
+
+  /**
+   * Sets what is set.
+   *
+   * @throws IllegalStateException if a value is out of range
+   */
+  void applyTo(ConsumerBuilder builder) {
+    try {
+      applyFailures(builder);
+      Integer annotated = declared.concurrency == 0 ? null : declared.concurrency;
+      get(one -> one.concurrency(), annotated).ifPresent(builder::concurrency);
+      get(one -> one.rateLimit()).ifPresent(builder::rateLimit);
+      get(one -> one.stuckAfter()).ifPresent(builder::stuckAfter);
+      get(one -> one.redeliveredFor()).ifPresent(builder::redeliveredFor);
+      builder.maxInMemory(
+          get(one -> one.maxInMemory().messages()).orElse(ConsumerBuilder.DEFAULT_MAX_MESSAGES),
+          get(one -> one.maxInMemory().bytes())
+              .map(DataSize::toBytes)
+              .orElse(ConsumerBuilder.DEFAULT_MAX_BYTES));
+    } catch (IllegalArgumentException wrong) {
+      throw new IllegalStateException(
+          "A value in bowline.listener or bowline.listeners.%s is wrong: %s"
+              .formatted(declared.id, wrong.getMessage()),
+          wrong);
+    }
+  }
+
+  private void applyFailures(ConsumerBuilder builder) {
+    get(one -> one.deadLetters(), declared.deadLetters.isEmpty() ? null : declared.deadLetters)
+        .filter(topic -> !topic.isEmpty())
+        .ifPresent(builder::deadLetters);
+    Duration first = get(one -> one.retry().backoff()).orElse(Retry.DEFAULT_FIRST);
+    Duration longest =
+        get(one -> one.retry().maxBackoff()).orElse(longer(first, Retry.DEFAULT_LONGEST));
+    builder.retry(
+        Retry.attempts(get(one -> one.retry().attempts()).orElse(DEFAULT_ATTEMPTS))
+            .backoff(first, longest));
+    exceptions(one -> one.fatal()).forEach(type -> builder.fatal(type));
+    exceptions(one -> one.retryable()).forEach(type -> builder.retryable(type));
+    if (get(one -> one.parkKey()).orElse(false)) {
+      builder.parkKey();
+    }
+    applyBreaker(builder);
+  }
+
+  private void applyBreaker(ConsumerBuilder builder) {
+    Optional<Integer> failures = get(one -> one.circuitBreaker().failures());
+    Optional<Duration> first = get(one -> one.circuitBreaker().backoff());
+    Optional<Duration> longest = get(one -> one.circuitBreaker().maxBackoff());
+    List<Class<? extends Throwable>> counted = exceptions(one -> one.circuitBreaker().exceptions());
+    if (failures.isEmpty() && (first.isPresent() || longest.isPresent() || !counted.isEmpty())) {
+      throw new IllegalArgumentException("circuit-breaker has settings, but no failures");
+    }
+    if (failures.orElse(0) != 0) {
+      Duration wait = first.orElse(CircuitBreaker.DEFAULT_FIRST);
+      builder.circuitBreaker(
+          new CircuitBreaker(
+              failures.orElseThrow(),
+              wait,
+              longest.orElse(longer(wait, CircuitBreaker.DEFAULT_LONGEST)),
+              counted));
+    }
+  }
+
+  /** Binding does not check the bound of a class. */
+  private List<Class<? extends Throwable>> exceptions(
+      Function<ListenerProperties.Settings, @Nullable List<Class<? extends Throwable>>> setting) {
+    List<Class<? extends Throwable>> types = get(setting).orElse(List.of());
+    for (Class<?> type : types) {
+      if (!Throwable.class.isAssignableFrom(type)) {
+        throw new IllegalArgumentException(type.getName() + " is no exception");
+      }
+    }
+    return types;
+  }
+
+  private static Duration longer(Duration one, Duration other) {
+    return one.compareTo(other) > 0 ? one : other;
+  }
+}
