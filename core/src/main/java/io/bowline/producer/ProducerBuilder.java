@@ -40,6 +40,7 @@ public final class ProducerBuilder {
   private MessageIds ids = UuidV7Ids.system();
   private Retry retry = Retry.forever().backoff(Duration.ofMillis(50), Duration.ofSeconds(5));
   private Duration deadline = DEFAULT_DEADLINE;
+  private boolean deadlineFixed;
   private Duration maxBlock = DEFAULT_MAX_BLOCK;
   private Window window = new Window(DEFAULT_WINDOW_MESSAGES, DEFAULT_WINDOW_BYTES);
   private Order order = Order.STRICT;
@@ -83,12 +84,16 @@ public final class ProducerBuilder {
   }
 
   /**
-   * The longest time from the return of {@code send} to its outcome, 2 min by default. It must not
-   * be shorter than the confirm timeout of the transport: an attempt that could not end in time is
-   * not started.
+   * The longest time from the return of {@code send} to its outcome. It must not be shorter than
+   * the confirm timeout of the transport: a retry that would have less time is not started.
+   *
+   * <p>Without this call it is 2 min, and does not count the time in which a message waits behind
+   * others that the broker is confirming, as on a slow link. A deadline that is set here counts all
+   * time.
    */
   public ProducerBuilder deadline(Duration deadline) {
     this.deadline = Objects.requireNonNull(deadline);
+    deadlineFixed = true;
     return this;
   }
 
@@ -103,7 +108,8 @@ public final class ProducerBuilder {
 
   /**
    * The most that is in flight: messages (10,000 by default) and bytes of their bodies (16 MiB by
-   * default). A message larger than that is sent alone.
+   * default). A message larger than that is sent alone. The last sixteenth is reserved for lanes
+   * that hold little, so that a topic or lane without confirms does not block the others.
    *
    * @throws IllegalArgumentException unless the limits are from 1 to 8,388,607 messages and half a
    *     tebibyte
@@ -221,6 +227,7 @@ public final class ProducerBuilder {
             ids,
             retry,
             deadline,
+            deadlineFixed,
             confirmTimeout,
             maxBlock,
             window,

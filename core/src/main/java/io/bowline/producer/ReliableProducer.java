@@ -14,8 +14,8 @@ public interface ReliableProducer extends AutoCloseable {
    * Sends a message. Messages of one key are stored in the order of the calls, also through
    * retries.
    *
-   * <p>Waits at most {@link ProducerBuilder#maxBlock} while the window is full or for an id from a
-   * store; otherwise returns at once. The future completes within the {@link
+   * <p>Waits at most {@link ProducerBuilder#maxBlock} while the window has no room for its lane or
+   * for an id from a store; otherwise returns at once. The future completes within the {@link
    * ProducerBuilder#deadline}, on one thread that all sends of this producer share: dependent
    * stages must not block, or must use the {@code …Async} methods.
    *
@@ -27,7 +27,8 @@ public interface ReliableProducer extends AutoCloseable {
   /**
    * Sends several messages in the order of the list, each as {@link #send} does. Waits for room at
    * most {@link ProducerBuilder#maxBlock} for all of them together. If one finds no room, it and
-   * all after it are REJECTED, so that no key has a hole.
+   * all later ones of its lane are REJECTED, so that no key has a hole; if no lane has room, all
+   * later ones are.
    *
    * @return the results, once all messages have one; it never fails because of a message
    * @throws NullPointerException if a message is null; then nothing is sent

@@ -24,8 +24,13 @@ public interface Transport extends AutoCloseable {
    *
    * <p>Consecutive calls for one lane are stored in that order, unless one of them fails. If no
    * member {@linkplain Subscription#holdsLanesAlone holds lanes alone}, the order of each key, and
-   * of messages without a key, is sufficient. The future completes exactly once, within the confirm
-   * timeout of the {@link TransportConfig}, on any thread, which dependent stages must not block.
+   * of messages without a key, is sufficient. The future completes exactly once, on any thread,
+   * which dependent stages must not block.
+   *
+   * <p>A send fails after the confirm timeout of the {@link TransportConfig} without an answer to
+   * it or to a send ahead of it. While such answers arrive, the link is only slow: nothing may be
+   * sent again, and no connection replaced. A send that the broker passes over, while it answers
+   * later ones, does time out. Producers limit what they hand over by the delay of the answers.
    *
    * @return the receipt after the broker stored the message; fails with a {@link
    *     TransportException}, never with anything else

@@ -13,7 +13,8 @@ import java.util.TreeSet;
  * @param properties settings of the broker's client by their native names, from the query of the
  *     address and from the builder; they may contain secrets and are never printed
  * @param connectTimeout the longest wait for a first answer of the broker
- * @param confirmTimeout the longest wait for the confirm of a send, which is UNKNOWN after that
+ * @param confirmTimeout the longest wait for the confirm of a send, which is UNKNOWN after that. It
+ *     counts from the hand-over, or from the last answer to a send ahead of it
  * @param events notified about the connections
  */
 public record TransportConfig(

@@ -118,9 +118,9 @@ class ProducerCloseTest {
         });
     var failure = CompletableFuture.supplyAsync(() -> failureOf(producer.send(MESSAGE)));
     asked.await();
-    assertCounts(0, 1, 0, producer.close(Duration.ZERO));
-    answer.complete(4);
+    producer.close(Duration.ZERO);
     assertEquals(Outcome.REJECTED, failure.join().outcome());
+    answer.complete(4);
     assertEquals(0, broker.sendsWaiting());
   }
 

@@ -140,7 +140,7 @@ class ProducerOrderTest {
       var first = hasty.send(Message.to("orders").key("a").text("a1"));
       var second = hasty.send(Message.to("orders").key("a").text("a2"));
       Sent stored = next("a1");
-      machine.advance(Duration.ofMillis(1));
+      machine.advance(Duration.ofMillis(501));
       stored.confirm();
       assertNotNull(first.join());
       SendException failure = ProducerOutcomesTest.failureOf(second);

@@ -109,8 +109,7 @@ class ProducerPipelineTest {
   void aFailureThatIsReportedDuringASlowHandOverStopsItsKey() throws InterruptedException {
     var unused = send("2");
     unused = send("3");
-    unused = send("4");
-    List<Sent> tries = List.of(next("2"), next("3"), next("4"));
+    List<Sent> tries = List.of(next("2"), next("3")); // too few to pause the lane
     CompletableFuture<Void> reported = new CompletableFuture<>();
     broker.sending(
         sent -> {
@@ -120,6 +119,7 @@ class ProducerPipelineTest {
           return sent.answer();
         });
     tries.forEach(sent -> sent.fail(Verdict.UNKNOWN));
+    unused = send("4");
     Sent second = next("2");
     Sent third = next("3");
     second.fail(Verdict.NOT_STORED);

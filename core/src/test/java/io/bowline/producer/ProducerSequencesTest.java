@@ -77,7 +77,7 @@ class ProducerSequencesTest extends SequencedProducers {
     var first = hasty.send(message("a", "1"));
     var second = hasty.send(message("a", "2"));
     Sent stored = broker.nextSend();
-    machine.advance(Duration.ofMillis(1));
+    machine.advance(Duration.ofMillis(501));
     stored.confirm();
     assertNotNull(first.join());
     assertEquals(1, number(stored).sequence());

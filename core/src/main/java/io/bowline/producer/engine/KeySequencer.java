@@ -7,7 +7,6 @@ import io.bowline.sequence.SequenceKey;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +62,7 @@ final class KeySequencer {
       boolean mine = lock(stripesOf(sends), held, start);
       boolean numbered = mine ? number(sends, start) : reject(sends, BUSY, null);
       if (numbered) {
-        sends.forEach(send -> Objects.requireNonNull(send.lane).offer(send));
+        sends.forEach(send -> send.lane().offer(send));
       }
       return numbered;
     } catch (InterruptedException interrupted) {

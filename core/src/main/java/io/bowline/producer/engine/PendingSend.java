@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class PendingSend implements SendCallback {
   private static final AtomicIntegerFieldUpdater<PendingSend> COMPLETING =
       AtomicIntegerFieldUpdater.newUpdater(PendingSend.class, "completing");
+  private static final AtomicIntegerFieldUpdater<PendingSend> COUNTED =
+      AtomicIntegerFieldUpdater.newUpdater(PendingSend.class, "counted");
 
   public final Message message;
   public final @Nullable String key;
@@ -35,7 +37,7 @@ public final class PendingSend implements SendCallback {
    * Bytes of its body. Kept here because reading them from the message would cost the thread that
    * ends the send a cache miss.
    */
-  final int size;
+  public final int size;
 
   /** Null if sends are not observed. */
   private @Nullable SendObservation observation;
@@ -77,8 +79,20 @@ public final class PendingSend implements SendCallback {
   /** When the last attempt started, in nanoseconds of the engine's clock. */
   public long tryBegan;
 
-  /** Null until the lane is known. */
-  public volatile @Nullable LaneSender lane;
+  /** The same, or when an earlier attempt of another message was last confirmed after that. */
+  public long progressAt;
+
+  /** Its place among the messages that reached its lane. */
+  public long arrival;
+
+  /** The attempt that counts against the limit of its lane; 0 for none. */
+  private volatile int counted;
+
+  /** Null until the lane is known; written before it is unresolved, as is the next field. */
+  @Nullable LaneSender lane;
+
+  /** Whether its place is in the reserve of the window. */
+  boolean reserved;
 
   /** Whether it is in flight. Written by {@link UnresolvedSends}, as is the next field. */
   public volatile boolean unresolved;
@@ -119,17 +133,32 @@ public final class PendingSend implements SendCallback {
     this.size = message.body().length;
   }
 
+  /** Its lane, which is known before it enters the window. */
+  LaneSender lane() {
+    return Objects.requireNonNull(lane);
+  }
+
+  /** This attempt counts against the limit of its lane from now on. */
+  public void startCounting(int attempt) {
+    COUNTED.lazySet(this, attempt);
+  }
+
+  /** Returns the attempt that counted, to one caller only; otherwise 0. Needs no lock. */
+  public int stopCounting() {
+    return counted == 0 ? 0 : COUNTED.getAndSet(this, 0);
+  }
+
   /** The transport reports the first attempt as successful. */
   @Override
   public void confirmed(Receipt stored) {
-    LaneSender by = Objects.requireNonNull(lane);
+    LaneSender by = lane();
     by.dispatcher.confirmed(by, this, 1, stored);
   }
 
   /** The transport reports the first attempt as failed. */
   @Override
   public void failed(TransportException why) {
-    LaneSender by = Objects.requireNonNull(lane);
+    LaneSender by = lane();
     by.dispatcher.failed(by, this, 1, why);
   }
 

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a builder collected.
  *
+ * @param deadlineFixed whether the user set the deadline
  * @param order how the messages of one key keep it
  * @param watermarks how often lanes are marked; zero for never
  * @param sent where it is recorded how much was sent; null for nowhere
@@ -23,6 +24,7 @@ public record ProducerSettings(
     MessageIds ids,
     Retry retry,
     Duration deadline,
+    boolean deadlineFixed,
     Duration confirmTimeout,
     Duration maxBlock,
     Window window,
@@ -38,8 +40,8 @@ public record ProducerSettings(
   public record Window(int messages, long bytes) {}
 
   /**
-   * An attempt that starts within this many nanoseconds after the message was accepted ends before
-   * the deadline.
+   * An attempt that starts within this many nanoseconds after the message was accepted has the
+   * whole confirm timeout before the deadline.
    */
   long lastTryNanos() {
     return SteadyClock.nanos(deadline.minus(confirmTimeout));

@@ -18,11 +18,20 @@ final class SendAdmission {
    */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
+  private static final Refusal CLOSED = new Refusal("the producer is closed", false);
+
   private final BrokerState broker;
   private final SendWindow window;
   private final ProducerSettings settings;
   private final SteadyClock clock;
   private final SendMeters meters;
+
+  /**
+   * Why a message was not admitted.
+   *
+   * @param ofLane whether messages of other lanes may still find room
+   */
+  record Refusal(String why, boolean ofLane) {}
 
   SendAdmission(
       BrokerState broker,
@@ -41,24 +50,47 @@ final class SendAdmission {
    * Takes a place in the window, and waits for it within {@code maxBlock} since the start; null if
    * it succeeded, otherwise the reason.
    */
-  @Nullable String enter(int size, long start) throws InterruptedException {
-    if (!broker.blocked()) {
-      SendWindow.Entry entry = window.tryEnter(size);
-      if (entry != SendWindow.Entry.FULL) {
-        return refusal(entry);
-      }
+  @Nullable Refusal enter(PendingSend send, long start) throws InterruptedException {
+    if (enterNow(send)) {
+      return null;
+    }
+    if (window.closed()) {
+      return CLOSED;
     }
     long began = clock.nanos();
     try {
-      return awaitBroker(start) ? refusal(window.enter(size, left(start))) : brokerBlocked();
+      if (!awaitBroker(start)) {
+        return brokerBlocked();
+      }
+      WindowShare share = send.lane().share;
+      SendWindow.Entry entry = window.enter(share, send.size, left(start));
+      return entered(send, entry) ? null : refusal(entry, share);
     } finally {
       meters.waited(clock.nanos() - began);
     }
   }
 
   /** Takes a place in the window if that needs no wait; whether it did. */
-  boolean enterNow(int size) {
-    return !broker.blocked() && window.tryEnter(size) == SendWindow.Entry.ENTERED;
+  boolean enterNow(PendingSend send) {
+    return !broker.blocked() && entered(send, window.tryEnter(send.lane().share, send.size));
+  }
+
+  private static boolean entered(PendingSend send, SendWindow.Entry entry) {
+    send.reserved = entry == SendWindow.Entry.RESERVED;
+    return entry.isIn();
+  }
+
+  /** Waits until a topic can be looked up; null if it can, otherwise the reason. */
+  @Nullable Refusal awaitLookup(long start) throws InterruptedException {
+    if (broker.blocked()) {
+      long began = clock.nanos();
+      boolean open = awaitBroker(start);
+      meters.waited(clock.nanos() - began);
+      if (!open) {
+        return brokerBlocked();
+      }
+    }
+    return window.closed() ? CLOSED : null;
   }
 
   /** What is left of {@code maxBlock} since the start. */
@@ -83,25 +115,37 @@ final class SendAdmission {
     return true;
   }
 
-  private @Nullable String refusal(SendWindow.Entry entry) {
-    return switch (entry) {
-      case ENTERED -> null;
-      case CLOSED -> "the producer is closed";
-      case FULL ->
-          "the window of "
-              + settings.window().messages()
-              + " messages and "
-              + settings.window().bytes()
-              + " bytes stayed full for "
-              + settings.maxBlock();
-    };
+  private Refusal refusal(SendWindow.Entry entry, WindowShare share) {
+    if (entry == SendWindow.Entry.CLOSED) {
+      return CLOSED;
+    }
+    boolean ofLane = entry == SendWindow.Entry.SHARE_FULL;
+    long held = share.held.get();
+    return new Refusal(
+        "the window of "
+            + settings.window().messages()
+            + " messages and "
+            + settings.window().bytes()
+            + " bytes stayed full for "
+            + settings.maxBlock()
+            + (ofLane ? ", except for the part that is reserved for other topics and lanes" : "")
+            + "; lane "
+            + share.lane
+            + " of this topic holds "
+            + Load.messages(held)
+            + " messages and "
+            + Load.bytes(held)
+            + " bytes",
+        ofLane);
   }
 
-  private String brokerBlocked() {
-    return "the broker took no messages for "
-        + settings.maxBlock()
-        + " ("
-        + broker.why().orElse("it takes them again now")
-        + ")";
+  private Refusal brokerBlocked() {
+    return new Refusal(
+        "the broker took no messages for "
+            + settings.maxBlock()
+            + " ("
+            + broker.why().orElse("it takes them again now")
+            + ")",
+        false);
   }
 }

@@ -34,6 +34,14 @@ public final class SendAttempts {
     NUMBER_WENT_BACK("its sequence number is not above the last one"),
     /** Its deadline passed in the queue of its key. */
     HELD_BACK("its deadline passed while earlier messages of its key were unresolved"),
+    /** Its deadline passed in the line of its lane. */
+    NO_TURN(
+        "its deadline passed while it waited behind other sends: the broker confirms too slowly,"
+            + " or not at all"),
+    /** Its deadline passed in a pause of its lane. */
+    PAUSED("its deadline passed while its lane was paused after repeated failures"),
+    /** An attempt that is given up although the broker may be making progress. */
+    UNANSWERED("the broker did not answer before the deadline"),
     /** An attempt that counts as failed. */
     OVERDUE("the transport did not answer within half as long again as a confirm may take"),
     /** No further try fits before the deadline. */
@@ -49,19 +57,19 @@ public final class SendAttempts {
   }
 
   /**
-   * @param lastTryWithin no attempt starts later than this after the message was accepted
+   * @param lastTryWithin no retry starts later than this after the message was accepted
    */
   public SendAttempts(Retry retry, long lastTryWithin) {
     this.retry = retry;
     this.lastTryWithin = lastTryWithin;
   }
 
-  /** The message has reached its lane: its deadline starts. */
+  /** Its deadline starts. */
   public void accepted(long now) {
     accepted = now;
   }
 
-  /** Whether an attempt may start now. */
+  /** Whether a retry may start now. */
   public boolean mayTry(long now) {
     return now - accepted <= lastTryWithin;
   }
@@ -110,7 +118,7 @@ public final class SendAttempts {
     return attempts;
   }
 
-  /** When the message reached its lane. */
+  /** When its deadline started. */
   public long accepted() {
     return accepted;
   }

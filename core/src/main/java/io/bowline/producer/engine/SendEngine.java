@@ -9,6 +9,7 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendContext;
 import io.bowline.producer.SendReport;
 import io.bowline.producer.SendResult;
+import io.bowline.producer.engine.SendAdmission.Refusal;
 import io.bowline.producer.engine.lane.KeyOptions;
 import io.bowline.producer.engine.lane.LaneSender;
 import io.bowline.producer.engine.lane.SendDispatcher;
@@ -25,6 +26,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -32,7 +34,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,12 +45,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class SendEngine implements ReliableProducer {
   private static final Logger log = LoggerFactory.getLogger(SendEngine.class);
-  private static final String EARLIER = "an earlier message of its batch could not be taken";
-  private static final String INTERRUPTED =
-      "its thread was interrupted before the message was handed over";
-
-  /** How often overdue sends are searched. */
-  private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final Refusal EARLIER =
+      new Refusal("an earlier message of its batch could not be taken", false);
+  private static final Refusal INTERRUPTED =
+      new Refusal("its thread was interrupted before the message was handed over", false);
+  private static final String NO_LOOKUP = "its topic could not be looked up";
 
   /** How long a closing waits for results that are being recorded. */
   private static final Duration LAST_WORDS = Duration.ofSeconds(5);
@@ -62,14 +62,23 @@ public final class SendEngine implements ReliableProducer {
   private final SendAdmission admission;
   private final SendOutcomes outcomes;
   private final TopicLanes topics;
+  private final SendChecks checks;
   private final SendProgress progress;
 
   /** Null if lanes count the numbers of keys themselves. */
   private final @Nullable KeySequencer sequencing;
 
   private final ProducerInstance instance;
-  private final AtomicBoolean watching = new AtomicBoolean();
   private volatile boolean abandoning;
+
+  /** Whether a message passed a step before its lane; if not, it is rejected. */
+  private enum Admitted {
+    YES,
+    /** The reason concerns only its topic or lane. */
+    NOT_THERE,
+    /** The rest of its batch is rejected too. */
+    NO_MORE
+  }
 
   public SendEngine(Connected broker, ProducerSettings settings, ProducerInstance instance) {
     this.settings = settings;
@@ -93,13 +102,16 @@ public final class SendEngine implements ReliableProducer {
     this.instance = instance;
     Transport transport = broker.transport();
     SendDispatcher dispatcher =
-        new SendDispatcher(broker, new Stamping(instance), outcomes, threads);
+        new SendDispatcher(broker, settings, new Stamping(instance), outcomes, threads);
     boolean pipelined =
         transport.keepsStrictOrder()
             || (settings.order() == Order.PIPELINED && transport.keepsPipelinedOrder());
     KeySequences sequences = settings.sequences();
     KeyOptions keys = new KeyOptions(pipelined ? Integer.MAX_VALUE : 1, sequences != null);
     topics = new TopicLanes(transport, dispatcher, threads, keys);
+    checks = new SendChecks(dispatcher, outcomes, topics, threads);
+    meters.limit(dispatcher.flow::limitMessages, dispatcher.flow::limitBytes);
+    meters.pausedLanes(() -> (double) topics.used().filter(LaneSender::isPaused).count());
     sequencing =
         sequences == null
             ? null
@@ -112,7 +124,7 @@ public final class SendEngine implements ReliableProducer {
   @Override
   public CompletableFuture<Receipt> send(Message message) {
     PendingSend send = factory.named(message);
-    if (send.failure == null) {
+    if (send.failure == null && findLane(send, send.began) == Admitted.YES) {
       enter(send, send.began);
     }
     return send.future;
@@ -123,14 +135,15 @@ public final class SendEngine implements ReliableProducer {
     long start = clock.nanos();
     List<PendingSend> sends = factory.named(messages, start);
     List<PendingSend> run = new ArrayList<>();
+    Set<LaneSender> full = new HashSet<>();
     boolean room = true;
     for (PendingSend send : sends) {
       if (send.failure != null) {
         room = false;
       } else if (!room) {
-        room = notEntered(send, EARLIER);
+        refused(send, EARLIER);
       } else {
-        room = sequencing == null ? enter(send, start) : join(run, send, start, sequencing);
+        room = enterInBatch(send, start, run, full) != Admitted.NO_MORE;
       }
     }
     if (sequencing != null) {
@@ -141,25 +154,43 @@ public final class SendEngine implements ReliableProducer {
   }
 
   /**
+   * @param full the lanes in which a message of this batch found no room
+   */
+  private Admitted enterInBatch(
+      PendingSend send, long start, List<PendingSend> run, Set<LaneSender> full) {
+    Admitted found = findLane(send, start);
+    if (found != Admitted.YES) {
+      return found;
+    }
+    if (full.contains(send.lane())) {
+      refused(send, EARLIER);
+      return Admitted.NOT_THERE;
+    }
+    Admitted entered = sequencing == null ? enter(send, start) : join(run, send, start, sequencing);
+    if (entered == Admitted.NOT_THERE) {
+      full.add(send.lane());
+    }
+    return entered;
+  }
+
+  /**
    * Collects messages of a batch that find room at once, so that their numbers are assigned
    * together.
    */
-  private boolean join(List<PendingSend> run, PendingSend send, long start, KeySequencer numbers) {
-    if (run.size() == KeySequences.MOST_AT_ONCE || !admission.enterNow(send.size)) {
+  private Admitted join(List<PendingSend> run, PendingSend send, long start, KeySequencer numbers) {
+    if (run.size() == KeySequences.MOST_AT_ONCE || !admission.enterNow(send)) {
       boolean offered =
           numbers.offer(run, start); // its messages hold the room that this one waits for
       run.clear();
-      boolean entered = offered ? awaitRoom(send, start) : notEntered(send, EARLIER);
-      if (!entered) {
-        return false;
+      Admitted entered = offered ? awaitRoom(send, start) : refused(send, EARLIER);
+      if (entered != Admitted.YES) {
+        return entered;
       }
     }
-    LaneSender lane = begin(send, start);
-    if (lane != null) {
-      send.lane = lane;
+    if (begin(send)) {
       run.add(send);
     }
-    return true;
+    return Admitted.YES;
   }
 
   private static CompletableFuture<?>[] futures(List<PendingSend> sends) {
@@ -170,87 +201,68 @@ public final class SendEngine implements ReliableProducer {
     return sends.stream().map(PendingSend::result).toList();
   }
 
-  /**
-   * Admits a message or rejects it; false if it was rejected before it had a place in the window.
-   */
-  private boolean enter(PendingSend send, long start) {
-    if (!awaitRoom(send, start)) {
-      return false;
+  /** Finds the lane of a message, or rejects it. A slow lookup holds no place in the window. */
+  private Admitted findLane(PendingSend send, long start) {
+    send.lane = topics.known(send);
+    try {
+      if (send.lane == null) {
+        Refusal refusal = admission.awaitLookup(start);
+        if (refusal != null) {
+          return refused(send, refusal);
+        }
+        send.lane = topics.find(send, admission.left(start));
+      }
+      return Admitted.YES;
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return refused(send, INTERRUPTED);
+    } catch (TransportException unreachable) {
+      outcomes.notEntered(send, send.failure(Outcome.REJECTED, NO_LOOKUP, unreachable));
+      return Admitted.NOT_THERE;
     }
-    LaneSender lane = begin(send, start);
-    if (lane != null && sequencing != null && send.key != null) {
-      send.lane = lane;
-      sequencing.offer(List.of(send), start);
-    } else if (lane != null) {
-      lane.offer(send);
+  }
+
+  /** Passes a message to its lane, or rejects it. */
+  private Admitted enter(PendingSend send, long start) {
+    Admitted entered = awaitRoom(send, start);
+    if (entered == Admitted.YES && begin(send)) {
+      if (sequencing != null && send.key != null) {
+        sequencing.offer(List.of(send), start);
+      } else {
+        send.lane().offer(send);
+      }
+    }
+    return entered;
+  }
+
+  private Admitted awaitRoom(PendingSend send, long start) {
+    try {
+      Refusal refusal = admission.enter(send, start);
+      return refusal == null ? Admitted.YES : refused(send, refusal);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return refused(send, INTERRUPTED);
+    }
+  }
+
+  /** Registers a message that has its place in the window; false if the closing rejects it. */
+  private boolean begin(PendingSend send) {
+    outcomes.unresolved.add(send);
+    checks.start();
+    if (abandoning) {
+      abandon(send);
+      return false;
     }
     return true;
   }
 
-  private boolean awaitRoom(PendingSend send, long start) {
-    String refusal;
-    try {
-      refusal = admission.enter(send.size, start);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      refusal = INTERRUPTED;
-    }
-    return refusal == null || notEntered(send, refusal);
-  }
-
-  /** Finds the lane of a message that has its place in the window; null if it is rejected. */
-  private @Nullable LaneSender begin(PendingSend send, long start) {
-    outcomes.unresolved.add(send);
-    watch();
-    if (abandoning) {
-      abandon(send);
-      return null;
-    }
-    return laneOf(send, start);
-  }
-
-  private boolean notEntered(PendingSend send, String why) {
-    outcomes.notEntered(send, send.failure(Outcome.REJECTED, why, null));
-    return false;
-  }
-
-  private @Nullable LaneSender laneOf(PendingSend send, long start) {
-    try {
-      LaneSender known = topics.known(send);
-      return known == null ? topics.find(send, admission.left(start)) : known;
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      reject(send, INTERRUPTED, null);
-    } catch (TransportException unreachable) {
-      reject(send, "its topic could not be looked up", unreachable);
-    }
-    return null;
+  private Admitted refused(PendingSend send, Refusal refusal) {
+    outcomes.notEntered(send, send.failure(Outcome.REJECTED, refusal.why(), null));
+    return refusal.ofLane() ? Admitted.NOT_THERE : Admitted.NO_MORE;
   }
 
   private void reject(PendingSend send, String why, @Nullable Throwable cause) {
     outcomes.failed(send, send.failure(Outcome.REJECTED, why, cause));
-  }
-
-  /** Searches for sends that a transport never answered, while any are in flight. */
-  private void watch() {
-    if (!watching.get() && watching.compareAndSet(false, true)) {
-      threads.after(CHECK_INTERVAL_NANOS, this::failOverdue);
-    }
-  }
-
-  private void failOverdue() {
-    long overdue = SteadyClock.nanos(settings.confirmTimeout().multipliedBy(3).dividedBy(2));
-    long begunBefore = clock.nanos() - overdue;
-    for (PendingSend send : outcomes.open()) {
-      LaneSender lane = send.lane;
-      if (lane != null) {
-        lane.giveUpOverdue(send, begunBefore);
-      }
-    }
-    watching.set(false);
-    if (outcomes.window.messages() > 0) {
-      watch();
-    }
   }
 
   @Override
@@ -314,8 +326,7 @@ public final class SendEngine implements ReliableProducer {
    */
   private void abandon(PendingSend send) {
     if (outcomes.unresolved.remove(send)) {
-      LaneSender lane = send.lane;
-      Outcome outcome = lane == null ? Outcome.REJECTED : lane.abandoned(send);
+      Outcome outcome = send.lane().abandoned(send);
       outcomes.ended(send, send.failure(outcome, "the producer was closed meanwhile", null));
     }
   }

@@ -79,7 +79,7 @@ public final class SendOutcomes {
     if (!byItsWaiter) {
       completions.add(send);
     }
-    window.leave(send.size);
+    window.leave(send.lane().share, send.size, send.reserved);
     if (byItsWaiter && !send.future.wakeWaiter()) { // the waiting thread timed out
       completions.add(send);
     }

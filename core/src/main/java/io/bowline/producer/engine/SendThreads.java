@@ -23,10 +23,14 @@ public final class SendThreads {
   private static final Logger log = LoggerFactory.getLogger(SendThreads.class);
   private static final int LOOKUP_THREADS = 4;
 
+  /** So many lookups of new topics may hang before another one has to wait. */
+  private static final int NEW_TOPIC_THREADS = 64;
+
   private final Machine machine;
   private final ExecutorService progress;
   private final ExecutorService completions;
   private final ExecutorService lookups;
+  private final ExecutorService newTopics;
   private final ScheduledExecutorService timer;
   private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Thread callbacks;
@@ -38,6 +42,7 @@ public final class SendThreads {
         machine.pool(
             1, task -> callbacks(task, source), (late, pool) -> callbacks(late, source).start());
     lookups = pool(LOOKUP_THREADS, "bowline-lookup-" + source);
+    newTopics = pool(NEW_TOPIC_THREADS, "bowline-lookup-" + source);
     timer = machine.timer(task -> daemon(task, "bowline-timer-" + source), false);
   }
 
@@ -104,6 +109,12 @@ public final class SendThreads {
     }
   }
 
+  /** Runs the first lookups of topics, for which callers wait. */
+  public Executor newTopics() {
+    return newTopics;
+  }
+
+  /** Runs other calls that may block. */
   public Executor lookups() {
     return lookups;
   }
@@ -121,6 +132,7 @@ public final class SendThreads {
     }
     timer.shutdownNow();
     lookups.shutdown();
+    newTopics.shutdown();
     progress.shutdown();
     await(progress, longestNanos);
     completions.shutdown();

@@ -6,12 +6,16 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongUnaryOperator;
 
 /**
- * Limits the sends in flight, by messages and by bytes of bodies. Both counts are parts of one
- * number, so that entering and leaving need no lock while there is room. Different threads enter
- * and leave: each side has its own counter, and a thread that finds no room subtracts what has
- * left. Thread-safe.
+ * Limits the sends without an outcome, by messages and by bytes of bodies. The last sixteenth is a
+ * reserve for lanes that hold little, and a topic gets at most half of what is left of it: so lanes
+ * that get no confirms leave room for the others.
+ *
+ * <p>Both counts are one {@link Load}, so that entering and leaving need no lock while there is
+ * room. Different threads enter and leave: each side has its own counter, and a thread that finds
+ * no room subtracts what has left. Thread-safe.
  */
 public final class SendWindow {
   /** The largest limit of messages: 2^23 - 1. */
@@ -20,9 +24,8 @@ public final class SendWindow {
   /** The largest limit of bytes: half a tebibyte, since one body of 2 GiB may be added on top. */
   public static final long MOST_BYTES = 1L << 39;
 
-  private static final int BYTES_BITS = 40;
-  private static final long ONE_MESSAGE = 1L << BYTES_BITS;
-  private static final long BYTES = ONE_MESSAGE - 1;
+  /** One part in so many is the reserve. */
+  private static final int RESERVE_PART = 16;
 
   /** How often a waiting thread checks for room: every millisecond. */
   private static final long CHECK_INTERVAL_NANOS = 1_000_000;
@@ -31,6 +34,8 @@ public final class SendWindow {
 
   private final int maxMessages;
   private final long maxBytes;
+  private final int commonMessages;
+  private final long commonBytes;
   private final int wakeMessages;
   private final long wakeBytes;
 
@@ -41,9 +46,8 @@ public final class SendWindow {
   private static final int WAITING = 48;
 
   /**
-   * What has entered (HELD), and what of that has left (GONE): bytes in the low 40 bits, messages
-   * in the next 23. The sign of HELD says whether the window is closed. WAITING is the number of
-   * waiting threads.
+   * The {@link Load} that has entered (HELD), and what of that has left (GONE). The sign of HELD
+   * says whether the window is closed. WAITING is the number of waiting threads.
    */
   private final AtomicLongArray counts = new AtomicLongArray(64);
 
@@ -53,69 +57,115 @@ public final class SendWindow {
   /** The result of asking for room. */
   enum Entry {
     ENTERED,
+    /** It has entered the reserve. */
+    RESERVED,
+    /** Only the reserve has room, and not for this lane. */
+    SHARE_FULL,
     FULL,
-    CLOSED
+    CLOSED;
+
+    boolean isIn() {
+      return this == ENTERED || this == RESERVED;
+    }
+
+    boolean isFull() {
+      return this == SHARE_FULL || this == FULL;
+    }
   }
 
   SendWindow(ProducerSettings.Window bounds) {
     this.maxMessages = bounds.messages();
     this.maxBytes = bounds.bytes();
-    wakeMessages = maxMessages - Math.max(1, maxMessages / 8);
-    wakeBytes = maxBytes - maxBytes / 8;
+    commonMessages = maxMessages - maxMessages / RESERVE_PART;
+    commonBytes = maxBytes - maxBytes / RESERVE_PART;
+    wakeMessages = commonMessages - Math.max(1, commonMessages / 8);
+    wakeBytes = commonBytes - commonBytes / 8;
   }
 
   /** Enters if there is room now. One message larger than the limit of bytes may enter alone. */
-  Entry tryEnter(int size) {
-    long now = counts.get(HELD);
-    while (now >= 0) {
-      if (!fits(now, size)) {
-        if (isFull(size)) {
-          return Entry.FULL;
-        }
-      } else if (counts.compareAndSet(HELD, now, now + ONE_MESSAGE + size)) {
+  Entry tryEnter(WindowShare share, int size) {
+    long load = Load.of(size);
+    long held = counts.get(HELD);
+    while (held >= 0 && fits(held, size, commonMessages, commonBytes)) {
+      if (counts.compareAndSet(HELD, held, held + load)) {
+        share.held.addAndGet(load);
         return Entry.ENTERED;
       }
-      now = counts.get(HELD);
+      held = counts.get(HELD);
     }
-    return Entry.CLOSED;
+    return tryEnterExactly(share, size);
   }
 
-  /** Subtracts what has left, and returns whether there was no room at one moment after that. */
-  private boolean isFull(int size) {
+  /** Subtracts what has left; refuses only if there was no room at one moment after that. */
+  private Entry tryEnterExactly(WindowShare share, int size) {
+    long load = Load.of(size);
     lock.lock();
     try {
-      long held = counts.addAndGet(HELD, -counts.getAndSet(GONE, 0));
-      while (held >= 0) {
-        long gone = counts.get(GONE);
-        long after = counts.get(HELD);
-        if (after == held) { // nothing entered meanwhile: under the lock HELD only grows
-          return !fits(held - gone, size);
+      while (true) {
+        long held = counts.addAndGet(HELD, -counts.getAndSet(GONE, 0));
+        Entry entry = entry(held, share, size);
+        if (entry.isIn() && counts.compareAndSet(HELD, held, held + load)) {
+          share.held.addAndGet(load);
+          if (entry == Entry.RESERVED) {
+            share.reservedByTopic.addAndGet(load);
+          }
+          return entry;
         }
-        held = after;
+        if (!entry.isIn() && counts.get(GONE) == 0) { // under the lock HELD only grows
+          return entry;
+        }
       }
-      return false; // closed
     } finally {
       lock.unlock();
     }
   }
 
-  private boolean fits(long now, int size) {
-    long messages = now >>> BYTES_BITS;
-    return messages == 0 || (messages < maxMessages && (now & BYTES) + size <= maxBytes);
+  private Entry entry(long held, WindowShare share, int size) {
+    if (held < 0) {
+      return Entry.CLOSED;
+    }
+    if (fits(held, size, commonMessages, commonBytes)) {
+      return Entry.ENTERED;
+    }
+    if (!fits(held, size, maxMessages, maxBytes)) {
+      return Entry.FULL;
+    }
+    boolean byMessages =
+        Load.messages(held) < commonMessages
+            || mayReserve(share, Load::messages, maxMessages, held, size);
+    boolean byBytes =
+        Load.bytes(held) + size <= commonBytes
+            || mayReserve(share, Load::bytes, maxBytes, held, size);
+    return byMessages && byBytes ? Entry.RESERVED : Entry.SHARE_FULL;
+  }
+
+  private static boolean fits(long held, int size, int mostMessages, long mostBytes) {
+    long messages = Load.messages(held);
+    return messages == 0 || (messages < mostMessages && Load.bytes(held) + size <= mostBytes);
+  }
+
+  /** Decides for one unit: messages or bytes. */
+  private static boolean mayReserve(
+      WindowShare share, LongUnaryOperator unit, long most, long held, int size) {
+    long free = most - unit.applyAsLong(held);
+    long wanted = unit.applyAsLong(Load.of(size));
+    long ofTopic = unit.applyAsLong(share.reservedByTopic.get());
+    return unit.applyAsLong(share.held.get()) <= Math.min(most / share.lanes, free) / 2
+        && (ofTopic == 0 || ofTopic + wanted <= free - wanted);
   }
 
   /** Enters, and waits at most this long for room. */
-  Entry enter(int size, Duration longest) throws InterruptedException {
+  Entry enter(WindowShare share, int size, Duration longest) throws InterruptedException {
     long left = SteadyClock.nanos(longest);
     lock.lockInterruptibly();
     try {
       // Before checking for room: a leaving thread reads in the opposite order.
       counts.incrementAndGet(WAITING);
-      Entry entry = tryEnter(size);
-      while (entry == Entry.FULL && left > 0) {
+      Entry entry = tryEnter(share, size);
+      while (entry.isFull() && left > 0) {
         long slept = Math.min(left, CHECK_INTERVAL_NANOS);
         left -= slept - Math.min(slept, Math.max(0, changed.awaitNanos(slept)));
-        entry = tryEnter(size);
+        entry = tryEnter(share, size);
       }
       return entry;
     } finally {
@@ -127,12 +177,19 @@ public final class SendWindow {
   /**
    * Frees a place. Waiting threads are woken when an eighth of the window is free, and check by
    * themselves too: waking a thread for each place would cost more than the rest of a send.
+   *
+   * @param reserved whether it entered as {@link Entry#RESERVED}
    */
-  void leave(int size) {
-    counts.addAndGet(GONE, ONE_MESSAGE + size);
+  void leave(WindowShare share, int size, boolean reserved) {
+    long load = Load.of(size);
+    share.held.addAndGet(-load);
+    if (reserved) {
+      share.reservedByTopic.addAndGet(-load);
+    }
+    counts.addAndGet(GONE, load);
     if (counts.get(WAITING) > 0) {
       long now = unresolved();
-      if (now <= 0 || ((now >>> BYTES_BITS) <= wakeMessages && (now & BYTES) <= wakeBytes)) {
+      if (now <= 0 || (Load.messages(now) <= wakeMessages && Load.bytes(now) <= wakeBytes)) {
         wake();
       }
     }
@@ -171,11 +228,11 @@ public final class SendWindow {
   }
 
   int messages() {
-    return (int) (unresolved() >>> BYTES_BITS);
+    return (int) Load.messages(unresolved());
   }
 
   long bytes() {
-    return unresolved() & BYTES;
+    return Load.bytes(unresolved());
   }
 
   /**

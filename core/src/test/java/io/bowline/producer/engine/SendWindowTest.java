@@ -14,6 +14,7 @@ import io.bowline.producer.engine.SendWindow.Entry;
 import io.bowline.transport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -21,11 +22,12 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 class SendWindowTest {
-  private final SendWindow window = new SendWindow(new Window(2, 100));
+  private final SendWindow window = new SendWindow(new Window(2, 106)); // 100 without reserve
+  private final WindowShare lane = WindowShare.ofTopic(1)[0];
 
   /** Asks for room on another thread, and returns once that waits. */
   private FutureTask<Entry> waiting(int size) {
-    FutureTask<Entry> asked = new FutureTask<>(() -> window.enter(size, Await.limit()));
+    FutureTask<Entry> asked = new FutureTask<>(() -> window.enter(lane, size, Await.limit()));
     Thread thread = new Thread(asked);
     thread.setDaemon(true);
     thread.start();
@@ -35,73 +37,73 @@ class SendWindowTest {
 
   @Test
   void messagesAreCounted() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(1, ZERO));
-    assertEquals(Entry.ENTERED, window.enter(1, ZERO));
-    assertEquals(Entry.FULL, window.enter(0, ZERO));
-    window.leave(1);
-    assertEquals(Entry.ENTERED, window.enter(0, ZERO));
+    assertEquals(Entry.ENTERED, window.enter(lane, 1, ZERO));
+    assertEquals(Entry.ENTERED, window.enter(lane, 1, ZERO));
+    assertEquals(Entry.FULL, window.enter(lane, 0, ZERO));
+    window.leave(lane, 1, false);
+    assertEquals(Entry.ENTERED, window.enter(lane, 0, ZERO));
   }
 
   @Test
   void bytesAreCounted() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(60, ZERO));
-    assertEquals(Entry.FULL, window.enter(41, ofMillis(1)));
-    assertEquals(Entry.ENTERED, window.enter(40, ZERO));
+    assertEquals(Entry.ENTERED, window.enter(lane, 60, ZERO));
+    assertEquals(Entry.SHARE_FULL, window.enter(lane, 41, ofMillis(1)));
+    assertEquals(Entry.ENTERED, window.enter(lane, 40, ZERO));
   }
 
   @Test
   void oneLargerThanAllBytesPassesAlone() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(1, ZERO));
-    assertEquals(Entry.FULL, window.enter(1_000, ZERO));
-    window.leave(1);
-    assertEquals(Entry.ENTERED, window.enter(1_000, ZERO));
-    assertEquals(Entry.FULL, window.enter(0, ZERO));
-    window.leave(1_000);
-    assertEquals(Entry.ENTERED, window.enter(100, ZERO));
+    assertEquals(Entry.ENTERED, window.enter(lane, 1, ZERO));
+    assertEquals(Entry.FULL, window.enter(lane, 1_000, ZERO));
+    window.leave(lane, 1, false);
+    assertEquals(Entry.ENTERED, window.enter(lane, 1_000, ZERO));
+    assertEquals(Entry.FULL, window.enter(lane, 0, ZERO));
+    window.leave(lane, 1_000, false);
+    assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
   }
 
   @Test
   void whoWaitsEntersWhenThereIsRoom() throws InterruptedException, ExecutionException {
-    assertEquals(Entry.ENTERED, window.enter(100, ZERO));
+    assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
     FutureTask<Entry> asked = waiting(100);
-    window.leave(100);
+    window.leave(lane, 100, false);
     assertEquals(Entry.ENTERED, asked.get());
   }
 
   @Test
   void theWaitIsBounded() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(100, ZERO));
+    assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
     long start = System.nanoTime();
-    assertEquals(Entry.FULL, window.enter(1, ofMillis(50)));
+    assertEquals(Entry.SHARE_FULL, window.enter(lane, 1, ofMillis(50)));
     assertTrue(System.nanoTime() - start >= 50_000_000);
   }
 
   @Test
   void aWaitOfAgesIsNoError() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(1, ofSeconds(Long.MAX_VALUE)));
+    assertEquals(Entry.ENTERED, window.enter(lane, 1, ofSeconds(Long.MAX_VALUE)));
     assertFalse(window.awaitEmpty(ofSeconds(Long.MIN_VALUE)));
-    window.leave(1);
+    window.leave(lane, 1, false);
     assertTrue(window.awaitEmpty(ofSeconds(Long.MAX_VALUE)));
   }
 
   @Test
   void closingWakesWhoWaitsAndLetsNobodyIn() throws InterruptedException, ExecutionException {
-    assertEquals(Entry.ENTERED, window.enter(100, ZERO));
+    assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
     FutureTask<Entry> asked = waiting(100);
     window.close();
     assertEquals(Entry.CLOSED, asked.get());
-    window.leave(100);
-    assertEquals(Entry.CLOSED, window.enter(1, Await.limit()));
+    window.leave(lane, 100, false);
+    assertEquals(Entry.CLOSED, window.enter(lane, 1, Await.limit()));
   }
 
   @Test
   void whatIsHeldIsReported() {
-    assertEquals(Entry.ENTERED, window.tryEnter(60));
-    assertEquals(Entry.ENTERED, window.tryEnter(10));
+    assertEquals(Entry.ENTERED, window.tryEnter(lane, 60));
+    assertEquals(Entry.ENTERED, window.tryEnter(lane, 10));
     assertEquals(2, window.messages());
     assertEquals(70, window.bytes());
     window.close();
-    window.leave(60);
+    window.leave(lane, 60, false);
     assertEquals(1, window.messages());
     assertEquals(10, window.bytes());
   }
@@ -110,17 +112,66 @@ class SendWindowTest {
   void bothBoundsHoldAtTheirLargest() {
     SendWindow wide = new SendWindow(new Window(SendWindow.MOST_MESSAGES, SendWindow.MOST_BYTES));
     int body = Integer.MAX_VALUE;
-    long bodies = SendWindow.MOST_BYTES / body;
-    for (long i = 0; i < bodies; i++) {
-      assertEquals(Entry.ENTERED, wide.tryEnter(body));
-    }
-    assertEquals(Entry.FULL, wide.tryEnter(body));
-    for (long i = bodies; i < SendWindow.MOST_MESSAGES; i++) {
-      assertEquals(Entry.ENTERED, wide.tryEnter(0));
-    }
-    assertEquals(Entry.FULL, wide.tryEnter(0));
+    long bodies = fill(wide, body);
+    assertEquals(SendWindow.MOST_BYTES / body, bodies);
+    assertEquals(SendWindow.MOST_MESSAGES - bodies, fill(wide, 0));
     assertEquals(SendWindow.MOST_MESSAGES, wide.messages());
     assertEquals(bodies * body, wide.bytes());
+  }
+
+  /** Enters for one topic after the other, until no topic finds room; returns how often. */
+  private static long fill(SendWindow window, int size) {
+    long all = 0;
+    for (long more = 1; more > 0; all += more) {
+      more = fill(window, size, WindowShare.ofTopic(1));
+    }
+    return all;
+  }
+
+  /** Enters for these lanes in rotation, until none finds room; returns how often. */
+  private static long fill(SendWindow window, int size, WindowShare... lanes) {
+    long entered = 0;
+    for (long before = -1; entered > before; ) {
+      before = entered;
+      for (WindowShare each : lanes) {
+        entered += window.tryEnter(each, size).isIn() ? 1 : 0;
+      }
+    }
+    return entered;
+  }
+
+  @Test
+  void aThirdOfTheLanesOfATopicLeavesRoomForTheOthers() {
+    SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
+    WindowShare[] lanes = WindowShare.ofTopic(64);
+    assertEquals(9_375, fill(usual, 1, Arrays.copyOfRange(lanes, 0, 21)));
+    assertEquals(312, fill(usual, 1, Arrays.copyOfRange(lanes, 21, 64)));
+  }
+
+  @Test
+  void eachFurtherTopicGetsHalfOfWhatIsLeftOfTheReserve() {
+    SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
+    for (long expected : List.of(9_375L, 312L, 156L, 78L)) {
+      assertEquals(expected, fill(usual, 1, WindowShare.ofTopic(16)));
+    }
+  }
+
+  @Test
+  void largeMessagesForManyLanesOfATopicLeaveRoomForAnotherTopic() {
+    SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
+    assertEquals(31, fill(usual, 1 << 19, WindowShare.ofTopic(64)));
+    assertEquals(Entry.RESERVED, usual.tryEnter(lane, 1 << 19));
+  }
+
+  @Test
+  void whatLeavesTheReserveMakesRoomInIt() {
+    SendWindow small = new SendWindow(new Window(32, 1_000));
+    assertEquals(30, fill(small, 1, WindowShare.ofTopic(1)));
+    for (int i = 0; i < 3; i++) {
+      assertEquals(Entry.RESERVED, small.tryEnter(lane, 1));
+      assertEquals(Entry.SHARE_FULL, small.tryEnter(lane, 1));
+      small.leave(lane, 1, true);
+    }
   }
 
   /** Several threads enter and leave at once, with waits: nobody is forgotten, nothing is left. */
@@ -146,11 +197,11 @@ class SendWindowTest {
     workers.forEach(worker -> assertEquals(0, worker.join()));
   }
 
-  private static int turnedAway(SendWindow from, int times) {
+  private int turnedAway(SendWindow from, int times) {
     int full = 0;
     for (int i = 0; i < times; i++) {
-      if (from.tryEnter(1) == Entry.ENTERED) {
-        from.leave(1);
+      if (from.tryEnter(lane, 1) == Entry.ENTERED) {
+        from.leave(lane, 1, false);
       } else {
         full++;
       }
@@ -158,13 +209,14 @@ class SendWindowTest {
     return full;
   }
 
-  private static int enterAndLeave(SendWindow narrow, int times) {
+  private int enterAndLeave(SendWindow narrow, int times) {
     int entered = 0;
     for (int i = 0; i < times; i++) {
       try {
-        if (narrow.enter(i % 700, Await.limit()) == Entry.ENTERED) {
+        Entry entry = narrow.enter(lane, i % 700, Await.limit());
+        if (entry.isIn()) {
           entered++;
-          narrow.leave(i % 700);
+          narrow.leave(lane, i % 700, entry == Entry.RESERVED);
         }
       } catch (InterruptedException e) {
         throw new AssertionError(e);
@@ -176,17 +228,17 @@ class SendWindowTest {
   @Test
   void emptinessIsAwaited() throws InterruptedException {
     assertTrue(window.awaitEmpty(ZERO));
-    assertEquals(Entry.ENTERED, window.enter(1, ZERO));
+    assertEquals(Entry.ENTERED, window.enter(lane, 1, ZERO));
     assertFalse(window.awaitEmpty(Duration.ofMillis(1)));
-    CompletableFuture<Void> left = CompletableFuture.runAsync(() -> window.leave(1));
+    CompletableFuture<Void> left = CompletableFuture.runAsync(() -> window.leave(lane, 1, false));
     assertTrue(window.awaitEmpty(Await.limit()));
     left.join();
   }
 
   @Test
   void anInterruptEndsTheWait() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(100, ZERO));
+    assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
     Thread.currentThread().interrupt();
-    assertThrows(InterruptedException.class, () -> window.enter(1, Await.limit()));
+    assertThrows(InterruptedException.class, () -> window.enter(lane, 1, Await.limit()));
   }
 }

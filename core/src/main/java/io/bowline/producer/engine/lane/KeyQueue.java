@@ -40,13 +40,17 @@ public final class KeyQueue {
   private @Nullable PendingSend lastWaiting;
 
   /** What failed and waits for a retry. */
-  private @Nullable List<PendingSend> failed;
+  private @Nullable Deque<PendingSend> failed;
 
   private @Nullable Deque<Voided> voided;
   private int inFlight;
   private volatile int unhandledFailures;
   private long backOff;
   private boolean resendPlanned;
+
+  /** Whether the back-off of the failed messages is over, and they are in order. */
+  private boolean resending;
+
   private long last;
   private long highestConfirmed;
 
@@ -61,6 +65,12 @@ public final class KeyQueue {
 
   /** Whether its lane counts it as waiting for results. */
   boolean awaitsAnswers;
+
+  /** Whether it has an entry in the {@link WaitingLine} of its lane. */
+  boolean inLine;
+
+  /** Whether a message failed until its deadline, and none was confirmed since. */
+  boolean stuck;
 
   private record Voided(long from, long to) {}
 
@@ -85,29 +95,46 @@ public final class KeyQueue {
       inFlight++;
       return true;
     }
+    add(send);
+    return false;
+  }
+
+  /** Adds a message that waits. */
+  void add(PendingSend send) {
     if (lastWaiting == null) {
       firstWaiting = send;
     } else {
       lastWaiting.next = send;
     }
     lastWaiting = send;
-    return false;
   }
 
   /**
-   * The next message to start, which then counts as in flight; null if there is none. Until a first
-   * message is confirmed, only one is in flight, since consumers take it as the beginning of the
-   * key.
+   * The message that may be handed over now, failed ones first; null if there is none. Until a
+   * first message is confirmed, only one is in flight, since consumers take it as the beginning of
+   * the key.
    */
+  @Nullable PendingSend peek() {
+    if (failed != null) {
+      return resending && unhandledFailures == 0 ? failed.peek() : null;
+    }
+    return mayBegin() ? firstWaiting : null;
+  }
+
+  /** Removes what {@link #peek} returns, which then counts as in flight. */
   @Nullable PendingSend next() {
-    PendingSend next = firstWaiting;
-    if (next == null || !mayBegin()) {
+    PendingSend next = peek();
+    if (next == null) {
       return null;
     }
-    firstWaiting = next.next;
-    next.next = null;
-    if (firstWaiting == null) {
-      lastWaiting = null;
+    if (failed != null) {
+      removeFailed(next);
+    } else {
+      firstWaiting = next.next;
+      next.next = null;
+      if (firstWaiting == null) {
+        lastWaiting = null;
+      }
     }
     inFlight++;
     return next;
@@ -185,11 +212,6 @@ public final class KeyQueue {
     UNHANDLED_FAILURES.decrementAndGet(this);
   }
 
-  /** Whether a reported failure is not handled yet. */
-  boolean hasUnhandledFailure() {
-    return unhandledFailures > 0;
-  }
-
   boolean pipelined() {
     return rules.maxInFlight() > 1;
   }
@@ -202,14 +224,15 @@ public final class KeyQueue {
   /** A message failed and is to be resent after this many nanoseconds. */
   void failed(PendingSend send, long delay) {
     if (failed == null) {
-      failed = new ArrayList<>(2);
+      failed = new ArrayDeque<>(2);
     }
     failed.add(send);
+    resending = false;
     backOff = Math.max(backOff, delay);
   }
 
-  /** A message that was taken as failed is stored after all. */
-  void recovered(PendingSend send) {
+  /** A failed message no longer waits for its retry. */
+  void removeFailed(PendingSend send) {
     if (failed != null && failed.remove(send) && failed.isEmpty()) {
       failed = null;
     }
@@ -220,28 +243,23 @@ public final class KeyQueue {
    * planned already.
    */
   long planResend() {
-    if (failed == null || inFlight > 0 || resendPlanned) {
+    if (failed == null || inFlight > 0 || resendPlanned || resending) {
       return -1;
     }
     resendPlanned = true;
     return backOff;
   }
 
-  /**
-   * Returns the failed messages in order, which then count as in flight; none while others are in
-   * flight.
-   */
-  List<PendingSend> resend() {
+  /** Ends the back-off: {@link #next} returns the failed messages in order, until another fails. */
+  void resend() {
     resendPlanned = false;
-    List<PendingSend> again = failed;
-    if (again == null || inFlight > 0) {
-      return List.of();
+    if (failed != null && inFlight == 0) {
+      List<PendingSend> again = new ArrayList<>(failed);
+      again.sort(Comparator.comparingLong(send -> send.number));
+      failed = new ArrayDeque<>(again);
+      backOff = 0;
+      resending = true;
     }
-    backOff = 0;
-    failed = null;
-    again.sort(Comparator.comparingLong(send -> send.number));
-    inFlight += again.size();
-    return again;
   }
 
   /**
@@ -257,6 +275,7 @@ public final class KeyQueue {
 
   /** As {@link #confirmed(KeyNumber)}, for a number without voided ones. */
   public boolean confirmed(long number) {
+    stuck = false;
     boolean overtaken = number < highestConfirmed;
     highestConfirmed = Math.max(highestConfirmed, number);
     return overtaken;
@@ -321,7 +340,7 @@ public final class KeyQueue {
   }
 
   boolean idle() {
-    return inFlight == 0 && nothingWaits();
+    return inFlight == 0 && !inLine && nothingWaits();
   }
 
   /** Whether nothing else of the key waits, so that a result starts nothing. */

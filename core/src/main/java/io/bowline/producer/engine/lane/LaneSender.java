@@ -6,8 +6,13 @@ import io.bowline.message.StampText;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.engine.PendingSend;
 import io.bowline.producer.engine.PendingSend.State;
+import io.bowline.producer.engine.SendAttempts;
 import io.bowline.producer.engine.SendAttempts.Next;
 import io.bowline.producer.engine.SendAttempts.Reason;
+import io.bowline.producer.engine.SendTimes;
+import io.bowline.producer.engine.WindowShare;
+import io.bowline.producer.engine.flow.LaneFlow;
+import io.bowline.producer.engine.flow.ProducerFlow;
 import io.bowline.producer.engine.watermark.LaneWatermarks;
 import io.bowline.sequence.NumberUsedException;
 import io.bowline.transport.Receipt;
@@ -19,8 +24,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends the messages of one lane. It assigns their numbers and hands them over under one lock, so
  * that numbers and sends have the same order. The {@link KeyQueue} of a key decides which of its
- * messages may go. The effects of confirms that arrive in order are applied by the next thread that
- * has the lock, unless messages wait for them. Thread-safe.
+ * messages may go, and the {@link LaneFlow} and the {@link LanePause} decide when; meanwhile they
+ * wait in a {@link WaitingLine}, without a number before their first attempt. The effects of
+ * confirms that arrive in order are applied by the next thread that has the lock, unless messages
+ * wait for them. Thread-safe.
  */
 public final class LaneSender implements UnconfirmedNumbers.Settling {
   private final LaneId laneId;
@@ -30,7 +37,11 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   private final Digest digests;
   private final StampText stamp = new StampText();
   private final LaneLock lock = new LaneLock();
+  private final WaitingLine line = new WaitingLine();
+  private final LanePause pause = new LanePause();
 
+  public final LaneFlow flow;
+  public final WindowShare share;
   public final LaneWatermarks watermarks;
   final AtomicInteger confirmsWaiting = new AtomicInteger(); // for the progress thread to apply
 
@@ -40,7 +51,17 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   /** The same, for threads without the lock. */
   private volatile int seenAwaiting;
 
-  LaneSender(LaneId laneId, SendDispatcher dispatcher, KeyQueues queues) {
+  private long arrivals;
+
+  /** Whether the line must be looked at again. */
+  private boolean lineChanged;
+
+  /** The last failure since the last confirm, other than a refusal. */
+  private @Nullable TransportException lastFailure;
+
+  LaneSender(LaneId laneId, SendDispatcher dispatcher, KeyQueues queues, WindowShare share) {
+    this.share = share;
+    this.flow = dispatcher.flow.lane(share.lanes, this::resume);
     this.laneId = laneId;
     this.dispatcher = dispatcher;
     this.queues = queues;
@@ -63,6 +84,10 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     if (lock.getHoldCount() == 1) {
       while (showsAwaiting() && chain.isBehind()) {
         settle();
+      }
+      if (lineChanged) {
+        lineChanged = false;
+        flow.wake();
       }
     }
     lock.unlock();
@@ -104,8 +129,6 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   /** Accepts a message, unless a closing has given it up. */
   public void offer(PendingSend send) {
     send.digest = digests.of(send.message.body()); // outside the lock: bodies may be large
-    // Before checking whether it is unresolved: a closing checks in the opposite order.
-    send.lane = this;
     enter();
     try {
       if (!send.unresolved) {
@@ -113,12 +136,21 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       }
       long now = dispatcher.clock.nanos();
       send.attempts.accepted(now);
+      send.arrival = ++arrivals;
       KeyQueue queue = send.key == null ? null : queues.queue(send.key);
       send.queue = queue;
       if (queue != null && queue.tooLow(send)) {
-        reject(send, Reason.NUMBER_WENT_BACK, new NumberUsedException(send.number));
+        reject(send, Reason.NUMBER_WENT_BACK.why, new NumberUsedException(send.number));
+      } else if (!isOpen()) {
+        if (queue == null) {
+          lineUp(send);
+        } else {
+          queue.add(send);
+          sendNext(queue, now);
+        }
+        drain(); // on the caller's thread, so that callers cannot keep ahead of the line
       } else if (queue == null || queue.admit(send)) {
-        begin(send, queue, now);
+        begin(send, now);
       } else {
         note(queue);
       }
@@ -127,43 +159,138 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     }
   }
 
-  /** Starts waiting messages, as far as the order of the key allows. */
+  /** Whether a message may be handed over without waiting in the line. */
+  private boolean isOpen() {
+    return line.isEmpty() && !pause.isOn() && flow.isOpen();
+  }
+
+  /** Whether messages wait for a probe. Needs no lock. */
+  public boolean isPaused() {
+    return pause.isOn() && !share.isEmpty();
+  }
+
+  private void lineUp(PendingSend send) {
+    line.add(send);
+    flow.startWaiting();
+    lineChanged = true;
+  }
+
+  private void resume(Runnable first) {
+    enter();
+    try {
+      first.run();
+      drain();
+    } finally {
+      leave();
+    }
+  }
+
+  /** Hands over messages of the line, as far as limit and pause allow. */
+  private void drain() {
+    while (!line.isEmpty() && (pause.isOn() ? pause.mayProbe(line.hasUntried()) : flow.claim())) {
+      PendingSend entry = pause.isOn() ? line.removeLeastTried() : line.removeOldest();
+      long now = dispatcher.clock.nanos();
+      KeyQueue queue = entry.queue;
+      PendingSend next = queue == null ? entry : queue.next();
+      if (next != null && next.state != State.OVER) {
+        start(next, now);
+      }
+      if (queue != null) {
+        sendNext(queue, now);
+      }
+    }
+    lineChanged = false;
+    flow.resumed(!line.isEmpty());
+  }
+
+  /** Starts the messages of a key as far as its order allows, or puts it into the line. */
   private void advance(KeyQueue queue, long now) {
-    for (PendingSend next = queue.next(); next != null; next = queue.next()) {
-      if (next.unresolved) {
-        begin(next, queue, now);
-      } else {
-        queue.neverBegins(next);
+    for (PendingSend next = queue.peek(); next != null && !queue.inLine; next = queue.peek()) {
+      if (isLate(next, now)) {
+        if (queue.next() != null) {
+          drop(next);
+        }
+      } else if (!isOpen()) {
+        lineUp(next);
+      } else if (queue.next() != null) {
+        attempt(next, now);
       }
     }
   }
 
-  /** Numbers the message and hands it over, unless its deadline has passed. */
-  private void begin(PendingSend send, @Nullable KeyQueue queue, long now) {
-    if (!send.attempts.mayTry(now)) {
+  private void start(PendingSend send, long now) {
+    if (isLate(send, now)) {
+      drop(send);
+    } else {
+      attempt(send, now);
+    }
+  }
+
+  /** Whether it is too late for the next attempt of a message, or the closing has given it up. */
+  private boolean isLate(PendingSend send, long now) {
+    if (!send.unresolved) {
+      return true;
+    }
+    SendAttempts attempts = send.attempts;
+    if (send.state == State.FAILED) {
+      return !attempts.mayTry(now);
+    }
+    SendTimes times = dispatcher.times;
+    boolean waited = now - attempts.accepted() > times.checkInterval();
+    if (waited && !times.fixed() && (send.queue == null || !send.queue.stuck)) {
+      attempts.accepted(Math.max(attempts.accepted(), flow.lastConfirm(now)));
+    }
+    return now - attempts.accepted() > times.firstTry();
+  }
+
+  /** Ends a message that {@link #isLate}; its key counts it as in flight. */
+  private void drop(PendingSend send) {
+    KeyQueue queue = send.queue;
+    if (send.state == State.FAILED) {
+      giveUp(send, send.attempts.unconfirmed(), Reason.DEADLINE, lastFailure);
       if (queue != null) {
-        queue.neverBegins(send);
+        queue.answered();
       }
-      reject(send, Reason.HELD_BACK, null);
       return;
     }
     if (queue != null) {
-      queue.begins(send);
+      queue.neverBegins(send);
+    }
+    boolean byKey = queue != null && (queue.stuck || flow.isOpen());
+    Reason reason = pause.isOn() ? Reason.PAUSED : byKey ? Reason.HELD_BACK : Reason.NO_TURN;
+    reject(send, reason.why + " (lane " + laneId.lane() + ")", pause.isOn() ? lastFailure : null);
+  }
+
+  private void attempt(PendingSend send, long now) {
+    if (send.state == State.FAILED) {
+      handOver(send, now);
+    } else {
+      begin(send, now);
+    }
+  }
+
+  /** Numbers the message and hands it over. */
+  private void begin(PendingSend send, long now) {
+    if (send.queue != null) {
+      send.queue.begins(send);
     }
     send.laneNumber = chain.begin(send);
     send.outgoing = dispatcher.stamping.stamped(send, laneId, stamp);
     handOver(send, now);
   }
 
-  private void reject(PendingSend send, Reason reason, @Nullable Throwable cause) {
+  private void reject(PendingSend send, String why, @Nullable Throwable cause) {
     send.state = State.OVER;
-    dispatcher.outcomes.failed(send, send.failure(Outcome.REJECTED, reason.why, cause));
+    dispatcher.outcomes.failed(send, send.failure(Outcome.REJECTED, why, cause));
   }
 
   private void handOver(PendingSend send, long now) {
     int attempt = send.attempts.tried();
     send.state = State.IN_FLIGHT;
     send.tryBegan = now;
+    send.progressAt = now;
+    flow.handedOver(send, attempt);
+    pause.handedOver(send, attempt);
     dispatcher.give(this, send, attempt);
   }
 
@@ -172,43 +299,20 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
    * them.
    */
   private void resend(KeyQueue queue) {
-    enter();
-    try {
-      long now = dispatcher.clock.nanos();
-      for (PendingSend send : queue.resend()) {
-        if (queue.hasUnhandledFailure()) {
-          // An earlier one failed again at once, and must not be overtaken.
-          queue.answered();
-          queue.failed(send, 0);
-        } else if (!tryAgain(send, now)) {
-          queue.answered();
-        }
-      }
-      sendNext(queue, now);
-    } finally {
-      leave();
-    }
+    resume(
+        () -> {
+          queue.resend();
+          sendNext(queue, dispatcher.clock.nanos());
+        });
   }
 
   private void resend(PendingSend unkeyed) {
-    enter();
-    try {
-      if (unkeyed.state == State.FAILED) {
-        tryAgain(unkeyed, dispatcher.clock.nanos());
-      }
-    } finally {
-      leave();
-    }
-  }
-
-  private boolean tryAgain(PendingSend send, long now) {
-    boolean inTime = send.unresolved && send.attempts.mayTry(now);
-    if (inTime) {
-      handOver(send, now);
-    } else {
-      giveUp(send, send.attempts.unconfirmed(), Reason.DEADLINE, null);
-    }
-    return inTime;
+    resume(
+        () -> {
+          if (unkeyed.state == State.FAILED) {
+            lineUp(unkeyed);
+          }
+        });
   }
 
   /**
@@ -218,7 +322,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
    * immediately would recurse.
    */
   boolean confirmedAtOnce(PendingSend send, int attempt, Receipt receipt) {
-    if (attempt == 1 && chain.confirmedInOrder(send)) {
+    if (attempt == 1 && !pause.awaitsConfirm() && chain.confirmedInOrder(send)) {
       dispatcher.outcomes.confirmed(send, receipt);
       if (seenAwaiting > 0 && !lock.isHeldByCurrentThread()) {
         settleSoon();
@@ -265,6 +369,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   private void confirm(PendingSend send, Receipt receipt, @Nullable KeyQueue queue) {
+    laneConfirmed();
     if (!chain.isOver(send)) {
       chain.confirmed(send);
       stored(send, queue);
@@ -275,13 +380,23 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     }
   }
 
+  private void laneConfirmed() {
+    lastFailure = null;
+    if (pause.confirmed()) {
+      flow.restart();
+      lineChanged = true;
+    }
+  }
+
   private void stored(PendingSend send, @Nullable KeyQueue queue) {
+    flow.ended(send); // a retry may have begun while the confirm was on its way
+    pause.inconclusive(send);
     send.attempts.stored();
     if (queue != null && send.state != State.OVER) {
       if (send.state == State.IN_FLIGHT) {
         queue.answered();
       } else {
-        queue.recovered(send);
+        queue.removeFailed(send);
       }
       if (send.keyNumber != null && queue.confirmed(send.keyNumber) && !send.again) {
         dispatcher.reordered(laneId.topic(), send.id, send.number);
@@ -330,6 +445,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       long now = dispatcher.clock.nanos();
       KeyQueue queue = send.queue;
       Next next = send.attempts.failed(failure.verdict(), now, dispatcher.random);
+      laneFailed(send, failure, next instanceof Next.TryAgain);
       if (queue != null) {
         queue.answered();
       }
@@ -353,6 +469,21 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     }
   }
 
+  private void laneFailed(PendingSend send, TransportException failure, boolean retried) {
+    if (failure.verdict() == Verdict.REFUSED) {
+      pause.inconclusive(send);
+      flow.ended(send);
+      return;
+    }
+    lastFailure = failure;
+    flow.failed(send);
+    if (pause.failed(send, retried)) {
+      int backOff = pause.backOff();
+      dispatcher.planProbe(
+          laneId, pause.failedProbes(), failure, () -> resume(() -> pause.backOffEnded(backOff)));
+    }
+  }
+
   /** After a result: plans the retry of failed messages, or starts the next ones. */
   private void sendNext(KeyQueue queue, long now) {
     long delay = queue.planResend();
@@ -372,14 +503,70 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     }
   }
 
-  /** Gives up an attempt that the transport never answered. */
-  public void giveUpOverdue(PendingSend send, long begunBefore) {
+  /**
+   * Ends an attempt that is overdue or past its deadline, and a failed message whose retry is late.
+   *
+   * @return the nanoseconds until the deadline ends its attempt, or the largest value
+   */
+  public long check(PendingSend send, ProducerFlow.Progress progress, long now) {
     enter();
     try {
-      if (send.state == State.IN_FLIGHT && send.tryBegan - begunBefore < 0) {
-        var overdue = new TransportException(Verdict.UNKNOWN, Reason.OVERDUE.why);
-        failed(send, send.attempts.count(), overdue);
+      if (send.state == State.IN_FLIGHT) {
+        return checkAttempt(send, progress, now);
       }
+      if (send.state == State.FAILED && !send.attempts.mayTry(now)) {
+        giveUp(send, send.attempts.unconfirmed(), Reason.DEADLINE, lastFailure);
+        KeyQueue queue = send.queue;
+        if (queue != null) {
+          queue.removeFailed(send);
+          sendNext(queue, now);
+        }
+      }
+      return Long.MAX_VALUE;
+    } finally {
+      leave();
+    }
+  }
+
+  private long checkAttempt(PendingSend send, ProducerFlow.Progress progress, long now) {
+    SendTimes times = dispatcher.times;
+    if (send.tryBegan >= progress.oldest()) {
+      send.progressAt = Math.max(send.progressAt, progress.at());
+    }
+    long left = times.deadline() - (now - send.attempts.accepted());
+    boolean bound = times.fixed() || send.progressAt == send.tryBegan;
+    if (now - send.progressAt > times.overdue() || (bound && left < 0)) {
+      Reason reason = bound && left < 0 ? Reason.UNANSWERED : Reason.OVERDUE;
+      failed(send, send.attempts.count(), new TransportException(Verdict.UNKNOWN, reason.why));
+      return Long.MAX_VALUE;
+    }
+    return bound ? left : Long.MAX_VALUE;
+  }
+
+  /** Ends the messages that have waited in the line for too long. */
+  public void checkLine(long now) {
+    enter();
+    try {
+      flow.lastConfirm(now);
+      for (PendingSend entry : line.remove(send -> send.state == State.OVER || isLate(send, now))) {
+        if (entry.queue != null) {
+          sendNext(entry.queue, now);
+        } else if (entry.state != State.OVER) {
+          drop(entry);
+        }
+      }
+      lineChanged |= !line.isEmpty();
+      flow.resumed(!line.isEmpty());
+    } finally {
+      leave();
+    }
+  }
+
+  /** As {@link LaneFlow#age}. */
+  public long age(long periods) {
+    enter();
+    try {
+      return flow.age(periods);
     } finally {
       leave();
     }
@@ -393,6 +580,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     chain.givenUp(send, outcome);
     if (queue != null) {
       queue.givenUp(send, outcome);
+      queue.stuck |= reason == Reason.DEADLINE;
     }
   }
 

@@ -4,8 +4,12 @@ package io.bowline.producer.engine.lane;
 import io.bowline.message.Watermark;
 import io.bowline.producer.engine.BatchingExecutor;
 import io.bowline.producer.engine.PendingSend;
+import io.bowline.producer.engine.ProducerSettings;
 import io.bowline.producer.engine.SendOutcomes;
 import io.bowline.producer.engine.SendThreads;
+import io.bowline.producer.engine.SendTimes;
+import io.bowline.producer.engine.flow.ProducerFlow;
+import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
 import io.bowline.transport.OncePerMinute;
@@ -17,6 +21,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -31,21 +36,31 @@ import org.slf4j.LoggerFactory;
 public final class SendDispatcher {
   private static final Logger log = LoggerFactory.getLogger(SendDispatcher.class);
 
+  /** The longest back-off between two probes of a paused lane: 5 s. */
+  private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   final Stamping stamping;
   final SendOutcomes outcomes;
   final SendThreads threads;
   public final SteadyClock clock;
+  public final SendTimes times;
+  public final ProducerFlow flow;
 
   /** Thread-safe. */
   final RandomGenerator random;
 
   private final Transport transport;
+  private final Retry retry;
   private final BatchingExecutor<Runnable> progress;
   private final OncePerMinute warnings = new OncePerMinute();
   private Consumer<String> notStored = topic -> {};
 
   public SendDispatcher(
-      Connected broker, Stamping stamping, SendOutcomes outcomes, SendThreads threads) {
+      Connected broker,
+      ProducerSettings settings,
+      Stamping stamping,
+      SendOutcomes outcomes,
+      SendThreads threads) {
     this.transport = broker.transport();
     this.clock = broker.machine().clock();
     this.random = broker.machine().random();
@@ -53,6 +68,9 @@ public final class SendDispatcher {
     this.outcomes = outcomes;
     this.threads = threads;
     this.progress = new BatchingExecutor<>(threads.progress(), Runnable::run);
+    this.retry = settings.retry();
+    this.times = SendTimes.of(settings);
+    this.flow = new ProducerFlow(settings, clock, progress::add);
   }
 
   /**
@@ -144,6 +162,7 @@ public final class SendDispatcher {
 
   /** An attempt succeeded; called by a client's thread. */
   public void confirmed(LaneSender lane, PendingSend send, int attempt, Receipt receipt) {
+    lane.flow.confirmed(send, attempt);
     if (!lane.confirmedAtOnce(send, attempt, receipt)) {
       confirmedSoon(lane, send, receipt);
     }
@@ -175,7 +194,7 @@ public final class SendDispatcher {
             lane.failureHandled(send);
           }
         });
-    if (failure.verdict() != Verdict.UNKNOWN) {
+    if (failure.verdict() != Verdict.UNKNOWN && !failure.isOfMessage()) {
       notStored.accept(send.message.topic());
     }
   }
@@ -183,6 +202,21 @@ public final class SendDispatcher {
   void retrying(PendingSend send, TransportException failure) {
     outcomes.retrying(send);
     log.debug("Message {} is sent again after try {}", send.id, send.attempts.count(), failure);
+  }
+
+  /** Runs this when a paused lane may be probed next; logs the pause once a probe has failed. */
+  void planProbe(LaneId laneId, int failedProbes, TransportException failure, Runnable due) {
+    if (failedProbes > 0 && warnings.allows(laneId.topic() + " paused")) {
+      log.warn(
+          "Lane {} of topic {} is paused, since its sends fail repeatedly. One message at a time is"
+              + " tried, and the others wait until one is confirmed. Logged at most once a minute"
+              + " for a topic. The last failure: {}",
+          laneId.lane(),
+          laneId.topic(),
+          failure.getMessage());
+    }
+    long delay = SteadyClock.nanos(retry.delayAfter(failedProbes + 1, random));
+    threads.again(Math.min(delay, LONGEST_PAUSE_NANOS), due);
   }
 
   /**

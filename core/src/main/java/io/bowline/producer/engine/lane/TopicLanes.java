@@ -5,6 +5,7 @@ import io.bowline.message.Lanes;
 import io.bowline.message.RawMessage;
 import io.bowline.producer.engine.PendingSend;
 import io.bowline.producer.engine.SendThreads;
+import io.bowline.producer.engine.WindowShare;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -46,6 +47,8 @@ public final class TopicLanes {
   /** Topics whose lanes are being asked for again, or were a moment ago. */
   private final Set<String> recounted = ConcurrentHashMap.newKeySet();
 
+  private volatile boolean closed;
+
   private record Topic(LaneSender[] lanes, AtomicInteger turn) {}
 
   public TopicLanes(
@@ -77,7 +80,7 @@ public final class TopicLanes {
   private static LaneSender lane(PendingSend send, Topic topic) {
     int lanes = topic.lanes.length;
     if (send.key == null) {
-      return topic.lanes[Math.floorMod(topic.turn.getAndIncrement(), lanes)];
+      return nextInRotation(topic);
     }
     // The bytes of a binary key differ from those of its text, and so may the lane.
     Optional<byte[]> binary = send.message.raw().flatMap(RawMessage::key);
@@ -85,10 +88,24 @@ public final class TopicLanes {
         .lanes[binary.isPresent() ? Lanes.of(binary.get(), lanes) : Lanes.of(send.key, lanes)];
   }
 
+  /** Skips paused lanes, unless all are. */
+  private static LaneSender nextInRotation(Topic topic) {
+    for (int left = topic.lanes.length; ; left--) {
+      LaneSender lane =
+          topic.lanes[Math.floorMod(topic.turn.getAndIncrement(), topic.lanes.length)];
+      if (left == 0 || !lane.isPaused()) {
+        return lane;
+      }
+    }
+  }
+
   private Topic topic(String name, Duration longest) throws InterruptedException {
     CompletableFuture<Topic> lookup = topics.get(name);
     if (lookup == null) {
       lookup = topics.computeIfAbsent(name, this::ask);
+      if (closed) {
+        close(); // the closing may have missed this lookup
+      }
     }
     try {
       return lookup.isDone() ? lookup.get() : threads.get(lookup, longest);
@@ -148,7 +165,7 @@ public final class TopicLanes {
 
   private CompletableFuture<Topic> ask(String name) {
     return CompletableFuture.supplyAsync(
-        () -> lanes(name, transport.lanes(name)), threads.lookups());
+        () -> lanes(name, transport.lanes(name)), threads.newTopics());
   }
 
   /** All known lanes. */
@@ -160,6 +177,7 @@ public final class TopicLanes {
 
   /** Fails everything that waits for an answer. */
   public void close() {
+    closed = true;
     topics
         .values()
         .forEach(
@@ -175,9 +193,10 @@ public final class TopicLanes {
           "topic " + name + " has " + count + " lanes, by what the broker says");
     }
     LaneSender[] lanes = new LaneSender[count];
+    WindowShare[] shares = WindowShare.ofTopic(count);
     for (int lane = 0; lane < count; lane++) {
       KeyQueues queues = new KeyQueues(Math.max(1, MAX_KEYS / count), keys);
-      lanes[lane] = new LaneSender(new LaneId(name, lane), dispatcher, queues);
+      lanes[lane] = new LaneSender(new LaneId(name, lane), dispatcher, queues, shares[lane]);
     }
     return new Topic(lanes, new AtomicInteger());
   }

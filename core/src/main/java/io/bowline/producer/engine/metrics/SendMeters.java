@@ -51,21 +51,36 @@ public final class SendMeters implements AutoCloseable {
 
   /** Registers gauges for the messages in flight and the bytes of their bodies. */
   public void inFlight(DoubleSupplier messages, DoubleSupplier bytes) {
-    gauge("bowline.producer.inflight.messages", "messages", messages);
-    gauge("bowline.producer.inflight.bytes", "bytes", bytes);
+    gauge("bowline.producer.inflight.messages", "messages", "Unresolved messages", messages);
+    gauge("bowline.producer.inflight.bytes", "bytes", "Unresolved bytes", bytes);
   }
 
   /** Registers gauges for the limits of the window. */
   public void window(long messages, long bytes) {
-    gauge("bowline.producer.window.messages", "messages", () -> messages);
-    gauge("bowline.producer.window.bytes", "bytes", () -> bytes);
+    gauge(
+        "bowline.producer.window.messages",
+        "messages",
+        "The most unresolved messages",
+        () -> messages);
+    gauge("bowline.producer.window.bytes", "bytes", "The most unresolved bytes", () -> bytes);
   }
 
-  private void gauge(String name, String unit, DoubleSupplier value) {
+  /** Registers gauges for the adaptive limit. */
+  public void limit(DoubleSupplier messages, DoubleSupplier bytes) {
+    String what = "The adaptive limit of what is handed to the broker's client";
+    gauge("bowline.producer.limit.messages", "messages", what, messages);
+    gauge("bowline.producer.limit.bytes", "bytes", what, bytes);
+  }
+
+  /** Registers a gauge for the lanes in which messages wait for a probe. */
+  public void pausedLanes(DoubleSupplier lanes) {
+    gauge("bowline.producer.paused.lanes", "lanes", "Lanes paused after repeated failures", lanes);
+  }
+
+  private void gauge(String name, String unit, String what, DoubleSupplier value) {
     if (meters != null) {
-      String what = name.contains("inflight") ? "Unresolved " : "The most unresolved ";
       Tags tags = Tags.of("source", source);
-      meters.addGauge(new Meter.Id(name, tags, unit, what + unit, Meter.Type.GAUGE), value);
+      meters.addGauge(new Meter.Id(name, tags, unit, what, Meter.Type.GAUGE), value);
     }
   }
 

@@ -188,7 +188,9 @@ class KeyQueueTest {
       assertEquals(7, pipelined.planResend(), "the longest back-off");
       assertEquals(-1, pipelined.planResend(), "planned already");
       assertNull(pipelined.next());
-      assertEquals(List.of(three.get(0), three.get(1)), pipelined.resend());
+      pipelined.resend();
+      assertSame(three.get(0), pipelined.next());
+      assertSame(three.get(1), pipelined.next());
       assertSame(waiting, pipelined.next());
     }
 
@@ -217,10 +219,11 @@ class KeyQueueTest {
       pipelined.answered();
       pipelined.failed(only, 7);
       assertEquals(7, pipelined.planResend());
-      pipelined.recovered(only);
+      pipelined.removeFailed(only);
       send(pipelined);
       assertTrue(inFlight);
-      assertEquals(List.of(), pipelined.resend(), "while another is in flight");
+      pipelined.resend();
+      assertNull(pipelined.next());
       assertEquals(-1, pipelined.planResend(), "nothing failed");
     }
   }

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine;
+
+import io.bowline.producer.engine.flow.ProducerFlow;
+import io.bowline.producer.engine.lane.LaneSender;
+import io.bowline.producer.engine.lane.SendDispatcher;
+import io.bowline.producer.engine.lane.TopicLanes;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * The periodic work of a producer: ends sends whose time is over, and lowers limits that are not
+ * used. It stops while the producer is idle. Thread-safe.
+ */
+final class SendChecks {
+  /** A deadline brings the next check forward, to no less than this part of the interval. */
+  private static final int SOONEST_PART = 16;
+
+  private final SendDispatcher dispatcher;
+  private final SendOutcomes outcomes;
+  private final TopicLanes topics;
+  private final SendThreads threads;
+  private final long interval;
+  private final AtomicBoolean planned = new AtomicBoolean();
+  private long agedAt;
+
+  SendChecks(
+      SendDispatcher dispatcher, SendOutcomes outcomes, TopicLanes topics, SendThreads threads) {
+    this.dispatcher = dispatcher;
+    this.outcomes = outcomes;
+    this.topics = topics;
+    this.threads = threads;
+    interval = dispatcher.times.checkInterval();
+  }
+
+  /** Called for each send that has entered the window. */
+  void start() {
+    plan(interval);
+  }
+
+  private void plan(long delay) {
+    if (!planned.get() && planned.compareAndSet(false, true)) {
+      threads.after(delay, this::run);
+    }
+  }
+
+  private void run() {
+    long delay = interval;
+    try {
+      delay = Math.max(interval / SOONEST_PART, check(dispatcher.clock.nanos()));
+    } finally {
+      planned.set(false);
+      if (outcomes.window.messages() > 0 || !limitsAreInitial()) {
+        plan(delay);
+      }
+    }
+  }
+
+  /** Returns the time until the next check. */
+  private long check(long now) {
+    ProducerFlow.Progress progress = dispatcher.flow.check(now);
+    Set<LaneSender> lanes = new LinkedHashSet<>(topics.used().toList());
+    long next = interval;
+    for (PendingSend send : outcomes.open()) {
+      LaneSender lane = send.lane();
+      lanes.add(lane); // its topic may have fewer lanes by now
+      next = Math.min(next, lane.check(send, progress, now));
+    }
+    lanes.forEach(lane -> lane.checkLine(now));
+    long periods = (now - agedAt) / interval;
+    if (periods > 0) {
+      agedAt = now;
+      long peak = 0;
+      for (LaneSender lane : lanes) {
+        peak += lane.age(periods);
+      }
+      dispatcher.flow.age(peak, periods);
+    }
+    return next;
+  }
+
+  private boolean limitsAreInitial() {
+    return dispatcher.flow.isInitial() && topics.used().allMatch(lane -> lane.flow.isInitial());
+  }
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/** What one lane holds of the {@link SendWindow}, as a {@link Load}. Thread-safe. */
+public final class WindowShare {
+  final int lane;
+
+  /** How many lanes its topic has. */
+  public final int lanes;
+
+  final AtomicLong held = new AtomicLong();
+
+  /** What all lanes of the topic hold of the window's reserve. */
+  final AtomicLong reservedByTopic;
+
+  private WindowShare(int lane, int lanes, AtomicLong reservedByTopic) {
+    this.lane = lane;
+    this.lanes = lanes;
+    this.reservedByTopic = reservedByTopic;
+  }
+
+  /** The shares of the lanes of one topic. */
+  public static WindowShare[] ofTopic(int lanes) {
+    AtomicLong reserved = new AtomicLong();
+    WindowShare[] shares = new WindowShare[lanes];
+    for (int lane = 0; lane < lanes; lane++) {
+      shares[lane] = new WindowShare(lane, lanes, reserved);
+    }
+    return shares;
+  }
+
+  public boolean isEmpty() {
+    return held.get() == 0;
+  }
+}

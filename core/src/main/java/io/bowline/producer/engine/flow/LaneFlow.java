@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine.flow;
+
+import io.bowline.producer.engine.Load;
+import io.bowline.producer.engine.PendingSend;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Limits what one lane has handed to the transport. Only its own confirms raise its limit, so a
+ * dead lane takes no more of the {@link ProducerFlow}. One message may always be in flight, so dead
+ * lanes cannot stop this one, and its confirms raise the limit of the producer above what those
+ * hold. Guarded by the lock of its lane, except where noted.
+ */
+public final class LaneFlow {
+  private final ProducerFlow producer;
+  private final AdaptiveLimit limit;
+  private final Sender sender;
+
+  /** The {@link Load} of the attempts without an answer. */
+  private final AtomicLong inFlight = new AtomicLong();
+
+  private final AtomicBoolean wakePlanned = new AtomicBoolean();
+  private volatile boolean waits;
+  private volatile boolean confirmedLately;
+  private long lastConfirm;
+  private long peak;
+  private boolean awaitsTurn;
+  private boolean hasTurn;
+
+  /** The lane, as its flow calls it on the progress thread. */
+  public interface Sender {
+    /** Locks the lane, runs this, and hands over waiting messages as far as they may go. */
+    void resume(Runnable first);
+  }
+
+  LaneFlow(ProducerFlow producer, AdaptiveLimit limit, Sender sender) {
+    this.producer = producer;
+    this.limit = limit;
+    this.sender = sender;
+  }
+
+  /** Whether a message may be handed over now. */
+  public boolean isOpen() {
+    long load = inFlight.get();
+    return limit.allows(load) && (producer.isOpen() || load == 0);
+  }
+
+  /** The same for a waiting message. If it may not, the lane is resumed when that changes. */
+  public boolean claim() {
+    if (!limit.allows(inFlight.get())) {
+      return false;
+    }
+    if (hasTurn || isOpen()) {
+      return true;
+    }
+    if (!awaitsTurn) {
+      awaitsTurn = true;
+      producer.awaitTurn(this);
+    }
+    return false;
+  }
+
+  void takeTurn() {
+    sender.resume(
+        () -> {
+          awaitsTurn = false;
+          hasTurn = true;
+        });
+  }
+
+  /** Messages wait. Call it before {@link #claim}: an answer checks in the opposite order. */
+  public void startWaiting() {
+    if (!waits) {
+      waits = true;
+    }
+  }
+
+  /** The lane has handed over what it may; a turn that it did not use is over. */
+  public void resumed(boolean stillWaits) {
+    hasTurn = false;
+    if (waits && !stillWaits) {
+      waits = false;
+    }
+  }
+
+  /** Counts an attempt that begins. */
+  public void handedOver(PendingSend send, int attempt) {
+    long load = Load.of(send.size);
+    hasTurn = false;
+    peak = Load.max(peak, inFlight.addAndGet(load));
+    producer.handedOver(load);
+    send.startCounting(attempt);
+  }
+
+  /** Frees the room of a confirmed message, and adapts the limits. Needs no lock. */
+  public void confirmed(PendingSend send, int attempt) {
+    if (!confirmedLately) {
+      confirmedLately = true;
+    }
+    int counted = send.stopCounting();
+    if (counted == 0) {
+      return;
+    }
+    long began = send.tryBegan;
+    long before = free(send);
+    boolean wanted = waits;
+    // A fast confirm changes no limit unless messages wait, so the clock is not read for it.
+    if (wanted || producer.isContended() || producer.wasChecked(began)) {
+      if (counted == attempt) {
+        long now = producer.clock.nanos();
+        limit.confirmed(now - began, send.size, before, wanted);
+        producer.confirmed(began, now, send.size, wanted);
+      }
+      roomFreed();
+    }
+  }
+
+  /** Frees the room of a failed attempt, and lowers the limits by it. */
+  public void failed(PendingSend send) {
+    limit.failed(send.size);
+    producer.failed(send.size);
+    ended(send);
+  }
+
+  /** Frees the room of a message, if an attempt is still counted. */
+  public void ended(PendingSend send) {
+    if (send.stopCounting() != 0) {
+      free(send);
+      roomFreed();
+    }
+  }
+
+  private long free(PendingSend send) {
+    long load = Load.of(send.size);
+    producer.ended(load);
+    return inFlight.getAndAdd(-load);
+  }
+
+  private void roomFreed() {
+    producer.planTurns();
+    if (waits) {
+      wake();
+    }
+  }
+
+  /** Resumes the lane on the progress thread. Needs no lock. */
+  public void wake() {
+    if (wakePlanned.compareAndSet(false, true)) {
+      producer.progress.execute(() -> sender.resume(() -> wakePlanned.set(false)));
+    }
+  }
+
+  /** Starts slowly, after a pause. */
+  public void restart() {
+    limit.restart();
+  }
+
+  /** When the last confirm arrived, as exact as the time between two calls; 0 for never. */
+  public long lastConfirm(long now) {
+    if (confirmedLately) {
+      confirmedLately = false;
+      lastConfirm = now;
+    }
+    return lastConfirm;
+  }
+
+  /** As {@link AdaptiveLimit#age}; returns the highest {@link Load} since the last call. */
+  public long age(long periods) {
+    long highest = peak;
+    peak = inFlight.get();
+    limit.age(highest, periods);
+    return highest;
+  }
+
+  /** Whether the limit is the one of a new lane. Needs no lock. */
+  public boolean isInitial() {
+    return limit.isInitial();
+  }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine.lane;
+
+import io.bowline.producer.engine.PendingSend;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.function.Predicate;
+
+/**
+ * The messages of a lane that wait only for its limit or its pause, the oldest first; bounded by
+ * the window. A key has one entry, which stands for whichever of its messages is next. Guarded by
+ * the lock of its lane.
+ */
+final class WaitingLine {
+  private static final Comparator<PendingSend> OLDEST =
+      (one, other) -> Long.compare(one.arrival, other.arrival);
+  private static final Comparator<PendingSend> LEAST_TRIED =
+      Comparator.<PendingSend>comparingInt(send -> send.attempts.count()).thenComparing(OLDEST);
+
+  private final PriorityQueue<PendingSend> entries = new PriorityQueue<>(OLDEST);
+  private int untried;
+
+  boolean isEmpty() {
+    return entries.isEmpty();
+  }
+
+  /** Whether a message waits for its first attempt. */
+  boolean hasUntried() {
+    return untried > 0;
+  }
+
+  void add(PendingSend send) {
+    entries.add(send);
+    count(send, true);
+  }
+
+  PendingSend removeOldest() {
+    return count(entries.remove(), false);
+  }
+
+  /** Removes the best probe: so messages take turns, and one that always fails stops no other. */
+  PendingSend removeLeastTried() {
+    PendingSend least = Collections.min(entries, LEAST_TRIED);
+    entries.remove(least);
+    return count(least, false);
+  }
+
+  /** Removes these entries and returns them, the oldest first. */
+  List<PendingSend> remove(Predicate<PendingSend> which) {
+    List<PendingSend> removed = new ArrayList<>();
+    entries.removeIf(send -> which.test(send) && removed.add(count(send, false)));
+    removed.sort(OLDEST);
+    return removed;
+  }
+
+  private PendingSend count(PendingSend send, boolean added) {
+    if (send.attempts.count() == 0) {
+      untried += added ? 1 : -1;
+    }
+    if (send.queue != null) {
+      send.queue.inLine = added;
+    }
+    return send;
+  }
+}
