@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer;
+
+import static io.bowline.producer.LinkScene.assertWithin;
+import static io.bowline.producer.LinkScene.confirmed;
+import static java.time.Duration.ofMillis;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.Seed;
+import io.bowline.message.Message;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Limits, pauses and deadlines together, under random faults. In virtual time. */
+@ExtendWith(Seed.class)
+class ProducerFlowPropertiesTest {
+  private static final int RUNS = Boolean.getBoolean("bowline.long") ? 200 : 8;
+
+  @Test
+  void everySendEndsInOrderAndNoRoomIsLost() {
+    Random seeds = new Random(Seed.value());
+    for (int run = 0; run < RUNS; run++) {
+      run(new Random(seeds.nextLong()));
+    }
+  }
+
+  private static void run(Random random) {
+    LinkScene scene = new LinkScene();
+    Duration deadline = Duration.ofSeconds(30 + random.nextInt(60));
+    Order order = random.nextBoolean() ? Order.STRICT : Order.PIPELINED;
+    scene.builder.deadline(deadline).order(order);
+    List<CompletableFuture<Receipt>> sends = new ArrayList<>();
+    for (int phase = 0; phase < 6; phase++) {
+      changeFaults(scene, random);
+      int keys = 1 + random.nextInt(100);
+      int first = sends.size();
+      sends.addAll(scene.send(random.nextInt(400), i -> message(first + i, keys, random)));
+      scene.machine.pass(ofMillis(random.nextInt(20_000)));
+    }
+    assertWithin(deadline.plusMillis(100), scene.finish(sends));
+    if (order == Order.STRICT) {
+      assertFirstEffectsInOrder(scene.stored, sends);
+    }
+
+    scene.silent = message -> false;
+    scene.failure = message -> null;
+    scene.bytesPerSecond = 1L << 30;
+    scene.machine.pass(Duration.ofMinutes(10));
+    assertEquals(0, scene.gauge("inflight.messages"));
+    var after = scene.send(1_000, i -> Message.to(i % 2 == 0 ? "one" : "orders").key("n" + i));
+    assertWithin(ofMillis(100), scene.finish(after));
+    assertEquals(1_000, confirmed(after));
+  }
+
+  private static void changeFaults(LinkScene scene, Random random) {
+    int silentLanes = random.nextInt(3);
+    int percent = List.of(0, 5, 50, 100).get(random.nextInt(4));
+    scene.bytesPerSecond = 1L << (13 + random.nextInt(12));
+    scene.silent = message -> message.lane() < silentLanes;
+    scene.failure =
+        message ->
+            random.nextInt(100) < percent
+                ? new TransportException(
+                    List.of(Verdict.values()).get(random.nextInt(3)), "by chance")
+                : null;
+  }
+
+  private static Message message(int id, int keys, Random random) {
+    Message message =
+        Message.to(random.nextBoolean() ? "one" : "orders")
+            .id("" + id)
+            .body(new byte[random.nextInt(2_000)]);
+    return random.nextInt(5) == 0 ? message : message.key("k" + random.nextInt(keys));
+  }
+
+  private static void assertFirstEffectsInOrder(
+      List<Outgoing> stored, List<CompletableFuture<Receipt>> sends) {
+    Map<String, Integer> last = new HashMap<>();
+    boolean[] seen = new boolean[sends.size()];
+    for (Outgoing message : stored) {
+      int id = Integer.parseInt(message.messageId());
+      if (message.key() != null && !seen[id] && !sends.get(id).isCompletedExceptionally()) {
+        Integer before = last.put(message.topic() + " " + message.key(), id);
+        assertTrue(before == null || before < id, id + " is stored after " + before);
+      }
+      seen[id] = true;
+    }
+  }
+}
