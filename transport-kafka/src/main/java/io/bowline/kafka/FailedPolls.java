@@ -73,6 +73,7 @@ final class FailedPolls {
 
   private long searchedSince;
   private long turn;
+  private long nextTurn = FIRST_TURN_NANOS;
 
   FailedPolls(String topic) {
     partition = Pattern.compile(" " + Pattern.quote(topic) + "-(\\d{1,9})(?:[.= ]|$)");
@@ -108,11 +109,12 @@ final class FailedPolls {
     return seen instanceof Error || seen instanceof CorruptRecordException;
   }
 
-  /** Begins to read these lanes one at a time. */
+  /** Begins to read these lanes one at a time, except those that are known to fail. */
   void search(List<Integer> among, long now) {
-    suspects = among;
+    suspects = among.stream().filter(lane -> !lanes.containsKey(lane)).toList();
     searchedSince = now;
-    turn = Math.max(FIRST_TURN_NANOS, Math.min(LONGEST_TURN_NANOS, 2 * turn));
+    turn = nextTurn;
+    nextTurn = Math.min(LONGEST_TURN_NANOS, 2 * turn);
   }
 
   /**
@@ -121,8 +123,11 @@ final class FailedPolls {
    * @return what was seen and what to do
    */
   String failed(int lane, long offset, Throwable seen, long now) {
-    suspects = List.of();
-    turn = 0;
+    if (suspects.contains(lane)) { // the search continues: a missing codec affects many lanes
+      suspects = suspects.subList(suspects.indexOf(lane) + 1, suspects.size());
+      searchedSince = now;
+      nextTurn = FIRST_TURN_NANOS;
+    }
     general = null;
     // The first cause is kept: later attempts only find that a class could not be initialized.
     Failure failure =

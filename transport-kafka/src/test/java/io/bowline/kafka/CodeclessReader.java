@@ -7,8 +7,8 @@ import io.bowline.transport.Transports;
 import java.util.Map;
 
 /**
- * Reads "a" and "b" of a topic whose lane 1 cannot be read, and prints why. A program, to run
- * without the native library of a codec.
+ * Reads "a" and "b" of a topic whose lanes 1 and 2 cannot be read, and prints why. A program, to
+ * run without the native library of a codec.
  */
 final class CodeclessReader {
   private CodeclessReader() {}
@@ -19,7 +19,7 @@ final class CodeclessReader {
     try (Transport transport = Transports.open(config);
         Member member = new Member(transport, arguments[2], arguments[2] + "-g")) {
       member.receive("a", "b");
-      System.out.println("FAILURE " + member.failure("lane 1: "));
+      System.out.println("FAILURE " + member.failure("(lanes 1, 2|lane 1: .*; lane 2): "));
     }
   }
 }

@@ -55,7 +55,7 @@ final class KafkaReadFailuresIT {
   private Transport open(String address, String protocol) {
     Transport transport =
         Transports.open(Patience.config(address).properties(Map.of("group.protocol", protocol)));
-    transport.admin().ensure(TopicSpec.of(topic).lanes(3));
+    transport.admin().ensure(TopicSpec.of(topic).lanes(4));
     return transport;
   }
 
@@ -72,10 +72,11 @@ final class KafkaReadFailuresIT {
     open(server.address(), protocol).close();
     kafka.store(topic, 0, "a");
     kafka.store(topic, 1, "plain");
-    kafka.store(topic, 2, "b");
+    kafka.store(topic, 3, "b");
     try (KafkaProducer<byte[], byte[]> packing =
         kafka.producer(Map.of("compression.type", codec))) {
       PlainKafka.write(packing, new ProducerRecord<>(topic, 1, null, "packed".getBytes(UTF_8)));
+      PlainKafka.write(packing, new ProducerRecord<>(topic, 2, null, "packed".getBytes(UTF_8)));
     }
     Path unwritable = Files.createFile(folder.resolve("file")).resolve("below");
     JavaCommand reader =
@@ -137,7 +138,7 @@ final class KafkaReadFailuresIT {
     BrokerServer.Proxied proxied = server.proxied().orElseThrow();
     try (Transport transport = open(proxied.address(), "classic");
         Member member = new Member(transport, topic, topic)) {
-      member.pollUntil(() -> member.lanes.size() == 3);
+      member.pollUntil(() -> member.lanes.size() == 4);
       try {
         proxied.proxy().freeze();
         member.failure("no broker of the cluster answers");

@@ -44,7 +44,7 @@ final class Member implements AutoCloseable {
     return texts();
   }
 
-  /** Polls until a failure to read that begins with this text is reported, and returns it. */
+  /** Polls until a failure to read that begins with this pattern is reported, and returns it. */
   String failure(String start) {
     String[] last = {""};
     Patience.until(
@@ -52,7 +52,7 @@ final class Member implements AutoCloseable {
         () -> {
           deliveries.addAll(subscription.poll(10, WAIT));
           last[0] = subscription.readFailure().orElse("");
-          return last[0].startsWith(start);
+          return last[0].matches(start + ".*");
         },
         () -> last[0]);
     return last[0];

@@ -103,7 +103,10 @@ final class ReadFailuresTest {
     long now = FailedPolls.FIRST_TURN_NANOS;
     assertEquals(OptionalInt.of(1), polls.laneOf(seen, lane -> !polls.rests(lane, now)));
     polls.failed(1, 0, seen, now);
-    assertFalse(polls.rests(0, now));
-    assertEquals(OptionalInt.of(1), polls.laneOf(seen, lane -> true), "no second search");
+    assertFalse(polls.rests(2, now), "the search continues");
+    assertFalse(polls.rests(0, 2 * now), "the search is over");
+    assertEquals(OptionalInt.of(1), polls.laneOf(seen, lane -> true));
+    polls.search(List.of(1, 2), 2 * now);
+    assertTrue(polls.rests(1, 2 * now), "a known failure would end each search");
   }
 }
