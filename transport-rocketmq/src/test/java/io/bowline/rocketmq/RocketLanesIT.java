@@ -5,6 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Bowline;
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Delivery;
@@ -25,6 +28,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -139,6 +143,27 @@ final class RocketLanesIT {
               .toList();
       assertEquals(offsets.stream().sorted().toList(), offsets);
       assertTrue(got.stream().allMatch(each -> each.attempt() == 1));
+    }
+  }
+
+  @Test
+  void healthNamesTheKeyThatHoldsUpAQueue() throws Exception {
+    create(true);
+    send(1, i -> 5, 1);
+    try (Bowline bowline = Patience.connect(ADDRESS);
+        ReliableConsumer consumer =
+            bowline
+                .consumer(topic, group)
+                .start(
+                    message -> {
+                      throw new Postponed("the account is locked");
+                    })) {
+      Patience.until(
+          "health names lane, key and queue",
+          () ->
+              Stream.of("DEGRADED", "lane 5 waits for key 'k0'", "RocketMQ queue broker-a/")
+                  .allMatch(consumer.health().toString()::contains),
+          consumer::health);
     }
   }
 
