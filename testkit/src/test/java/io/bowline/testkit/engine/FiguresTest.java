@@ -74,6 +74,9 @@ final class FiguresTest {
   @Test
   void whatIsInFlightShows() {
     Receipt first = producer.send(Message.to("orders").text("1")).join();
+    Patience.until( // a future may complete a moment before its place is free
+        "nothing is in flight",
+        () -> registry.get("bowline.producer.inflight.messages").gauge().value() == 0);
     broker.pause();
     CompletableFuture<Receipt> sent = producer.send(Message.to("orders").text("100"));
     assertEquals(1, registry.get("bowline.producer.inflight.messages").gauge().value());
