@@ -38,11 +38,11 @@ final class OutboxRows {
           + " exists (select 1 from bowline_outbox_parked where outbox = ?)"
           + " from bowline_outbox where outbox = ? and lane = ?";
 
-  static final String READ = OF_A_LANE + " order by id";
+  /** As the index is ordered: by id alone, H2 reads and sorts the whole lane. */
+  private static final String IN_ORDER = " order by outbox, lane, id";
 
-  /** Ordered as the index is, so that the database does not choose the primary key. */
-  private static final String AFTER = " and id > ? order by outbox, lane, id";
-
+  private static final String AFTER = " and id > ?" + IN_ORDER;
+  static final String READ = OF_A_LANE + IN_ORDER;
   static final String READ_AFTER = OF_A_LANE + AFTER;
   private static final String KEYS_AFTER =
       "select id, line_key from bowline_outbox where outbox = ? and lane = ?" + AFTER;
@@ -65,7 +65,7 @@ final class OutboxRows {
       "select count(*) from bowline_outbox_parked where outbox = ?";
   private static final String OF_LANE =
       "select o.appended_at from bowline_outbox o where o.outbox = l.outbox and o.lane = l.lane"
-          + " order by o.id";
+          + " order by o.outbox, o.lane, o.id";
   private static final String OLDEST =
       "select min(x.first_at) from (select (%s) as first_at from bowline_outbox_lane l"
           + " where l.outbox = ?) x";
