@@ -61,6 +61,11 @@ public final class BowlineListenerAutoConfiguration {
             environment));
   }
 
+  @Bean
+  ValueMessages bowlineValueMessages(ObjectProvider<ValueCodecs> codecs) {
+    return new ValueMessages(codecs);
+  }
+
   /** With Jackson 3, as on Boot 4. */
   @Configuration(proxyBeanMethods = false)
   @Order(1)

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Codec;
+import io.bowline.message.Message;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.messaging.support.GenericMessage;
+
+final class ValueMessagesTest {
+  private static final Message ORDERS = Message.to("orders");
+
+  record Placed(int amount) {}
+
+  @Test
+  void aValueIsJsonWithTheNameOfItsClassUnlessItHasAType() {
+    run(
+        values -> {
+          Message placed = values.with(ORDERS, new Placed(3));
+          assertEquals("{\"amount\":3}", new String(placed.body(), UTF_8));
+          assertEquals(
+              Map.of(Codec.CONTENT_TYPE, "application/json", Message.TYPE, "Placed"),
+              placed.headers());
+          assertEquals("own", type(values.with(ORDERS.type("own"), new Placed(3))));
+          assertEquals("", type(values.with(ORDERS.header("ce_type", "own"), new Placed(3))));
+          Message list = values.with(ORDERS, List.of(new Placed(3)));
+          assertEquals("[{\"amount\":3}]", new String(list.body(), UTF_8));
+          assertEquals("", type(list));
+        });
+  }
+
+  @Test
+  void textAndBytesAreSentAsTheyAre() {
+    run(
+        values -> {
+          for (Object plain : List.of("ä", "ä".getBytes(UTF_8))) {
+            Message message = values.with(ORDERS, plain);
+            assertEquals("ä", new String(message.body(), UTF_8));
+            assertEquals(Map.of(), message.headers());
+          }
+        });
+  }
+
+  @Test
+  @SuppressWarnings("NullAway") // as a caller without such checks
+  void nullAndMessagesAreNoValues() {
+    run(
+        values -> {
+          Exception none =
+              assertThrows(NullPointerException.class, () -> values.with(ORDERS, null));
+          assertTrue(none.toString().contains("topic orders is null"), none::toString);
+          for (Object message : List.of(ORDERS, new GenericMessage<>("text"))) {
+            Exception refused =
+                assertThrows(IllegalArgumentException.class, () -> values.with(ORDERS, message));
+            assertTrue(refused.toString().contains("itself a message"), refused::toString);
+          }
+        });
+  }
+
+  private static String type(Message message) {
+    return message.headers().getOrDefault(Message.TYPE, "");
+  }
+
+  private static void run(Consumer<ValueMessages> test) {
+    new ApplicationContextRunner()
+        .withConfiguration(Shop.boot("jackson.Jackson"))
+        .withConfiguration(
+            AutoConfigurations.of(
+                BowlineAutoConfiguration.class, BowlineListenerAutoConfiguration.class))
+        .run(context -> test.accept(context.getBean(ValueMessages.class)));
+  }
+}
