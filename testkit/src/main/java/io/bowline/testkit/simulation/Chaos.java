@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.simulation;
 
+import java.time.Duration;
+
 /** The probabilities of faults in a simulation, until they end. */
 final class Chaos {
+  private static final int SLOWDOWN = 30;
+
   private final VirtualTime time;
   private final boolean onlyCuts;
   private final double badness;
   private final int latencyMillis;
+  private long slowUntil;
   private boolean calm;
 
   /** The result of one send. */
@@ -32,7 +37,12 @@ final class Chaos {
   }
 
   int latencyMillis() {
-    return latencyMillis;
+    return time.nanos() < slowUntil ? SLOWDOWN * latencyMillis : latencyMillis;
+  }
+
+  /** Makes sends and their answers slow for this time. */
+  void slowDown(Duration span) {
+    slowUntil = time.nanos() + span.toNanos();
   }
 
   void calmDown() {

@@ -25,6 +25,7 @@ final class Ledger {
   private final Set<String> stored = new HashSet<>();
   private final Set<String> buried = new HashSet<>();
   private final Set<String> crashedProducers = new HashSet<>();
+  private final Map<String, Integer> episodes = new TreeMap<>();
   private int effects;
   private int repetitions;
   private boolean lateCopies;
@@ -57,6 +58,16 @@ final class Ledger {
   void wrong(String what) {
     note("WRONG:", what);
     wrongs.add(what);
+  }
+
+  boolean hasWrongs() {
+    return !wrongs.isEmpty();
+  }
+
+  /** An episode of this kind begins. */
+  void episode(String kind) {
+    note("the world", "continues with one of the " + kind);
+    episodes.merge(kind, 1, Integer::sum);
   }
 
   /** A consumer reported lost messages, although none is lost. */
@@ -173,7 +184,7 @@ final class Ledger {
   }
 
   SimulationResult result(long seed) {
-    Map<String, Integer> counts = new TreeMap<>();
+    Map<String, Integer> counts = new TreeMap<>(episodes);
     for (Outcome outcome : Outcome.values()) {
       counts.put(
           outcome.name(),

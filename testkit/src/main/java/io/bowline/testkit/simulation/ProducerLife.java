@@ -16,10 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A service that sends its messages; after a crash the next process continues. */
 final class ProducerLife {
-  private static final int KEYS = 4;
-
   private final String name;
   private final World world;
+  private final Keys keys;
   private final int window;
   private final Duration deadline;
   private int left;
@@ -35,6 +34,7 @@ final class ProducerLife {
     this.name = name;
     this.world = world;
     this.left = messages;
+    this.keys = new Keys(world.time);
     this.window = 4 + world.time.random().nextInt(60);
     this.deadline = world.time.upTo(10_000);
   }
@@ -83,7 +83,7 @@ final class ProducerLife {
   }
 
   private void send(String from, ReliableProducer through) {
-    String key = world.time.chance(0.1) ? null : "k" + world.time.random().nextInt(KEYS);
+    String key = world.time.chance(0.1) ? null : keys.next();
     int number = key == null ? 0 : numbers.merge(key, 1, Integer::sum);
     String id = from + "-" + ++sentByThis;
     world.ledger.sent(id, new Ledger.Sent(from, key, number));
@@ -94,7 +94,7 @@ final class ProducerLife {
             .whenComplete((receipt, failure) -> world.ledger.ended(id, outcome(failure)));
   }
 
-  private static Outcome outcome(@Nullable Throwable failure) {
+  static Outcome outcome(@Nullable Throwable failure) {
     if (failure == null) {
       return Outcome.CONFIRMED;
     }

@@ -25,6 +25,8 @@ final class SimulatedBroker {
   private final BrokerFlaw flaw;
   private final Map<String, List<Lane>> topics = new TreeMap<>();
   private final List<SimulatedSubscription> members = new ArrayList<>();
+  private IsolationFlaw isolationFlaw = IsolationFlaw.NONE;
+  private long mostBytes = Long.MAX_VALUE;
   private boolean down;
 
   /** One lane, and the messages that the group has not accepted. */
@@ -50,6 +52,16 @@ final class SimulatedBroker {
     Kept(long offset, Outgoing message) {
       this.offset = offset;
       this.message = message;
+    }
+
+    /** The bytes of body, key and headers. */
+    int size() {
+      String key = message.key();
+      int size = message.body().length + (key == null ? 0 : key.length());
+      for (Map.Entry<String, String> header : message.headers().entrySet()) {
+        size += header.getKey().length() + header.getValue().length();
+      }
+      return size;
     }
   }
 
@@ -78,6 +90,15 @@ final class SimulatedBroker {
 
   BrokerFlaw flaw() {
     return flaw;
+  }
+
+  /** Has this flaw from now on. */
+  void acquire(IsolationFlaw acquired) {
+    isolationFlaw = acquired;
+  }
+
+  boolean has(IsolationFlaw asked) {
+    return isolationFlaw == asked;
   }
 
   SimulatedMachine machine() {
@@ -119,7 +140,16 @@ final class SimulatedBroker {
     ledger.note("broker", member + " joins");
   }
 
-  void bounded(String what, int count, int most) {
+  /** Sets how many bytes of unsettled deliveries a member may hold from now on. */
+  void boundBytes(long most) {
+    mostBytes = most;
+  }
+
+  long mostBytes() {
+    return mostBytes;
+  }
+
+  void bounded(String what, long count, long most) {
     if (count > most) {
       ledger.wrong(what + ": " + count + ", more than " + most);
     }

@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedDelivery implements Delivery {
   final Kept kept;
   private final int attempt;
-  private final int lane;
+  private final int size;
   boolean settled;
 
-  SimulatedDelivery(Kept kept, int attempt, int lane) {
+  SimulatedDelivery(Kept kept, int attempt, int size) {
     this.kept = kept;
     this.attempt = attempt;
-    this.lane = lane;
+    this.size = size;
   }
 
   @Override
@@ -26,7 +26,7 @@ final class SimulatedDelivery implements Delivery {
 
   @Override
   public int lane() {
-    return lane;
+    return kept.message.lane();
   }
 
   @Override
@@ -45,6 +45,11 @@ final class SimulatedDelivery implements Delivery {
   }
 
   @Override
+  public int size() {
+    return size;
+  }
+
+  @Override
   public int attempt() {
     return attempt;
   }
@@ -56,6 +61,6 @@ final class SimulatedDelivery implements Delivery {
 
   @Override
   public String nativeId() {
-    return topic() + "/" + lane + "/" + kept.offset;
+    return topic() + "/" + lane() + "/" + kept.offset;
   }
 }

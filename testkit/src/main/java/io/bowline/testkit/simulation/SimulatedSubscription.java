@@ -14,6 +14,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.IntSummaryStatistics;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -70,10 +72,13 @@ final class SimulatedSubscription implements Subscription {
     }
     flush();
     reportLanes();
-    machine.time().await(() -> max > 0 && hasNews(room), timeout);
+    IntUnaryOperator kept =
+        broker.has(IsolationFlaw.IGNORES_THE_ROOM_OF_A_LANE) ? lane -> max : room;
+    boolean hangs = broker.has(IsolationFlaw.POLLS_LONG_WHILE_UNSETTLED) && unsettled > 0;
+    machine.time().await(() -> max > 0 && hasNews(kept), hangs ? timeout.plusSeconds(6) : timeout);
     reportLanes();
     boolean reads = !broker.isDown() && broker.isMember(this);
-    List<Delivery> taken = reads ? take(max, room) : List.of();
+    List<Delivery> taken = reads ? take(max, kept) : List.of();
     flush();
     return taken;
   }
@@ -87,10 +92,16 @@ final class SimulatedSubscription implements Subscription {
   private boolean anyFree(int lane) {
     for (Kept kept : lane(lane).unaccepted.values()) {
       if (kept.holder == null) {
-        return true;
+        return kept.offset < endOfSpan(lane);
       }
     }
     return false;
+  }
+
+  /** The first offset that is too far beyond the oldest unaccepted message. */
+  private long endOfSpan(int lane) {
+    Iterator<Long> offsets = lane(lane).unaccepted.keySet().iterator();
+    return offsets.hasNext() ? offsets.next() + spec.maxSpan() : Long.MAX_VALUE;
   }
 
   private Lane lane(int number) {
@@ -115,14 +126,31 @@ final class SimulatedSubscription implements Subscription {
       if (kept != null) {
         kept.holder = this;
         kept.attempts++;
-        taken.add(new SimulatedDelivery(kept, kept.attempts, kept.message.lane()));
+        int size =
+            broker.has(IsolationFlaw.COUNTS_ONLY_BODIES) ? kept.message.body().length : kept.size();
+        taken.add(new SimulatedDelivery(kept, kept.attempts, size));
         turn = kept.message.lane() + 1;
         turns.add(next);
       }
     }
     unsettled += taken.size();
     broker.bounded(machine + " holds deliveries", unsettled, spec.maxUnsettled());
+    if (!taken.isEmpty()) {
+      checkBytes();
+    }
     return taken;
+  }
+
+  /** Sizes are unknown before a poll, so each lane may exceed the limit by one message. */
+  private void checkBytes() {
+    IntSummaryStatistics sizes =
+        held.stream()
+            .flatMap(lane -> lane(lane).unaccepted.values().stream())
+            .filter(kept -> kept.holder == this)
+            .mapToInt(Kept::size)
+            .summaryStatistics();
+    long bytes = sizes.getSum() - (long) held.size() * sizes.getMax();
+    broker.bounded(machine + " holds bytes", bytes, broker.mostBytes());
   }
 
   /** The next messages of a lane that no member holds. */
@@ -131,8 +159,12 @@ final class SimulatedSubscription implements Subscription {
     if (broker.flaw() == BrokerFlaw.HANDS_OUT_OF_ORDER) {
       Collections.reverse(waiting);
     }
+    long end = endOfSpan(lane);
     return new ArrayDeque<>(
-        waiting.stream().filter(kept -> kept.holder == null).limit(most).toList());
+        waiting.stream()
+            .filter(kept -> kept.holder == null && kept.offset < end)
+            .limit(most)
+            .toList());
   }
 
   /** Reports lost lanes, releases lanes that belong to others, and takes new ones. */
@@ -235,6 +267,14 @@ final class SimulatedSubscription implements Subscription {
   @Override
   public int pausableLanes() {
     return broker.lanes(spec.topic()).size();
+  }
+
+  @Override
+  public Optional<String> limitReached(int lane) {
+    boolean reached = lane(lane).next > endOfSpan(lane) && !anyFree(lane);
+    return reached && !broker.has(IsolationFlaw.HIDES_THE_LIMIT_OF_A_LANE)
+        ? Optional.of("its span of " + spec.maxSpan() + " messages is used up")
+        : Optional.empty();
   }
 
   @Override

@@ -11,6 +11,9 @@ import java.util.function.UnaryOperator;
  * Everything depends on one seed: the same seed repeats the same events, as long as the code is the
  * same. Immutable.
  *
+ * <p>Some simulations continue with a key that fails for long, or with a burst to a slow broker.
+ * The producers and members of that part are not wrapped.
+ *
  * <p>Time, randomness, the broker, the network and the order of threads are simulated. Threads
  * switch only when they wait, end or start: races between these points and the visibility of memory
  * are not tested.

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Producers, a group, a broker and their faults. First all messages are sent while faults occur;
- * then the faults end, and all confirmed messages must be processed.
+ * then the faults end, and all confirmed messages must be processed. Some worlds continue with an
+ * episode in which one thing alone is in trouble.
  */
 final class World {
   static final int LANES = 3;
@@ -79,6 +80,11 @@ final class World {
   }
 
   SimulationResult play() {
+    return play(IsolationFlaw.NONE);
+  }
+
+  /** Plays with this flaw in the episode. */
+  SimulationResult play(IsolationFlaw flaw) {
     producers.forEach(one -> later(time.upTo(100), one::start));
     consumers.forEach(one -> later(time.upTo(100), one::start));
     later(time.upTo(500), this::disturb);
@@ -91,22 +97,48 @@ final class World {
     producers.forEach(ProducerLife::close);
     consumers.forEach(ConsumerLife::close);
     must(this::isClosed, "all are closed");
+    if (!ledger.hasWrongs()) {
+      broker.acquire(flaw);
+      playEpisode();
+    }
     ledger.audit();
     machines.forEach(time::crash); // so that no thread is left behind
     return ledger.result(plan.seed());
   }
 
+  private void playEpisode() {
+    // A crash during a restart starts two processes, of which only the later one was closed.
+    for (SimulatedMachine machine : machines) {
+      if (machine != ground) {
+        time.crash(machine);
+        broker.dropAllOf(machine);
+      }
+    }
+    switch (time.random().nextInt(3)) {
+      case 0 -> new FailingKey(this).play();
+      case 1 -> new SlowBroker(this).play();
+      default -> {}
+    }
+  }
+
   private void must(BooleanSupplier holds, String what) {
-    if (!time.run(holds, LONGEST)) {
+    must(holds, LONGEST, what);
+  }
+
+  /** Continues until the condition is true; it is wrong, and false, if that takes longer. */
+  boolean must(BooleanSupplier holds, Duration longest, String what) {
+    boolean held = time.run(holds, longest);
+    if (!held) {
       ledger.wrong("it does not come about that " + what + ", " + broker.unaccepted() + " left");
     }
+    return held;
   }
 
   private boolean isSent() {
     return producers.stream().allMatch(ProducerLife::isDone);
   }
 
-  private boolean isDrained() {
+  boolean isDrained() {
     return broker.unaccepted() == 0 && ledger.allEnded();
   }
 
@@ -121,7 +153,7 @@ final class World {
     }
     ProducerLife producer = producers.get(time.random().nextInt(producers.size()));
     ConsumerLife consumer = consumers.get(time.random().nextInt(consumers.size()));
-    switch (time.random().nextInt(8)) {
+    switch (time.random().nextInt(9)) {
       case 0 -> producer.crash();
       case 1, 2 -> consumer.crash();
       case 3 -> consumer.restart();
@@ -131,6 +163,7 @@ final class World {
         producer.cut();
         consumer.cut();
       }
+      case 7 -> chaos.slowDown(time.upTo(2_000));
       default -> {
         producers.forEach(ProducerLife::cut);
         consumers.forEach(ConsumerLife::cut);

@@ -34,6 +34,9 @@ final class SimulationTest {
   /** Each flaw shows in most worlds; if not in one of so many, it is not seen. */
   private static final int ENOUGH = 30;
 
+  /** The same for flaws that show only in some settings of one episode. */
+  private static final int ENOUGH_FOR_EPISODES = 300;
+
   private final List<Logger> engines =
       List.of(logger("io.bowline.consumer"), logger("io.bowline.producer"));
 
@@ -92,6 +95,20 @@ final class SimulationTest {
     seen(wrong, seed -> Simulation.of(seed).flaw(flaw));
   }
 
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void eachFlawOfIsolationIsSeen(IsolationFlaw flaw) {
+    String wrong =
+        switch (flaw) {
+          case IGNORES_THE_ROOM_OF_A_LANE -> "the other lanes finish while a key fails";
+          case HIDES_THE_LIMIT_OF_A_LANE -> "health does not name the key";
+          case COUNTS_ONLY_BODIES -> "holds bytes";
+          case POLLS_LONG_WHILE_UNSETTLED -> "health is STUCK for a back-off";
+          default -> "sent again while the broker is only slow";
+        };
+    seen(wrong, ENOUGH_FOR_EPISODES, seed -> new World(Simulation.of(seed)).play(flaw));
+  }
+
   @Test
   void aLossIsNamedByTheGroupThatMissesIt() {
     seen("reports a gap", seed -> Simulation.of(seed).flaw(BrokerFlaw.LOSES_WHAT_IT_STORED));
@@ -112,12 +129,16 @@ final class SimulationTest {
   }
 
   private static void seen(String wrong, LongFunction<Simulation> worlds) {
-    for (long seed = 1; seed <= ENOUGH; seed++) {
-      List<String> wrongs = worlds.apply(seed).run().wrongs();
+    seen(wrong, ENOUGH, seed -> worlds.apply(seed).run());
+  }
+
+  private static void seen(String wrong, int enough, LongFunction<SimulationResult> worlds) {
+    for (long seed = 1; seed <= enough; seed++) {
+      List<String> wrongs = worlds.apply(seed).wrongs();
       if (wrongs.stream().anyMatch(one -> one.contains(wrong))) {
         return;
       }
     }
-    fail("Not seen in " + ENOUGH + " worlds: " + wrong);
+    fail("Not seen in " + enough + " worlds: " + wrong);
   }
 }
