@@ -25,12 +25,12 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A burst to a broker that is only slow: each message must be confirmed, and stored once. The
- * broker stores one message after another, and needs twice the default confirm timeout for all. Its client
- * counts that timeout from the hand-over, so the producer has to limit its sends in flight.
+ * broker stores one message after another, and needs twice the default confirm timeout for all. Its
+ * client counts that timeout from the hand-over, so the producer has to limit its sends in flight.
  */
 final class SlowBroker implements Transport {
   private static final TransportConfig CONFIG =
- TransportConfig.of(BrokerAddress.parse("memory://slow"));
+      TransportConfig.of(BrokerAddress.parse("memory://slow"));
 
   private final World world;
   private final VirtualTime time;
@@ -62,7 +62,8 @@ final class SlowBroker implements Transport {
     Keys keys = new Keys(time);
     boolean ownKeys = time.chance(0.5);
     ReliableProducer producer =
-        new ProducerBuilder(new Connected(this, CONFIG, opened -> {}).machine(machine), machine.name)
+        new ProducerBuilder(
+                new Connected(this, CONFIG, opened -> {}).machine(machine), machine.name)
             .order(pipelines ? Order.PIPELINED : Order.STRICT)
             .open();
     for (int i = 0; i < count; i++) {

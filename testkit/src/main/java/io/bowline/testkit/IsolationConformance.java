@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.Health;
+import io.bowline.consumer.Health.Status;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.retry.Retry;
+import io.bowline.testkit.Scene.Place;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.TransportConfig;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that the trouble of one message, key, lane or topic delays or fails no other, that a slow
+ * link fails nothing, and that a consumer's health shows what stands still. It is for transports
+ * that can {@linkplain Subscription#pausableLanes pause a lane alone}; others fail it.
+ *
+ * <pre>{@code
+ * final class KafkaIsolationIT extends IsolationConformance {
+ *   @Override
+ *   protected BrokerFixture broker() {
+ *     return BrokerFixture.of(Servers.kafka());
+ *   }
+ * }
+ * }</pre>
+ *
+ * <p>The tests set small limits, and exceed them. If the transport limits the unsettled messages of
+ * a lane, set that limit to about 100 in {@link BrokerFixture#config}, so that they reach it too.
+ * With {@code -Dbowline.long=true} they use the default limits, and {@linkplain #backlog more
+ * messages}. The tests for subscriptions and for sending are in the superclasses of this class.
+ */
+public abstract class IsolationConformance extends SendIsolationConformance {
+  private static final int FAILING_LANE = 1;
+  private static final String FAILING = Traffic.keys("failing", FAILING_LANE, 1).get(0);
+  private static final Retry FOR_EVER =
+      Retry.forever().backoff(Duration.ofMillis(50), Duration.ofMillis(200));
+
+  private @Nullable Boolean deliversInBatches;
+
+  /** For subclasses. */
+  protected IsolationConformance() {}
+
+  /** Messages of one key that exceed a first prefetch, and fit into the largest. */
+  private int run() {
+    return hasDefaultLimits() ? 1_500 : 60;
+  }
+
+  /** Whether a lane delivers nothing more while one of its messages is unsettled. */
+  private boolean deliversInBatches() {
+    if (deliversInBatches == null) {
+      try (Subscription subscription = subscribe(scene().place(1))) {
+        deliversInBatches = subscription.handsOutAfterSettling();
+      }
+    }
+    return deliversInBatches;
+  }
+
+  private ConsumerBuilder consumer(Traffic traffic) {
+    return consumer(traffic.place(), fixture().config());
+  }
+
+  private ConsumerBuilder consumer(Place place, TransportConfig config) {
+    return new ConsumerBuilder(connect(config), place.topic(), place.group()).retry(FOR_EVER);
+  }
+
+  private ReliableConsumer start(ConsumerBuilder builder, Handler handler) {
+    ReliableConsumer consumer = builder.start(handler);
+    scene().atEnd(() -> consumer.close(soon()));
+    return consumer;
+  }
+
+  /** A handler that fails for one key while the condition is true. */
+  private static Handler failingWhile(BooleanSupplier broken, Traffic traffic) {
+    return message -> {
+      if (message.key().orElseThrow().equals(FAILING) && broken.getAsBoolean()) {
+        throw new IOException("this key fails on purpose");
+      }
+      traffic.handle(message);
+    };
+  }
+
+  private static boolean namesTheFailingKey(Health health) {
+    return health.status() == Status.DEGRADED
+        && health.reasons().stream()
+            .anyMatch(one -> one.contains(FAILING) && one.contains("lane " + FAILING_LANE));
+  }
+
+  private void awaitStatus(ReliableConsumer consumer, Status status) {
+    scene().await(status + "", () -> consumer.health().status() == status, consumer::health);
+  }
+
+  @Test
+  final void aKeyThatFailsBehindAFullMemoryDelaysNoOtherLaneAndIsNamed() {
+    Traffic traffic = traffic();
+    AtomicBoolean broken = new AtomicBoolean(true);
+    traffic.sendRuns(List.of(FAILING), backlog());
+    ReliableConsumer consumer =
+        start(
+            consumer(traffic).maxInMemory(memory(64), ConsumerBuilder.DEFAULT_MAX_BYTES),
+            failingWhile(broken::get, traffic));
+    scene()
+        .await(
+            "health to name key and lane",
+            () -> namesTheFailingKey(consumer.health()),
+            consumer::health);
+    traffic.sendSpread(0, 2 * run());
+    traffic.sendSpread(2, 2 * run());
+    traffic.awaitHandled("the other lanes", Traffic.ofLanes(lane -> lane != FAILING_LANE));
+    scene()
+        .await(
+            "health to name them still",
+            () -> namesTheFailingKey(consumer.health()),
+            consumer::health);
+    broken.set(false);
+    traffic.awaitHandled("the key that works again", FAILING::equals);
+    awaitStatus(consumer, Status.UP);
+  }
+
+  @Test
+  final void otherKeysOfALaneContinueBehindAFailingKey() {
+    Assumptions.assumeFalse(deliversInBatches(), "a lane waits until its batch is settled");
+    Traffic traffic = traffic();
+    traffic.sendRuns(List.of(FAILING), run());
+    traffic.sendSpread(FAILING_LANE, 2 * run());
+    start(consumer(traffic), failingWhile(() -> true, traffic));
+    traffic.awaitHandled("the other keys of the lane", key -> !key.equals(FAILING));
+  }
+
+  @Test
+  final void aLaneThatStopsAtALimitOfTheTransportIsNamed() {
+    Traffic traffic = traffic();
+    AtomicBoolean broken = new AtomicBoolean(true);
+    traffic.sendRuns(List.of(FAILING), 2 * run());
+    traffic.sendSpread(FAILING_LANE, run());
+    traffic.sendSpread(0, run());
+    ReliableConsumer consumer =
+        start(consumer(traffic).maxSpan(run()), failingWhile(broken::get, traffic));
+    traffic.awaitHandled("the other lane", Traffic.ofLanes(lane -> lane != FAILING_LANE));
+    scene()
+        .await(
+            "the other keys of the lane to be handled, or health to name key and lane",
+            () ->
+                traffic.left(key -> !key.equals(FAILING)).isEmpty()
+                    || namesTheFailingKey(consumer.health()),
+            consumer::health);
+    broken.set(false);
+    traffic.awaitHandled("all keys", key -> true);
+    awaitStatus(consumer, Status.UP);
+  }
+
+  @Test
+  final void aBacklogWithRunsOfOneKeyIsHandledOnSeveralLanesAndKeysAtOnce() {
+    Traffic traffic = traffic();
+    int length = hasDefaultLimits() ? 250 : 20;
+    int keysAtOnce = deliversInBatches() ? 1 : 2;
+    Set<String> first = new HashSet<>();
+    for (int lane = 0; lane < Traffic.LANES; lane++) {
+      List<String> keys = Traffic.keys("run", lane, backlog() / length);
+      traffic.sendRuns(keys, length);
+      first.addAll(keys.subList(0, keysAtOnce));
+    }
+    Set<String> running = ConcurrentHashMap.newKeySet();
+    CountDownLatch gate = new CountDownLatch(1);
+    // No call returns meanwhile, so that a lane cannot finish before the next one begins. There is
+    // a handler for each key that fits into the memory.
+    start(
+        consumer(traffic)
+            .concurrency(256)
+            .maxInMemory(memory(180), ConsumerBuilder.DEFAULT_MAX_BYTES),
+        message -> {
+          running.add(message.key().orElseThrow());
+          gate.await();
+          traffic.handle(message);
+        });
+    scene().atEnd(gate::countDown);
+    scene()
+        .await(first + " to be handled at once", () -> running.containsAll(first), () -> running);
+    gate.countDown();
+    traffic.awaitHandled("the backlog", key -> true);
+  }
+
+  @Test
+  @Tag("long")
+  final void aMessageThatWaitsForItsRetryIsDegradedAndNotStuck() {
+    Traffic traffic = traffic();
+    Duration stuckAfter = Duration.ofSeconds(1);
+    CountDownLatch failed = new CountDownLatch(1);
+    traffic.sendRuns(List.of(FAILING), 1);
+    traffic.sendSpread(0, 20);
+    ReliableConsumer consumer =
+        start(
+            consumer(traffic)
+                .stuckAfter(stuckAfter)
+                .retry(Retry.forever().backoff(Duration.ofHours(1), Duration.ofHours(1))),
+            failingWhile(
+                () -> {
+                  failed.countDown();
+                  return true;
+                },
+                traffic));
+    traffic.awaitHandled("the other lane", key -> !key.equals(FAILING));
+    scene().await("the failure", () -> failed.getCount() == 0, consumer::health);
+    last(stuckAfter.multipliedBy(2));
+    awaitStatus(consumer, Status.DEGRADED);
+  }
+
+  @Test
+  final void anUnreachableBrokerShowsInHealthUntilItIsBack() {
+    boolean proxied = fixture().proxied().isPresent();
+    BrokerFault outage = fault(proxied ? FaultKind.UNREACHABLE : FaultKind.KILLED);
+    Traffic traffic = traffic();
+    ReliableConsumer consumer = start(consumer(traffic.place(), throughProxy()), traffic::handle);
+    traffic.sendSpread(0, 20);
+    traffic.awaitHandled("the messages before the outage", key -> true);
+    awaitStatus(consumer, Status.UP);
+    outage.strike();
+    awaitStatus(consumer, Status.DEGRADED);
+    outage.heal();
+    for (int lane = 0; lane < Traffic.LANES; lane++) {
+      traffic.sendSpread(lane, 20);
+    }
+    traffic.awaitHandled("the messages after the outage", key -> true);
+    awaitStatus(consumer, Status.UP);
+  }
+}

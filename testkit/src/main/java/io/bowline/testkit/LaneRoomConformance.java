@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.testkit.Scene.Place;
+import io.bowline.transport.BrokerState;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TransportConfig;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntUnaryOperator;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests what a subscription does for the flow control of a consumer. */
+abstract class LaneRoomConformance extends FaultStage {
+  private static final Duration WAIT = Duration.ofMillis(50);
+  private static final int MAX_POLL = 50;
+
+  /**
+   * A number of messages of one lane that exceeds a consumer's memory, and what the transport
+   * fetches ahead: 200, where the tests set a small memory. With {@code -Dbowline.long=true} they
+   * use the default memory, and this is a quarter more than that.
+   */
+  protected int backlog() {
+    return hasDefaultLimits() ? ConsumerBuilder.DEFAULT_MAX_MESSAGES / 4 * 5 : 200;
+  }
+
+  /** Whether the tests use the default limits: in a long run, except in the tests of the kit. */
+  boolean hasDefaultLimits() {
+    return isLong();
+  }
+
+  /** The limit of a consumer, in messages: this one, or the default in a long run. */
+  final int memory(int small) {
+    return hasDefaultLimits() ? ConsumerBuilder.DEFAULT_MAX_MESSAGES : small;
+  }
+
+  /** A new transport for producers and consumers, closed with the scene. */
+  final Connected connect(TransportConfig config) {
+    TransportConfig reporting = config.events(new BrokerState());
+    return new Connected(scene().connect(reporting), reporting, opened -> {});
+  }
+
+  final Traffic traffic() {
+    return new Traffic(
+        scene(), new Connected(scene().transport(), fixture().config(), opened -> {}));
+  }
+
+  final Subscription subscribe(Place place) {
+    SubscriptionSpec spec = new SubscriptionSpec(place.topic(), place.group(), memory(64));
+    return scene().transport().subscribe(spec, new Indifferent());
+  }
+
+  /** Polls once, checks the limits, and handles and accepts what arrived. */
+  private static List<Delivery> take(
+      Subscription subscription, int max, IntUnaryOperator room, Traffic traffic) {
+    List<Delivery> polled = subscription.poll(max, room, WAIT);
+    assertTrue(polled.size() <= max, () -> polled.size() + " deliveries for a max of " + max);
+    int[] counts = new int[Traffic.LANES];
+    for (Delivery delivery : polled) {
+      int lane = delivery.lane();
+      counts[lane]++;
+      assertTrue(
+          counts[lane] <= room.applyAsInt(lane),
+          () -> "lane " + lane + " delivered more than its room of " + room.applyAsInt(lane));
+      traffic.handle(delivery.asReceived());
+      subscription.accept(delivery);
+    }
+    return polled;
+  }
+
+  /** Takes messages until a poll returns none. */
+  private static void drain(Subscription subscription, IntUnaryOperator room, Traffic traffic) {
+    List<Delivery> polled;
+    do {
+      polled = take(subscription, MAX_POLL, room, traffic);
+    } while (!polled.isEmpty());
+  }
+
+  @Test
+  final void aLaneWithoutRoomWaitsAloneAndContinuesInOrder() {
+    Traffic traffic = traffic();
+    traffic.sendSpread(0, backlog());
+    try (Subscription subscription = subscribe(traffic.place())) {
+      // It is paused in the middle of what was fetched for it.
+      scene()
+          .await(
+              "a first delivery",
+              () -> !take(subscription, MAX_POLL, lane -> 3, traffic).isEmpty(),
+              () -> "none");
+      assertEquals(Traffic.LANES, subscription.pausableLanes(), "lanes that can be paused");
+      traffic.sendSpread(1, 100);
+      traffic.sendSpread(2, 100);
+      traffic.awaitHandled(
+          "the lanes with room",
+          Traffic.ofLanes(lane -> lane != 0),
+          () -> drain(subscription, lane -> lane * 7, traffic));
+      traffic.awaitHandled(
+          "the lane that has room again",
+          Traffic.ofLanes(lane -> lane == 0),
+          () -> drain(subscription, lane -> MAX_POLL / 2, traffic));
+    }
+  }
+
+  @Test
+  @Tag("long")
+  final void aLaneThatNeverRunsEmptyLetsTheOthersTakeTurns() {
+    Traffic traffic = traffic();
+    for (int lane = 0; lane < Traffic.LANES; lane++) {
+      traffic.sendSpread(lane, 20);
+    }
+    int[] counts = new int[Traffic.LANES];
+    try (Subscription subscription = subscribe(traffic.place())) {
+      scene()
+          .await(
+              "10 deliveries of each lane",
+              () -> {
+                for (Delivery delivery : take(subscription, 2, lane -> 2, traffic)) {
+                  counts[delivery.lane()]++;
+                  traffic.sendSpread(delivery.lane(), 1);
+                }
+                return Arrays.stream(counts).allMatch(count -> count >= 10);
+              },
+              () -> Arrays.toString(counts));
+    }
+  }
+
+  @Test
+  final void theSizeOfADeliveryCountsBodyKeyAndHeaders() {
+    int part = 3_000;
+    Place place = scene().place(1);
+    Outgoing small = Samples.message(place.topic(), 0, "small");
+    Outgoing plain = Samples.message(place.topic(), 0, "k".repeat(part), Samples.bytes(part));
+    Map<String, String> headers = new HashMap<>(plain.headers());
+    headers.put("note", "h".repeat(part));
+    Outgoing large =
+        new Outgoing(plain.messageId(), plain.topic(), 0, plain.key(), headers, plain.body());
+    scene().confirmed(scene().transport().send(small));
+    scene().confirmed(scene().transport().send(large));
+    Member member = scene().worker(place);
+    scene().await("both messages", () -> member.arrivals().size() >= 2, member::texts);
+    for (Arrival arrival : member.arrivals()) {
+      int size = arrival.delivery().size();
+      if (arrival.delivery().key() == null) {
+        assertTrue(size > 0 && size < part, () -> "a small message has the size " + size);
+      } else {
+        assertTrue(size >= 3 * part, () -> "3 parts of " + part + " bytes have the size " + size);
+      }
+    }
+  }
+}

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Message;
+import io.bowline.producer.Outcome;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.SendException;
+import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.faults.FaultProxy;
+import io.bowline.testkit.servers.BrokerServer.Proxied;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that the fault of a message or a topic fails no other send, and that slow is not failed.
+ */
+abstract class SendIsolationConformance extends LaneRoomConformance {
+  private static final int BODY_BYTES = 8 * 1024;
+
+  /** How many such bodies the link carries in a second. */
+  static final int BODIES_PER_SECOND = 64;
+
+  private static final Duration SHORT_CONFIRM_TIMEOUT = Duration.ofSeconds(5);
+
+  /** Makes the link to the broker slow; empty if there is no proxy. */
+  Optional<BrokerFault> slowLink() {
+    long rate = (long) BODIES_PER_SECOND * BODY_BYTES;
+    return proxy().map(proxy -> BrokerFault.of(() -> proxy.bandwidth(rate), proxy::forward));
+  }
+
+  private Optional<FaultProxy> proxy() {
+    return fixture().proxied().map(Proxied::proxy);
+  }
+
+  @Test
+  final void onlyTheFaultOfAMessageIsOfThatMessage() {
+    Place place = scene().place(1);
+    Transport transport = scene().transport();
+    byte[] huge = new byte[fixture().tooLarge()];
+    TransportException tooLarge =
+        scene().failed(transport.send(Samples.message(place.topic(), 0, null, huge)));
+    assertTrue(tooLarge.isOfMessage(), () -> "not of the message: " + tooLarge.getMessage());
+    String missing = Scene.name();
+    List<CompletableFuture<Receipt>> lost = new ArrayList<>();
+    List<CompletableFuture<Receipt>> healthy = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      lost.add(transport.send(Samples.message(missing, 0, "lost " + i)));
+      healthy.add(transport.send(Samples.message(place.topic(), 0, "healthy " + i)));
+    }
+    healthy.forEach(scene()::confirmed);
+    for (CompletableFuture<Receipt> send : lost) {
+      TransportException failure = scene().failed(send);
+      assertFalse(failure.isOfMessage(), () -> "of the message: " + failure.getMessage());
+    }
+  }
+
+  @Test
+  final void oversizedMessagesInABurstFailAlone() {
+    List<Place> places = List.of(scene().place(1), scene().place(1));
+    byte[] huge = new byte[fixture().tooLarge()];
+    List<CompletableFuture<Receipt>> oversized = new ArrayList<>();
+    List<CompletableFuture<Receipt>> small = new ArrayList<>();
+    try (ReliableProducer producer =
+        new ProducerBuilder(connect(fixture().config()), "shop")
+            .window(ProducerBuilder.DEFAULT_WINDOW_MESSAGES, 5L * huge.length + (1 << 20))
+            .open()) {
+      for (Place place : places) {
+        scene().confirmed(producer.send(Message.to(place.topic()).text("first")));
+      }
+      for (int i = 0; i < 200; i++) {
+        Message message = Message.to(places.get(i % 2).topic()).key("k" + i);
+        if (i % 50 == 20) {
+          oversized.add(producer.send(message.body(huge)));
+        } else {
+          small.add(producer.send(message.text("small")));
+        }
+      }
+      assertAllEnd(Outcome.CONFIRMED, small);
+      assertAllEnd(Outcome.REJECTED, oversized);
+    }
+  }
+
+  @Test
+  final void aBurstOverASlowLinkIsConfirmedAndStoredOnce() {
+    Optional<BrokerFault> link = slowLink();
+    Assumptions.assumeTrue(link.isPresent(), "no way to slow the link down");
+    TransportConfig config =
+        hasDefaultLimits() ? throughProxy() : throughProxy().confirmTimeout(SHORT_CONFIRM_TIMEOUT);
+    // The link needs twice the confirm timeout for them.
+    int count = (int) (2 * config.confirmTimeout().toSeconds() * BODIES_PER_SECOND);
+    Place place = scene().place(1);
+    Connected far = connect(config);
+    List<CompletableFuture<Receipt>> sends = new ArrayList<>();
+    Silence silence = new Silence();
+    try (ReliableProducer producer =
+        new ProducerBuilder(far, "shop")
+            .window(count, 2L * count * BODY_BYTES)
+            .deadline(scene().patience().plus(config.confirmTimeout().multipliedBy(4)))
+            .open()) {
+      scene().confirmed(producer.send(Message.to(place.topic()).text("first")));
+      link.get().strike();
+      Random random = new Random(seed());
+      for (int i = 0; i < count; i++) {
+        byte[] incompressible = new byte[BODY_BYTES];
+        random.nextBytes(incompressible);
+        sends.add(producer.send(Message.to(place.topic()).key("k" + i).body(incompressible)));
+      }
+      for (CompletableFuture<Receipt> send : sends) {
+        scene()
+            .await(
+                "the next outcome",
+                () -> {
+                  silence.measure();
+                  return send.isDone();
+                },
+                () -> "none");
+      }
+    } finally {
+      link.get().heal();
+    }
+    far.transport().close();
+    List<String> keys = storedKeys(place);
+    if (!sends.stream().allMatch(scene()::isConfirmed) || keys.size() > count) {
+      Assumptions.assumeTrue(
+          silence.longest.compareTo(config.confirmTimeout().dividedBy(3)) < 0,
+          () -> "the broker was not only slow: it answered nothing for " + silence.longest);
+    }
+    assertAllEnd(Outcome.CONFIRMED, sends);
+    assertEquals(count, keys.stream().distinct().count(), "different messages at the broker");
+    assertEquals(count, keys.size(), "messages at the broker, with duplicates");
+  }
+
+  /** The longest time in which the proxy forwarded no answer, as on a machine that stalls. */
+  private final class Silence {
+    private long bytes = -1;
+    private long since = System.nanoTime();
+    Duration longest = Duration.ZERO;
+
+    void measure() {
+      long now = System.nanoTime();
+      proxy().map(FaultProxy::toClients).ifPresent(answered -> seen(answered, now));
+    }
+
+    private void seen(long answered, long now) {
+      if (bytes >= 0 && now - since > longest.toNanos()) {
+        longest = Duration.ofNanos(now - since);
+      }
+      if (answered != bytes) {
+        bytes = answered;
+        since = now;
+      }
+    }
+  }
+
+  /** The key of each stored message that has one, in a topic of one lane. */
+  private List<String> storedKeys(Place place) {
+    scene().store(place, 0, "last");
+    Member member = scene().worker(place);
+    scene().awaitTexts(member, "last");
+    Map<String, String> byPosition = new TreeMap<>();
+    for (Arrival arrival : member.arrivals()) {
+      String key = arrival.delivery().key();
+      if (key != null) {
+        byPosition.put(arrival.delivery().position(), key);
+      }
+    }
+    return List.copyOf(byPosition.values());
+  }
+
+  /** Waits for the sends, and checks their outcomes. */
+  private void assertAllEnd(Outcome expected, List<CompletableFuture<Receipt>> sends) {
+    List<String> others = new ArrayList<>();
+    for (CompletableFuture<Receipt> send : sends) {
+      if (scene().isConfirmed(send)) {
+        if (expected != Outcome.CONFIRMED) {
+          others.add("confirmed: " + send.join());
+        }
+      } else if (failure(send).outcome() != expected) {
+        others.add(failure(send).toString());
+      }
+    }
+    assertEquals(
+        0,
+        others.size(),
+        () ->
+            "sends of " + sends.size() + " are not " + expected + "; the first: " + others.get(0));
+  }
+
+  private static SendException failure(CompletableFuture<Receipt> failed) {
+    return (SendException) failed.handle((receipt, failure) -> failure).join();
+  }
+}
