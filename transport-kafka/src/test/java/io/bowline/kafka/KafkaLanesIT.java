@@ -69,14 +69,14 @@ final class KafkaLanesIT {
 
   @Test
   void stalledLanesOfCompressedBatchesFitIntoASmallHeap(@TempDir Path folder) throws Exception {
-    stalledLanesFitIntoASmallHeap("classic", 16, 1_000, 10_240, "lz4", 100_000, folder);
+    stalledLanesFitIntoASmallHeap("classic", 32, 500, 10_240, "lz4", 100_000, folder);
   }
 
   @Tag("long")
   @ParameterizedTest
   @CsvSource({
-    "classic, 32, 1000, 10240, none, 16384",
-    "consumer, 32, 1000, 10240, none, 16384",
+    "classic, 32, 8000, 1024, none, 16384",
+    "consumer, 32, 8000, 1024, none, 16384",
     "classic, 64, 20000, 100, none, 16384",
     "classic, 64, 400, 10240, none, 1000000",
     "consumer, 64, 600, 10240, lz4, 100000"

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 
 /**
  * Reads a backlog whose lanes stall one after another, all but the last, and then reads the rest.
@@ -46,17 +46,17 @@ final class StallingReader {
 
   void run() {
     int last = next.length - 1;
-    read(lane -> (int) ((long) messages * lane / last), () -> next[last] == messages);
-    read(lane -> messages, () -> Arrays.stream(next).allMatch(count -> count == messages));
+    read(lane -> (int) ((long) messages * lane / last));
+    read(lane -> messages);
     kept.forEach(member.subscription::accept);
   }
 
-  private void read(IntUnaryOperator stallsAt, BooleanSupplier done) {
+  private void read(IntUnaryOperator stallsAt) {
     IntUnaryOperator room = lane -> Math.min(ROOM, stallsAt.applyAsInt(lane) - next[lane]);
     Patience.until(
         "the lanes with room are read",
         () -> {
-          while (!done.getAsBoolean()) {
+          while (IntStream.range(0, next.length).map(room).sum() > 0) {
             List<Delivery> some = member.subscription.poll(1_000, room, Duration.ofMillis(500));
             if (some.isEmpty()) {
               return false;
