@@ -65,6 +65,9 @@ final class FailedPolls {
   /** The last exception that named no lane, and since when such exceptions have been thrown. */
   private @Nullable Throwable general;
 
+  /** The last error: it passes through the client, whose next exception may name its lane. */
+  private @Nullable Throwable error;
+
   private long generalSince;
   private long generalAt;
 
@@ -128,10 +131,13 @@ final class FailedPolls {
       searchedSince = now;
       nextTurn = FIRST_TURN_NANOS;
     }
+    Throwable cause = error != null && seen.getCause() == null ? error : seen;
+    error = null;
     general = null;
     // The first cause is kept: later attempts only find that a class could not be initialized.
     Failure failure =
-        lanes.computeIfAbsent(lane, any -> new Failure(at(offset, seen), named(seen).isPresent()));
+        lanes.computeIfAbsent(
+            lane, any -> new Failure(at(offset, cause), named(cause).isPresent()));
     failure.rest = Math.max(FIRST_REST_NANOS, Math.min(LONGEST_REST_NANOS, 2 * failure.rest));
     failure.restsUntil = now + failure.rest;
     failure.triedSince = failure.restsUntil;
@@ -148,6 +154,7 @@ final class FailedPolls {
       generalSince = now;
     }
     general = seen;
+    error = seen instanceof Error ? seen : null;
     generalAt = now;
     return ofPoll(seen);
   }

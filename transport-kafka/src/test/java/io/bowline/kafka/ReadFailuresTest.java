@@ -96,6 +96,13 @@ final class ReadFailuresTest {
   }
 
   @Test
+  void anErrorIsTheCauseOfTheNextExceptionThatNamesALane() {
+    polls.failed(new UnsatisfiedLinkError("no snappyjava"), 0);
+    polls.failed(0, 4, new KafkaException("Exception when fetching the next record from t-0."), 0);
+    assertTrue(at(0).matches("lane 0: .*no snappyjava.*java.io.tmpdir.*"), at(0));
+  }
+
+  @Test
   void theLaneOfAnErrorIsFoundByReadingEachAlone() {
     Error seen = new UnsatisfiedLinkError("no snappyjava");
     assertEquals(OptionalInt.empty(), polls.laneOf(seen, lane -> true));
