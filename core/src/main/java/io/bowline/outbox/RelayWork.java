@@ -65,7 +65,7 @@ final class RelayWork {
       OutboxMeters meters) {
     this.destinations =
         new Destinations(
-            topic -> 1, // the producer does not reveal the lanes of a topic
+            settings.producer::lanesOf,
             settings.retry,
             Machine.REAL.random(),
             blocking,

@@ -66,6 +66,16 @@ public final class ProducerBuilder {
   }
 
   /**
+   * Asks the broker for the number of lanes of a topic, and waits for its answer. Thread-safe.
+   *
+   * @throws io.bowline.transport.TransportException if the broker does not know the topic, or does
+   *     not answer
+   */
+  public int lanesOf(String topic) {
+    return broker.transport().lanes(topic);
+  }
+
+  /**
    * Generates ids for messages that have none; UUIDs of version 7 by default. If it fails, the send
    * is REJECTED. If it must be closed, close it after the producer.
    */

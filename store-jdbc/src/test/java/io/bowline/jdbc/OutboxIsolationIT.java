@@ -245,6 +245,18 @@ final class OutboxIsolationIT {
   }
 
   @Test
+  void rowsOfADeadLaneDelayNoOtherLaneOfItsTopic() throws Exception {
+    open(TestDatabases.H2);
+    Predicate<String> dead = key -> Lanes.of(key, FailingDestinations.LANES) == 1;
+    broker.doesNotAnswer(message -> message.lane() == 1);
+    append(ORDERS, keys("dead-", MANY / 2, dead), MANY, "stuck");
+    append(ORDERS, keys("alive-", 500, dead.negate()), 500, "alive");
+    start(relay());
+    awaitStored("alive", 500);
+    assertRecovers();
+  }
+
+  @Test
   void rowsOfAFailingKeyDelayNoOtherKey() throws Exception {
     open(TestDatabases.H2);
     List<String> keys = keys("k", 100);
@@ -277,7 +289,7 @@ final class OutboxIsolationIT {
     broker.refuses(message -> message.topic().equals(AUDIT));
     append(AUDIT, keys("k", 1_000), 2_000, "stuck");
     OutboxRelay relay = start(relay().backoff(Duration.ofHours(1), Duration.ofHours(1)));
-    awaitReason(relay, "Messages to", "topic audit", FailingDestinations.REFUSAL);
+    awaitReason(relay, "Messages to lane", "topic audit", FailingDestinations.REFUSAL);
     append(ORDERS, keys("k", 10), 10, "others");
     awaitStored("others", 10);
     int refusals = broker.refusals();
