@@ -87,9 +87,20 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <!-- Without its Jackson 3, which a service on Boot 3 does not need. -->
+    <dependency>
       <groupId>io.bowline</groupId>
       <artifactId>bowline-codec-jackson</artifactId>
-      <optional>true</optional>
+      <exclusions>
+        <exclusion>
+          <groupId>tools.jackson.core</groupId>
+          <artifactId>jackson-databind</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -88,11 +88,6 @@
     </dependency>
     <dependency>
       <groupId>io.bowline</groupId>
-      <artifactId>bowline-codec-jackson</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.bowline</groupId>
       <artifactId>bowline-transport-kafka</artifactId>
       <scope>test</scope>
     </dependency>

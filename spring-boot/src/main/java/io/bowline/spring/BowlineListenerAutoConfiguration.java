@@ -2,25 +2,26 @@
 package io.bowline.spring;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.bowline.codec.jackson.JacksonCodec;
-import java.lang.reflect.Type;
+import java.util.function.Supplier;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
+import org.springframework.core.io.ResourceLoader;
 import org.springframework.messaging.handler.invocation.HandlerMethodArgumentResolver;
+import org.springframework.util.function.SingletonSupplier;
 import org.springframework.validation.Validator;
-import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Consumers for methods with {@link BowlineListener}. */
+/** Consumers for methods with {@link BowlineListener}, and values. */
 @AutoConfiguration(
     after = {BowlineAutoConfiguration.class, BowlineJdbcAutoConfiguration.class},
     afterName = {
@@ -66,38 +67,48 @@ public final class BowlineListenerAutoConfiguration {
     return new ValueMessages(codecs);
   }
 
-  /** With Jackson 3, as on Boot 4. */
+  /** With a mapper of Jackson 3, as on Boot 4, also if a library has brought Jackson 2. */
   @Configuration(proxyBeanMethods = false)
   @Order(1)
-  @ConditionalOnClass({JsonMapper.class, JacksonCodec.class})
-  @ConditionalOnSingleCandidate(JsonMapper.class)
+  @ConditionalOnClass(JsonMapper.class)
+  @ConditionalOnBean(JsonMapper.class)
   static class Jackson3Configuration {
     @Bean
     @ConditionalOnMissingBean
-    ValueCodecs bowlineValues(JsonMapper mapper) {
-      return type -> JacksonCodec.of(reference(type), mapper);
-    }
-
-    private static TypeReference<Object> reference(Type type) {
-      return new TypeReference<>() {
-        @Override
-        public Type getType() {
-          return type;
-        }
-      };
+    ValueCodecs bowlineValues(ObjectProvider<JsonMapper> mappers, ResourceLoader classes) {
+      return new Jackson3Codecs(
+          () -> ApplicationMappers.chosen(mappers, any -> true).orElseThrow(), classes);
     }
   }
 
-  /** With Jackson 2, as on Boot 3, which has no mapper of its own in a service without web. */
+  /** With Jackson 2, as on Boot 3, which has no mapper of its own without spring-web. */
   @Configuration(proxyBeanMethods = false)
   @Order(2)
   @ConditionalOnClass(ObjectMapper.class)
   static class Jackson2Configuration {
     @Bean
     @ConditionalOnMissingBean
-    ValueCodecs bowlineValues(ObjectProvider<ObjectMapper> mappers) {
-      ObjectMapper mapper = mappers.getIfUnique(Jackson2Codec::mapper);
-      return type -> new Jackson2Codec(mapper, type);
+    ValueCodecs bowlineValues(ListableBeanFactory beans, Environment environment) {
+      Supplier<ObjectMapper> mapper =
+          SingletonSupplier.of(() -> Jackson2Codec.mapper(beans, environment));
+      return type -> new Jackson2Codec(mapper.get(), type);
+    }
+  }
+
+  /** With the library Jackson 3 alone, without Boot's module for it. */
+  @Configuration(proxyBeanMethods = false)
+  @Order(3)
+  @ConditionalOnClass(JsonMapper.class)
+  static class PlainJackson3Configuration {
+    @Bean
+    @ConditionalOnMissingBean
+    ValueCodecs bowlineValues(Environment environment, ResourceLoader classes) {
+      return new Jackson3Codecs(
+          () -> {
+            ApplicationMappers.requireNoSettings(environment);
+            return JsonMapper.builder().findAndAddModules().build();
+          },
+          classes);
     }
   }
 }

@@ -8,11 +8,12 @@ import io.bowline.message.Received.Origin;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.ClassUtils;
 
-/** Writes values into messages, with the application's mapper. Thread-safe. */
+/** Writes values into messages and reads them back, with the application's mapper. Thread-safe. */
 final class ValueMessages {
   private final ObjectProvider<ValueCodecs> codecs;
 
@@ -25,7 +26,7 @@ final class ValueMessages {
 
   /**
    * The message with this value as its body. A String or byte[] is taken as it is. Any other value
-   * also sets the content type, and the type unless the message has one.
+   * also sets the content type and the type, unless the caller has set them.
    *
    * @throws NullPointerException if the value is null
    * @throws IllegalArgumentException if the value is a message, or cannot be written
@@ -48,8 +49,19 @@ final class ValueMessages {
         value instanceof Enum<?> constant
             ? constant.getDeclaringClass()
             : ClassUtils.getUserClass(value);
+    // The headers that a copy has from its original describe another body.
+    Map<String, String> own =
+        message.raw().map(raw -> raw.rest(message.headers())).orElse(message.headers());
     Message written = message.body(value, known.computeIfAbsent(type, this::codec));
-    return hasType(message) || !hasName(type) ? written : written.type(type.getSimpleName());
+    String contentType = own.get(Codec.CONTENT_TYPE);
+    if (contentType != null) {
+      written = written.header(Codec.CONTENT_TYPE, contentType);
+    }
+    Optional<String> named = typeIn(own);
+    if (named.isEmpty()) {
+      return hasName(type) ? written.type(type.getSimpleName()) : written;
+    }
+    return named.equals(typeIn(written.headers())) ? written : written.type(named.get());
   }
 
   private static void requireNoMessage(Message message, Object value) {
@@ -63,9 +75,8 @@ final class ValueMessages {
   }
 
   /** In any of the headers that a receiver takes it from. */
-  private static boolean hasType(Message message) {
-    Origin none = new Origin(message.topic(), 0, "0", "none");
-    return Received.of(none, null, message.headers(), message.body()).type().isPresent();
+  private static Optional<String> typeIn(Map<String, String> headers) {
+    return Received.of(new Origin("none", 0, "0", "none"), null, headers, new byte[0]).type();
   }
 
   /** The class of a list or map of the JDK depends on its size, and says nothing of its content. */
@@ -79,7 +90,7 @@ final class ValueMessages {
     ValueCodecs values = codecs.getIfAvailable();
     if (values == null) {
       throw new IllegalStateException(
-          "A value of %s is neither String nor byte[], and there is nothing to write it: add Jackson, or a bean of type ValueCodecs"
+          "A value of %s is neither String nor byte[], and there is nothing to write it: add spring-boot-starter-jackson (on Boot 3: spring-boot-starter-json), or a bean of type ValueCodecs"
               .formatted(type.getName()));
     }
     return (Codec<Object>) values.of(type);

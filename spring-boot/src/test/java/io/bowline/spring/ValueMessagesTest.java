@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.message.Received.Origin;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -35,6 +37,21 @@ final class ValueMessagesTest {
           Message list = values.with(ORDERS, List.of(new Placed(3)));
           assertEquals("[{\"amount\":3}]", new String(list.body(), UTF_8));
           assertEquals("", type(list));
+        });
+  }
+
+  @Test
+  void aCopyDoesNotKeepTheTypesOfItsOriginalsBody() {
+    Map<String, String> headers = Map.of(Message.TYPE, "Cart", Codec.CONTENT_TYPE, "text/xml");
+    Received original = Received.of(new Origin("carts", 0, "0", "id"), null, headers, new byte[0]);
+    Message copy = Message.copyOf(original, "orders");
+    run(
+        values -> {
+          assertEquals(
+              Map.of(Codec.CONTENT_TYPE, "application/json", Message.TYPE, "Placed"),
+              values.with(copy, new Placed(3)).headers());
+          Message own = copy.type("own").header(Codec.CONTENT_TYPE, "application/own+json");
+          assertEquals(own.headers(), values.with(own, new Placed(3)).headers());
         });
   }
 
