@@ -2,6 +2,7 @@
 package io.bowline.spring;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.bowline.jdbc.JdbcOutbox;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -21,7 +22,7 @@ import org.springframework.util.function.SingletonSupplier;
 import org.springframework.validation.Validator;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Consumers for methods with {@link BowlineListener}, and values. */
+/** Consumers for methods with {@link BowlineListener}, the {@link BowlineSender}, and values. */
 @AutoConfiguration(
     after = {BowlineAutoConfiguration.class, BowlineJdbcAutoConfiguration.class},
     afterName = {
@@ -30,6 +31,7 @@ import tools.jackson.databind.json.JsonMapper;
     })
 @EnableConfigurationProperties(ListenerProperties.class)
 public final class BowlineListenerAutoConfiguration {
+  private static final String SENDER = "bowlineSender";
 
   @Bean
   static ListenerScan bowlineListenerScan(ConfigurableListableBeanFactory beans) {
@@ -65,6 +67,27 @@ public final class BowlineListenerAutoConfiguration {
   @Bean
   ValueMessages bowlineValueMessages(ObjectProvider<ValueCodecs> codecs) {
     return new ValueMessages(codecs);
+  }
+
+  @Bean
+  SharedProducer bowlineSharedProducer(
+      Brokers brokers,
+      BowlineProperties settings,
+      Environment environment,
+      ConfigurableListableBeanFactory beans) {
+    // The numbers of an outbox's keys belong to its source across all producers: a version guard
+    // would take a message that is counted in memory for one of them.
+    boolean outbox = beans.getBeanNamesForType(JdbcOutbox.class, true, false).length > 0;
+    return new SharedProducer(
+        brokers,
+        () -> settings.source(environment) + (outbox ? ".direct" : ""),
+        () -> beans.getDependentBeans(SENDER).length > 0);
+  }
+
+  @Bean(SENDER)
+  @ConditionalOnMissingBean
+  BowlineSender bowlineSender(SharedProducer producer, ValueMessages values) {
+    return new BowlineSender(producer, values);
   }
 
   /** With a mapper of Jackson 3, as on Boot 4, also if a library has brought Jackson 2. */

@@ -5,8 +5,9 @@ import io.bowline.message.Codec;
 import java.lang.reflect.Type;
 
 /**
- * Reads and writes the values of {@link BowlineListener} methods: by default as JSON, with the
- * application's own mapper. A bean of this type replaces that. Thread-safe.
+ * Reads the values of {@link BowlineListener} methods, and writes those of the {@link
+ * BowlineSender} and the {@link TransactionalOutbox}: by default as JSON, with the application's
+ * own mapper. A bean of this type replaces that. Thread-safe.
  */
 @FunctionalInterface
 public interface ValueCodecs {
@@ -14,7 +15,7 @@ public interface ValueCodecs {
   /**
    * The codec for a type.
    *
-   * @throws IllegalArgumentException if it cannot be read
+   * @throws IllegalArgumentException if it cannot be read or written
    */
   Codec<?> of(Type type);
 }

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.SendException;
+import io.bowline.transport.Receipt;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bean that sends values and messages at once, with the current trace context.
+ *
+ * <pre>{@code
+ * sender.send("orders", order.customer(), new OrderPlaced(order.id())).join();
+ * }</pre>
+ *
+ * <p>It takes no part in transactions: for a message that announces a change in the database, use
+ * the {@link TransactionalOutbox}. Order, retries and limits are those of {@link
+ * ReliableProducer#send}. Each future completes when the broker has stored the message, or else
+ * fails with a {@link SendException}, which is also logged. Its dependent stages must not block.
+ * Thread-safe.
+ */
+public final class BowlineSender {
+  private final SharedProducer producer;
+  private final ValueMessages values;
+
+  BowlineSender(SharedProducer producer, ValueMessages values) {
+    this.producer = producer;
+    this.values = values;
+  }
+
+  /**
+   * Sends a value; see {@link #send(Message, Object)}.
+   *
+   * @param key messages of one key stay in order; null for none
+   */
+  public CompletableFuture<Receipt> send(String topic, @Nullable String key, Object value) {
+    Message message = Message.to(topic);
+    return send(key == null ? message : message.key(key), value);
+  }
+
+  /**
+   * Sends a message with a value as its body. A {@code String} or {@code byte[]} is sent as it is.
+   * Any other value is written by the application's mapper, and the simple name of its class is the
+   * {@linkplain Message#type type} of a message that has none.
+   *
+   * @throws IllegalArgumentException if the value cannot be written, or is itself a message
+   */
+  public CompletableFuture<Receipt> send(Message message, Object value) {
+    return send(values.with(message, value));
+  }
+
+  /**
+   * Sends a message as it is.
+   *
+   * @throws IllegalStateException if the application has no broker, or no name as a sender
+   */
+  public CompletableFuture<Receipt> send(Message message) {
+    return producer.send(message);
+  }
+}
