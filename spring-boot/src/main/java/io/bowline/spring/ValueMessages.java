@@ -6,10 +6,12 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.ClassUtils;
 
@@ -19,6 +21,9 @@ final class ValueMessages {
 
   /** One per class of the application that was sent: creating a codec copies the mapper. */
   private final Map<Class<?>, Codec<Object>> known = new ConcurrentHashMap<>();
+
+  /** The same for the classes that a test has read. */
+  private final Map<Class<?>, Codec<Object>> read = new ConcurrentHashMap<>();
 
   ValueMessages(ObjectProvider<ValueCodecs> codecs) {
     this.codecs = codecs;
@@ -62,6 +67,23 @@ final class ValueMessages {
       return hasName(type) ? written.type(type.getSimpleName()) : written;
     }
     return named.equals(typeIn(written.headers())) ? written : written.type(named.get());
+  }
+
+  /** The value of a message; empty if its type names a written class that is not of this type. */
+  <T> Optional<T> read(Received message, Class<T> type) {
+    if (type == String.class || type == byte[].class) {
+      return Optional.of(type.cast(type == String.class ? message.text() : message.body()));
+    }
+    String name = message.type().orElse(null);
+    List<Class<?>> named =
+        Stream.concat(Stream.of(type), known.keySet().stream())
+            .filter(one -> one.getSimpleName().equals(name))
+            .toList();
+    Stream<Class<?>> candidates = named.isEmpty() ? Stream.of(type) : named.stream();
+    return candidates
+        .filter(type::isAssignableFrom)
+        .findFirst()
+        .map(one -> type.cast(message.body(read.computeIfAbsent(one, this::codec))));
   }
 
   private static void requireNoMessage(Message message, Object value) {

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import io.bowline.consumer.HandleContext;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.message.Received.Origin;
+import io.bowline.producer.SendContext;
+import io.bowline.transport.Receipt;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationHandler;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** What an application under test sends and handles, taken from its observations. Thread-safe. */
+final class TesterRecording implements ObservationHandler<Observation.Context> {
+  /** The most messages that are kept, of those sent and of those handled. */
+  static final int MOST_MESSAGES = 100_000;
+
+  private final List<Received> confirmed = new ArrayList<>();
+
+  /** The number of sends in flight, by topic. */
+  private final Map<String, Integer> sending = new TreeMap<>();
+
+  /** Whether each message that a group has begun is finished: handled or dead-lettered. */
+  private final Map<Handling, Boolean> begun = new HashMap<>();
+
+  /** The last exception of a handler, by topic and group. */
+  private final Map<List<String>, String> failures = new HashMap<>();
+
+  private long endedSends;
+  private boolean overflowed;
+
+  private record Handling(String topic, String group, String id) {
+    static Handling of(HandleContext call) {
+      return new Handling(call.message().topic(), call.receiver().group(), call.message().id());
+    }
+  }
+
+  @Override
+  public boolean supportsContext(Observation.Context context) {
+    return context instanceof SendContext || context instanceof HandleContext;
+  }
+
+  @Override
+  public synchronized void onStart(Observation.Context context) {
+    if (context instanceof SendContext send) {
+      sending.merge(send.message().topic(), 1, Integer::sum);
+    } else if (context instanceof HandleContext call && hasRoom(begun.size())) {
+      begun.put(Handling.of(call), false);
+    }
+  }
+
+  @Override
+  public synchronized void onStop(Observation.Context context) {
+    if (context instanceof SendContext send) {
+      endedSends++;
+      sending.computeIfPresent(send.message().topic(), (topic, n) -> n == 1 ? null : n - 1);
+      send.receipt().ifPresent(receipt -> record(send.message(), receipt));
+    } else if (context instanceof HandleContext call) {
+      Handling handling = Handling.of(call);
+      Throwable failure = call.getError();
+      begun.replace(handling, failure == null);
+      if (failure != null) {
+        failures.put(List.of(handling.topic, handling.group), failure.toString());
+      }
+    }
+  }
+
+  private void record(Message message, Receipt receipt) {
+    if (hasRoom(confirmed.size())) {
+      Origin at =
+          new Origin(message.topic(), receipt.lane(), receipt.position(), receipt.messageId());
+      confirmed.add(Received.of(at, message.key().orElse(null), message.headers(), message.body()));
+    }
+  }
+
+  private boolean hasRoom(int size) {
+    overflowed |= size >= MOST_MESSAGES;
+    return !overflowed;
+  }
+
+  synchronized List<Received> sent(String topic) {
+    if (overflowed) {
+      throw new IllegalStateException(
+          "More than %d messages were sent or handled, and the later ones were not recorded: call clear() in between"
+              .formatted(MOST_MESSAGES));
+    }
+    return confirmed.stream().filter(message -> message.topic().equals(topic)).toList();
+  }
+
+  /** How many sends have ended so far, with any outcome. */
+  synchronized long endedSends() {
+    return endedSends;
+  }
+
+  /** The number of sends in flight, by topic. */
+  synchronized Map<String, Integer> sending() {
+    return new TreeMap<>(sending);
+  }
+
+  /** How many messages that were sent or begun here a group has not finished here. */
+  synchronized long unfinished(String topic, String group) {
+    if (overflowed) {
+      return 0;
+    }
+    Set<Handling> known = new HashSet<>(begun.keySet());
+    sent(topic).forEach(message -> known.add(new Handling(topic, group, message.id())));
+    return known.stream()
+        .filter(one -> one.topic.equals(topic) && one.group.equals(group))
+        .filter(one -> !begun.getOrDefault(one, false))
+        .count();
+  }
+
+  synchronized Optional<String> lastFailure(String topic, String group) {
+    return Optional.ofNullable(failures.get(List.of(topic, group)));
+  }
+
+  synchronized void clear() {
+    confirmed.clear();
+    begun.clear();
+    failures.clear();
+    overflowed = false;
+  }
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import io.bowline.Bowline;
+import io.bowline.LateStart;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.message.Message;
+import io.bowline.outbox.Pending;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
+import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/** Waits until an application under test is idle. Thread-safe. */
+final class TesterWaits implements ConsumerCustomizer {
+  /** Neither broker nor database reports that it is empty. */
+  private static final Duration ASKED_EVERY = Duration.ofMillis(20);
+
+  private static final boolean HAS_JDBC =
+      ClassUtils.isPresent(
+          "org.springframework.jdbc.datasource.DataSourceUtils",
+          TesterWaits.class.getClassLoader());
+
+  private final ConfigurableListableBeanFactory beans;
+  private final TesterRecording recording;
+
+  /** The names of the brokers of listeners, by topic and group. */
+  private final Map<List<String>, Set<String>> brokerNames = new ConcurrentHashMap<>();
+
+  private volatile boolean observed;
+
+  TesterWaits(ConfigurableListableBeanFactory beans, TesterObservations observations) {
+    this.beans = beans;
+    this.recording = observations.recording();
+  }
+
+  /** Changes nothing: a consumer does not say which broker it has. */
+  @Override
+  public void customize(ConsumerBuilder consumer, BowlineListener listener) {
+    brokerNames
+        .computeIfAbsent(
+            List.of(resolved(listener.topic()), resolved(listener.group())),
+            subscription -> ConcurrentHashMap.newKeySet())
+        .add(resolved(listener.broker()));
+  }
+
+  private String resolved(String text) {
+    return Objects.toString(new EmbeddedValueResolver(beans).resolveStringValue(text), "");
+  }
+
+  void untilIdle(Duration longest) {
+    requireCommitted();
+    long start = System.nanoTime();
+    for (List<String> waiting = waiting(); !waiting.isEmpty(); waiting = waiting()) {
+      Duration waited = Duration.ofNanos(System.nanoTime() - start);
+      if (waited.compareTo(longest) >= 0 || Thread.currentThread().isInterrupted()) {
+        throw new AssertionError(
+            "The application is not idle after %d ms:%n- %s"
+                .formatted(waited.toMillis(), String.join("\n- ", waiting)));
+      }
+      LockSupport.parkNanos(ASKED_EVERY.toNanos());
+    }
+  }
+
+  private static void requireCommitted() {
+    if (HAS_JDBC
+        && TransactionSynchronizationManager.isSynchronizationActive()
+        && TransactionSynchronizationManager.getSynchronizations().stream()
+            .anyMatch(AppendedMessages.class::isInstance)) {
+      throw new IllegalStateException(
+          "Messages were appended in a transaction that is still open, and are only sent after its"
+              + " commit. Remove @Transactional from the test, or commit with TestTransaction");
+    }
+  }
+
+  /**
+   * In the order in which work moves: a handler appends before its message is acknowledged, and a
+   * row is sent before it is deleted. Only a send leads back to the listeners, so the answer holds
+   * if none has ended meanwhile.
+   */
+  private List<String> waiting() {
+    List<String> waiting = new ArrayList<>();
+    ServiceParts parts = beans.getBean(ServiceParts.class);
+    for (LateStart<?> late : parts.waiting()) {
+      waiting.add(
+          "The " + late + " has not started" + late.failure().map(e -> ": " + e).orElse(""));
+    }
+    try {
+      requireObserved();
+      long ended = recording.endedSends();
+      parts.consumers().forEach(consumer -> addBacklog(consumer, waiting));
+      beans.getBeanProvider(JdbcOutbox.class).forEach(outbox -> addRows(outbox, waiting));
+      recording
+          .sending()
+          .forEach((topic, n) -> waiting.add("Topic " + topic + ": " + n + " sends in flight"));
+      if (waiting.isEmpty() && recording.endedSends() != ended) {
+        waiting.add("Messages are still being sent");
+      }
+    } catch (TransportException | JdbcStoreException | BeanCreationException noAnswer) {
+      waiting.add("What waits cannot be counted: " + noAnswer.getMessage());
+    }
+    return waiting;
+  }
+
+  /** A closed producer sends nothing, but its rejection is observed like any outcome. */
+  private void requireObserved() {
+    if (observed) {
+      return;
+    }
+    for (String name : beans.getBeanNamesForType(Bowline.class)) {
+      ReliableProducer closed = beans.getBean(name, Bowline.class).producer("tester").open();
+      closed.close();
+      long before = recording.endedSends();
+      closed.send(Message.to("tester")).exceptionally(rejected -> null).join();
+      if (recording.endedSends() == before) {
+        throw new IllegalStateException(
+            "BowlineTester cannot see what the bean '%s' sends. Do not disable Bowline's observations in tests; to a Bowline of your own, pass the bean ObservationRegistry with observations(…)"
+                .formatted(name));
+      }
+    }
+    observed = true;
+  }
+
+  private void addBacklog(ReliableConsumer consumer, List<String> waiting) {
+    String topic = consumer.topic();
+    String group = consumer.group();
+    for (String name : brokerNames.getOrDefault(List.of(topic, group), Set.of(""))) {
+      Backlog backlog = beans.getBean(Brokers.class).get(name).admin().backlog(topic, group);
+      // RabbitMQ leaves out what members hold, and RocketMQ counts a message some time after its
+      // confirmation. Elsewhere the broker knows best, also of other members.
+      boolean complete =
+          backlog.quality() != Backlog.Quality.AT_LEAST && !backlog.lanes().isEmpty();
+      long left = Math.max(backlog.messages(), complete ? 0 : recording.unfinished(topic, group));
+      if (left > 0) {
+        List<String> facts = new ArrayList<>(List.of(left + " messages are not acknowledged"));
+        facts.addAll(consumer.health().reasons());
+        recording.lastFailure(topic, group).ifPresent(last -> facts.add("last failure: " + last));
+        waiting.add("Group " + group + " of topic " + topic + ": " + String.join("; ", facts));
+      }
+    }
+  }
+
+  private static void addRows(JdbcOutbox outbox, List<String> waiting) {
+    Pending pending = outbox.pending();
+    if (pending.rows() > 0) {
+      outbox.wake();
+      List<String> facts = new ArrayList<>(List.of(pending.rows() + " messages are not sent"));
+      outbox.parked(3).forEach(parked -> facts.add("parked: " + parked.reason()));
+      waiting.add("Outbox " + outbox.name() + ": " + String.join("; ", facts));
+    }
+  }
+}

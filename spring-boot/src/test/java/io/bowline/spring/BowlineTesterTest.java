@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Message;
+import io.bowline.testkit.Patience;
+import io.micrometer.observation.ObservationRegistry;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.TransactionTemplate;
+
+final class BowlineTesterTest {
+  private final Shop shop = new Shop(false).with(BowlineTester.class);
+
+  interface Event {}
+
+  record Placed(int amount) implements Event {}
+
+  record Cancelled(int amount) implements Event {}
+
+  @Test
+  void aChainOfListenersIsAwaitedToItsEnd() {
+    OrderChain.isAwaitedToItsEnd(new Shop(false));
+  }
+
+  @Test
+  void itReturnsTheValuesThatWereSentOrAppendedAndCommitted() {
+    shop.with(BowlineSenderTest.Tracing.class)
+        .run(
+            context -> {
+              BowlineTester tester = context.getBean(BowlineTester.class);
+              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+              context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", new Placed(1)).join();
+              tester.awaitIdle(Patience.limit());
+              inTransaction(
+                  context,
+                  status -> {
+                    outbox.append(Message.to(Shop.TOPIC).text("2"));
+                    says(IllegalStateException.class, tester::awaitIdle, "still open");
+                    status.setRollbackOnly();
+                  });
+              inTransaction(
+                  context,
+                  status ->
+                      outbox.append(
+                          context
+                              .getBean(ValueMessages.class)
+                              .with(Message.to(Shop.TOPIC).key("anna"), new Cancelled(3))));
+
+              assertEquals(List.of(new Cancelled(3)), tester.sent(Shop.TOPIC, Cancelled.class));
+              assertEquals(
+                  List.of(new Placed(1), new Cancelled(3)), tester.sent(Shop.TOPIC, Event.class));
+              assertEquals("{\"amount\":1}", tester.sent(Shop.TOPIC, String.class).get(0));
+              assertEquals("anna", tester.sent(Shop.TOPIC).get(0).key().orElseThrow());
+              tester.clear();
+              assertEquals(List.of(), tester.sent(Shop.TOPIC));
+            });
+  }
+
+  static class Deductions {
+    @BowlineListener(topic = Shop.TOPIC, group = "beans")
+    void deduct(String beans) {}
+  }
+
+  @Test
+  void aFailureSaysWhatStillWaits() {
+    shop.with(Deductions.class)
+        .run(
+            context -> {
+              BowlineTester tester = context.getBean(BowlineTester.class);
+              Executable once = () -> tester.awaitIdle(Duration.ZERO);
+              ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
+              listeners.pause("beans", "stocktaking");
+              context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "1").join();
+              says(AssertionError.class, once, "Group beans of topic beans.deduct: 1 messages");
+              says(AssertionError.class, once, "stocktaking");
+
+              listeners.stop("beans");
+              tester.awaitIdle(Patience.limit());
+              shop.broker.pause();
+              var unused = context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "2");
+              says(AssertionError.class, once, "Topic beans.deduct: 1 sends in flight");
+              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+              inTransaction(context, status -> outbox.append(Message.to(Shop.TOPIC).text("3")));
+              says(AssertionError.class, once, "Outbox trades: 1 messages are not sent");
+              shop.broker.resume();
+              tester.awaitIdle(Patience.limit());
+            });
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  static class Unobserved {
+    @Bean
+    ObservationRegistry observations() {
+      ObservationRegistry registry = ObservationRegistry.create();
+      registry.observationConfig().observationPredicate((name, context) -> false);
+      return registry;
+    }
+  }
+
+  @Test
+  void sendsThatAreNotObservedAreNotReportedAsNone() {
+    shop.with(Unobserved.class)
+        .run(
+            context ->
+                says(
+                    IllegalStateException.class,
+                    () -> context.getBean(BowlineTester.class).sent(Shop.TOPIC),
+                    "Do not disable Bowline's observations"));
+  }
+
+  @Test
+  @Tag("long")
+  void moreMessagesThanAreKeptAreReportedUntilItIsCleared() {
+    shop.run(
+        context -> {
+          BowlineTester tester = context.getBean(BowlineTester.class);
+          BowlineSender sender = context.getBean(BowlineSender.class);
+          for (int n = 0; n <= TesterRecording.MOST_MESSAGES; n++) {
+            var sent = sender.send(Message.to(Shop.TOPIC));
+            if (n % 1_000 == 0) {
+              sent.join();
+            }
+          }
+          says(IllegalStateException.class, () -> tester.sent(Shop.TOPIC), "call clear()");
+          tester.clear();
+          assertEquals(List.of(), tester.sent(Shop.TOPIC));
+        });
+  }
+
+  @Test
+  void anApplicationThatDoesNotImportItHasNoPartOfIt() {
+    new Shop(false)
+        .run(
+            context -> {
+              for (Class<?> part :
+                  List.of(
+                      BowlineTester.class,
+                      TesterWaits.class,
+                      TesterObservations.class,
+                      ObservationRegistry.class)) {
+                assertEquals(List.of(), List.of(context.getBeanNamesForType(part)));
+              }
+            });
+  }
+
+  private static void inTransaction(ApplicationContext context, Consumer<TransactionStatus> work) {
+    new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+        .executeWithoutResult(work);
+  }
+
+  private static void says(Class<? extends Throwable> type, Executable call, String text) {
+    Throwable failure = assertThrows(type, call);
+    assertTrue(failure.toString().contains(text), failure::toString);
+  }
+}
