@@ -35,7 +35,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,7 +62,12 @@ public final class Bowline implements AutoCloseable {
   private final Set<AutoCloseable> opened =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-  private Bowline(Builder how) {
+  /**
+   * A connection.
+   *
+   * @param prepare null to connect now; otherwise it is made when it is needed, and passed to this
+   */
+  private Bowline(Builder how, @Nullable Consumer<Bowline> prepare) {
     meters =
         how.telemetry
             .meters()
@@ -68,7 +75,38 @@ public final class Bowline implements AutoCloseable {
     BrokerEvents measured = meters.<BrokerEvents>map(all -> all).orElse(BrokerEvents.NONE);
     BrokerState state = new BrokerState(Clock.systemUTC(), measured);
     TransportConfig config = how.config(state);
-    broker = new Connected(open(config), config, opened::add).telemetry(how.telemetry);
+    Transport transport =
+        prepare == null ? open(config) : new LazyTransport(how.address, () -> prepared(prepare));
+    broker = new Connected(transport, config, opened::add).telemetry(how.telemetry);
+  }
+
+  /** A view of a lazy connection on a transport that its other users do not have yet. */
+  private Bowline(Connected lazy, Transport transport) {
+    meters = Optional.empty();
+    broker =
+        new Connected(
+            transport,
+            lazy.config(),
+            lazy.opened(),
+            lazy.state(),
+            lazy.telemetry(),
+            lazy.machine(),
+            lazy.retentions());
+  }
+
+  private Transport prepared(Consumer<Bowline> prepare) {
+    // A transport that was closed after a failed attempt never reports that its trouble has ended.
+    BrokerState state = broker.state();
+    state.away().forEach(lost -> state.restored(lost.connection()));
+    state.causes().forEach(blocked -> state.unblocked(blocked.cause()));
+    Transport transport = Transports.open(broker.config());
+    try {
+      prepare.accept(new Bowline(broker, transport));
+      return transport;
+    } catch (RuntimeException | Error failure) {
+      transport.close();
+      throw failure;
+    }
   }
 
   private Transport open(TransportConfig config) {
@@ -284,7 +322,7 @@ public final class Bowline implements AutoCloseable {
      */
     public Bowline connect() {
       SilentLog.warnOnce(LoggerFactory.getILoggerFactory());
-      Bowline connected = new Bowline(this);
+      Bowline connected = new Bowline(this, null);
       try {
         if (auditMode != AuditMode.OFF) {
           connected.audit(auditMode, audited);
@@ -294,6 +332,31 @@ public final class Bowline implements AutoCloseable {
         connected.close();
         throw refused;
       }
+    }
+
+    /**
+     * Returns at once, and connects when the broker is first needed: by a send, the start of a
+     * consumer, {@link Bowline#admin} or an audit. While that fails, each such call tries again: a
+     * send is REJECTED within its producer's {@code maxBlock}, and the others throw as {@link
+     * #connect} does. A producer that is opened before the broker was reached has one send of a key
+     * in flight at a time.
+     *
+     * @param prepare runs on another thread once the broker answers, before the audit and any other
+     *     call, such as to create topics. It must use only the connection that it is given, and not
+     *     close it. If it throws, the attempt fails
+     */
+    public Bowline connectLazily(Consumer<Bowline> prepare) {
+      SilentLog.warnOnce(LoggerFactory.getILoggerFactory());
+      AuditMode mode = auditMode;
+      List<Audited> uses = audited;
+      return new Bowline(
+          this,
+          prepare.andThen(
+              reached -> {
+                if (mode != AuditMode.OFF) {
+                  reached.audit(mode, uses);
+                }
+              }));
     }
 
     private TransportConfig config(BrokerEvents events) {

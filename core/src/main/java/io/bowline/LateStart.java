@@ -46,7 +46,8 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
   }
 
   /**
-   * Begins to start something, and returns at once.
+   * Begins to start something, and returns at once. The tries do not keep the JVM alive, nor does a
+   * consumer that they start: for one, use {@link #keepingAlive}.
    *
    * @param what its name in the log: {@code "relay of outbox trades"}
    * @param start starts it; called again after it threw, always by the same thread, which is not
@@ -54,9 +55,23 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
    */
   public static <T extends AutoCloseable> LateStart<T> of(
       String what, Supplier<? extends T> start) {
+    return begin(what, start, true);
+  }
+
+  /**
+   * The same for a consumer: the JVM stays alive until this is closed, as it does for a consumer
+   * that starts at once.
+   */
+  public static <T extends AutoCloseable> LateStart<T> keepingAlive(
+      String what, Supplier<? extends T> start) {
+    return begin(what, start, false);
+  }
+
+  private static <T extends AutoCloseable> LateStart<T> begin(
+      String what, Supplier<? extends T> start, boolean daemon) {
     LateStart<T> late = new LateStart<>(what, start);
     Thread thread = new Thread(late::run, "bowline-start-" + what.replace(' ', '-'));
-    thread.setDaemon(true);
+    thread.setDaemon(daemon); // the polling thread of a consumer inherits it
     thread.start();
     return late;
   }
