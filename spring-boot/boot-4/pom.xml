@@ -93,6 +93,11 @@
     </dependency>
     <dependency>
       <groupId>io.bowline</groupId>
+      <artifactId>bowline-transport-rabbitmq</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.bowline</groupId>
       <artifactId>bowline-testkit</artifactId>
       <scope>test</scope>
     </dependency>

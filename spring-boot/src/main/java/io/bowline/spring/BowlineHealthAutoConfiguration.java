@@ -19,10 +19,12 @@ public final class BowlineHealthAutoConfiguration {
 
   @Bean
   ServiceParts bowlineParts(
+      BrokerConnection connection,
       ListenerRegistry listeners,
       ObjectProvider<RelayLifecycle> relay,
       ObjectProvider<ReliableConsumer> others) {
-    return new ServiceParts(listeners, relay.getIfAvailable(), others.orderedStream().toList());
+    return new ServiceParts(
+        connection, listeners, relay.getIfAvailable(), others.orderedStream().toList());
   }
 
   /** The endpoint, which is the same in both. */

@@ -2,6 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.Bowline;
+import io.bowline.LateStart;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.Optional;
@@ -13,85 +14,118 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * The connection to the broker. It is made at the start of the application, before anything that
- * uses it; if the broker is away then, the application starts all the same, and the next one who
- * needs the connection tries again. Thread-safe.
+ * uses it; if the broker is away then, the application starts all the same, and it is tried again
+ * in the background. Thread-safe.
  */
 final class BrokerConnection implements SmartLifecycle, Supplier<Bowline>, AutoCloseable {
   /** Before the relay and the consumers. */
   static final int PHASE = RelayLifecycle.PHASE - 1;
 
+  static final String ADVICE =
+      "Set bowline.address, spring.kafka.bootstrap-servers or spring.rabbitmq.host";
+
   private static final Logger log = LoggerFactory.getLogger(BrokerConnection.class);
 
-  private final Optional<Supplier<Bowline>> connect;
-  private volatile @Nullable Bowline connected;
+  private final @Nullable Supplier<Bowline> broker;
+  private final Runnable connect;
+  private final Runnable disconnect;
+  private volatile @Nullable LateStart<AutoCloseable> tries;
+  private volatile boolean reached;
   private volatile boolean running;
-  private volatile boolean closed;
 
   /**
    * A connection.
    *
-   * @param connect connects; empty if no address is known
+   * @param broker returns it, connected or not; null if no address is known
+   * @param connect reaches and prepares the broker; called again after it threw
    */
-  BrokerConnection(Optional<Supplier<Bowline>> connect) {
+  BrokerConnection(@Nullable Supplier<Bowline> broker, Runnable connect, Runnable disconnect) {
+    this.broker = broker;
     this.connect = connect;
+    this.disconnect = disconnect;
   }
 
   /**
-   * The broker.
+   * The broker, connected.
    *
-   * @throws TransportException if it is away
-   * @throws IllegalStateException if there is no address, or the application has ended
+   * @throws TransportException if it is away, or the application has ended
+   * @throws IllegalStateException if there is no address
    */
   @Override
-  public synchronized Bowline get() {
-    Bowline known = connected;
-    if (known != null) {
-      return known;
-    }
-    if (closed) {
-      throw new IllegalStateException("The connection to the broker was closed");
-    }
-    Bowline fresh =
-        connect
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "There is no address of a broker: set bowline.address, such as to"
-                            + " kafka://localhost:9092"))
-            .get();
-    connected = fresh;
-    return fresh;
+  public Bowline get() {
+    Supplier<Bowline> known = known();
+    reach();
+    return known.get();
   }
 
-  /** Whether there is an address. */
-  boolean isKnown() {
-    return connect.isPresent();
+  /** The broker, also while it is away. */
+  Bowline evenIfAway() {
+    Supplier<Bowline> known = known();
+    begin();
+    return known.get();
   }
 
-  /** Whether the broker was reached. Waits for nothing. */
-  boolean isReached() {
-    return connected != null;
+  private Supplier<Bowline> known() {
+    if (broker == null) {
+      throw new IllegalStateException("There is no address of a broker. " + ADVICE);
+    }
+    return broker;
+  }
+
+  private void reach() {
+    if (!reached) {
+      connect.run();
+      reached = true;
+    }
   }
 
   /**
-   * Tries to connect.
+   * Makes the first attempt.
    *
-   * @throws RuntimeException if another try would not help: a setting is wrong, or the broker
-   *     refuses the user
+   * @throws RuntimeException if another would not help: a setting is wrong, or the broker refuses
+   *     the user
    */
-  @Override
-  public void start() {
-    running = true;
-    if (!isKnown()) {
+  private synchronized void begin() {
+    if (tries != null) {
       return;
     }
     try {
-      log.debug("Connected to the broker: {}", get());
+      reach();
     } catch (TransportException away) {
       if (away.verdict() == Verdict.REFUSED) {
         throw away;
       }
       log.warn("The broker is away. The application starts without it, and tries again", away);
+      tries =
+          LateStart.of(
+              "connection",
+              () -> {
+                reach();
+                return () -> {};
+              });
+    }
+  }
+
+  /** Whether there is an address. */
+  boolean isKnown() {
+    return broker != null;
+  }
+
+  /** Whether the broker was reached. Waits for nothing. */
+  boolean isReached() {
+    return reached;
+  }
+
+  /** The tries in the background, while the broker has not been reached. */
+  Optional<LateStart<?>> waiting() {
+    return Optional.ofNullable(reached ? null : tries);
+  }
+
+  @Override
+  public void start() {
+    running = true;
+    if (isKnown()) {
+      begin();
     }
   }
 
@@ -111,11 +145,11 @@ final class BrokerConnection implements SmartLifecycle, Supplier<Bowline>, AutoC
   }
 
   @Override
-  public synchronized void close() {
-    closed = true;
-    Bowline known = connected;
-    if (known != null) {
-      known.close();
+  public void close() {
+    disconnect.run(); // first, since it ends the wait for an attempt
+    LateStart<?> ending = tries;
+    if (ending != null) {
+      ending.close();
     }
   }
 }

@@ -3,30 +3,31 @@ package io.bowline.spring;
 
 import io.bowline.Bowline;
 import io.bowline.LateStart;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.Optional;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
  * The brokers of the application: the one of the properties, or those that it declares as beans.
  */
 final class Brokers {
-  private final BeanFactory beans;
-  private final @Nullable BrokerConnection connection;
+  private static final Logger log = LoggerFactory.getLogger(Brokers.class);
 
-  /**
-   * The brokers among these beans.
-   *
-   * @param connection that of the properties, if there is one
-   */
-  Brokers(BeanFactory beans, @Nullable BrokerConnection connection) {
+  private final BeanFactory beans;
+  private final BrokerConnection connection;
+
+  Brokers(BeanFactory beans, BrokerConnection connection) {
     this.beans = beans;
     this.connection = connection;
   }
 
   /** Whether there is any. */
   boolean areKnown() {
-    return connection == null || connection.isKnown();
+    return connection.isKnown();
   }
 
   /**
@@ -35,18 +36,32 @@ final class Brokers {
    * @param name of its bean; empty for the only one
    */
   Bowline get(String name) {
-    if (!name.isEmpty()) {
-      return beans.getBean(name, Bowline.class);
-    }
-    return connection == null ? beans.getBean(Bowline.class) : connection.get();
+    return name.isEmpty() ? connection.get() : beans.getBean(name, Bowline.class);
   }
 
   /**
-   * Starts something that uses the only broker: at once, so that a mistake ends the application, or
-   * later if the broker is away.
+   * Starts a consumer: at once, so that a mistake ends the application, or later if the broker is
+   * away. Either way it keeps the JVM alive.
    */
   <T extends AutoCloseable> LateStart<T> start(String what, Supplier<? extends T> start) {
-    boolean away = connection != null && !connection.isReached();
-    return away ? LateStart.of(what, start) : LateStart.now(what, start);
+    return this.<T>now(what, start).orElseGet(() -> LateStart.keepingAlive(what, start));
+  }
+
+  /** The same for what does not keep the JVM alive, such as a relay. */
+  <T extends AutoCloseable> LateStart<T> startDaemon(String what, Supplier<? extends T> start) {
+    return this.<T>now(what, start).orElseGet(() -> LateStart.of(what, start));
+  }
+
+  private <T extends AutoCloseable> Optional<LateStart<T>> now(
+      String what, Supplier<? extends T> start) {
+    try {
+      return connection.isReached() ? Optional.of(LateStart.now(what, start)) : Optional.empty();
+    } catch (TransportException away) {
+      if (away.verdict() == Verdict.REFUSED) {
+        throw away;
+      }
+      log.debug("The {} starts later, since its broker is away", what, away);
+      return Optional.empty();
+    }
   }
 }

@@ -20,6 +20,9 @@ final class RelayLifecycle implements SmartLifecycle {
   /** After the end of Boot's web server, which stops at 2,048 below the default. */
   static final int PHASE = DEFAULT_PHASE - 4096;
 
+  static final String NO_BROKER =
+      "this service sends none of its messages, since it has no broker. " + BrokerConnection.ADVICE;
+
   private static final Logger log = LoggerFactory.getLogger(RelayLifecycle.class);
 
   private final JdbcOutbox outbox;
@@ -52,9 +55,9 @@ final class RelayLifecycle implements SmartLifecycle {
   public void start() {
     running = true;
     if (brokers.areKnown()) {
-      relay = Optional.of(brokers.start("relay of outbox " + outbox.name(), this::open));
+      relay = Optional.of(brokers.startDaemon("relay of outbox " + outbox.name(), this::open));
     } else {
-      log.info("Outbox {} has no relay here, since there is no bowline.address", outbox.name());
+      log.warn("Outbox {}: {}", outbox.name(), NO_BROKER);
     }
   }
 

@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.lang.reflect.Method;
-import java.net.URLEncoder;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
+import org.springframework.boot.ssl.SslBundle;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -19,61 +15,110 @@ import org.springframework.util.ReflectionUtils;
  * types of the details are in another package in each version of Boot, so they are known by name.
  */
 final class ServiceConnections {
-  private ServiceConnections() {}
+  private final List<ConnectionDetails> all;
 
-  /** The address of the first broker among these; those that Boot read from properties aside. */
-  static Optional<String> address(Stream<ConnectionDetails> all) {
-    return all.filter(one -> !one.getClass().getSimpleName().startsWith("Properties"))
-        .flatMap(one -> address(one).stream())
+  /**
+   * A Kafka cluster.
+   *
+   * @param protocol its {@code security.protocol}, if it names one
+   */
+  record Kafka(List<String> hosts, Optional<String> protocol, Optional<SslBundle> bundle) {}
+
+  /** A RabbitMQ broker. */
+  record Rabbit(
+      List<String> hosts,
+      Optional<String> user,
+      Optional<String> password,
+      Optional<String> virtualHost,
+      Optional<SslBundle> bundle) {
+
+    /** Without the password. */
+    @Override
+    public String toString() {
+      return hosts.toString();
+    }
+  }
+
+  ServiceConnections(List<ConnectionDetails> all) {
+    this.all = all;
+  }
+
+  Optional<Kafka> kafka() {
+    return first("KafkaConnectionDetails").map(ServiceConnections::kafka);
+  }
+
+  Optional<Rabbit> rabbit() {
+    return first("RabbitConnectionDetails").map(ServiceConnections::rabbit);
+  }
+
+  /** Those that Boot read from properties aside: they exist also where there is no broker. */
+  private Optional<ConnectionDetails> first(String type) {
+    return all.stream()
+        .filter(one -> !one.getClass().getSimpleName().startsWith("Properties"))
+        .filter(
+            one ->
+                Stream.of(ClassUtils.getAllInterfaces(one))
+                    .anyMatch(known -> known.getSimpleName().equals(type)))
         .findFirst();
   }
 
-  private static Optional<String> address(ConnectionDetails details) {
-    for (Class<?> type : ClassUtils.getAllInterfaces(details)) {
-      if (type.getSimpleName().equals("KafkaConnectionDetails")) {
-        return Optional.of("kafka://" + join(list(details, "getBootstrapServers")));
-      }
-      if (type.getSimpleName().equals("RabbitConnectionDetails")) {
-        return Optional.of(rabbit(details));
-      }
-    }
-    return Optional.empty();
-  }
-
-  private static String rabbit(Object details) {
-    List<String> hosts =
-        list(details, "getAddresses").stream()
-            .map(host -> read(host, "host") + ":" + read(host, "port"))
-            .toList();
-    String user = encoded(read(details, "getUsername"));
-    String password = encoded(read(details, "getPassword"));
-    String host = encoded(read(details, "getVirtualHost"));
-    return "rabbitmq://"
-        + (user.isEmpty() ? "" : user + ":" + password + "@")
-        + join(hosts)
-        + (host.isEmpty() ? "" : "/" + host);
-  }
-
-  private static String join(List<?> hosts) {
-    return hosts.stream().map(String::valueOf).collect(Collectors.joining(","));
-  }
-
-  private static String encoded(@Nullable Object part) {
-    return part == null ? "" : URLEncoder.encode(part.toString(), UTF_8).replace("+", "%20");
-  }
-
-  private static List<?> list(Object from, String name) {
-    return read(from, name) instanceof List<?> list ? list : List.of();
-  }
-
-  private static @Nullable Object read(Object from, String name) {
-    Method method = ReflectionUtils.findMethod(from.getClass(), name);
-    if (method == null) {
+  private static Kafka kafka(Object details) {
+    Kafka producer = client(read(details, "getProducer").orElse(details));
+    Kafka consumer = client(read(details, "getConsumer").orElse(details));
+    if (!producer.hosts.equals(consumer.hosts) || !producer.protocol.equals(consumer.protocol)) {
       throw new IllegalStateException(
-          "This version of Spring Boot has no %s in %s: set bowline.address"
-              .formatted(name, from.getClass().getName()));
+          "The service connection to Kafka has other servers or another protocol for producers than"
+              + " for consumers, and Bowline uses one connection. Declare a bean of type Bowline"
+              + " for each");
+    }
+    return producer.bundle.isPresent() ? producer : consumer;
+  }
+
+  private static Kafka client(Object details) {
+    return new Kafka(
+        list(details, "getBootstrapServers").map(String::valueOf).toList(),
+        text(details, "getSecurityProtocol"),
+        bundle(details));
+  }
+
+  private static Rabbit rabbit(Object details) {
+    return new Rabbit(
+        list(details, "getAddresses")
+            .map(host -> required(host, "host") + ":" + required(host, "port"))
+            .toList(),
+        text(details, "getUsername"),
+        text(details, "getPassword"),
+        text(details, "getVirtualHost"),
+        bundle(details));
+  }
+
+  private static Optional<SslBundle> bundle(Object details) {
+    return read(details, "getSslBundle").map(SslBundle.class::cast);
+  }
+
+  private static Optional<String> text(Object from, String name) {
+    return read(from, name).map(Object::toString).filter(text -> !text.isEmpty());
+  }
+
+  private static Stream<?> list(Object from, String name) {
+    return ((List<?>) required(from, name)).stream();
+  }
+
+  private static Object required(Object from, String name) {
+    return read(from, name)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "The service connection %s returns nothing from %s. Remove it, and set bowline.address"
+                        .formatted(from.getClass().getName(), name)));
+  }
+
+  private static Optional<Object> read(Object from, String name) {
+    Method method = ClassUtils.getMethodIfAvailable(from.getClass(), name, new Class<?>[0]);
+    if (method == null) {
+      return Optional.empty();
     }
     ReflectionUtils.makeAccessible(method);
-    return ReflectionUtils.invokeMethod(method, from);
+    return Optional.ofNullable(ReflectionUtils.invokeMethod(method, from));
   }
 }

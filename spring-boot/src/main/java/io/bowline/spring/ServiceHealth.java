@@ -39,6 +39,9 @@ final class ServiceHealth {
     parts.waiting().forEach(health::waits);
     parts.consumers().forEach(health::add);
     parts.relay().ifPresent(relay -> health.add(relay.health()));
+    if (parts.lacksBroker()) {
+      health.add("outbox", Level.DEGRADED, "NOT STARTED", List.of(RelayLifecycle.NO_BROKER));
+    }
     return new Report(health.worst, health.details);
   }
 

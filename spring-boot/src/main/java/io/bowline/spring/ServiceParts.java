@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The consumers and the relay of this service, as they are now. Thread-safe. */
 final class ServiceParts {
+  private final BrokerConnection connection;
   private final ListenerRegistry listeners;
   private final @Nullable RelayLifecycle relay;
   private final List<ReliableConsumer> others;
@@ -23,7 +24,11 @@ final class ServiceParts {
    * @param others consumers that the application built itself
    */
   ServiceParts(
-      ListenerRegistry listeners, @Nullable RelayLifecycle relay, List<ReliableConsumer> others) {
+      BrokerConnection connection,
+      ListenerRegistry listeners,
+      @Nullable RelayLifecycle relay,
+      List<ReliableConsumer> others) {
+    this.connection = connection;
     this.listeners = listeners;
     this.relay = relay;
     this.others = others;
@@ -43,9 +48,15 @@ final class ServiceParts {
     return relay == null ? Optional.empty() : relay.relay().flatMap(LateStart::started);
   }
 
+  /** Whether there is an outbox, and no broker to send its messages to. */
+  boolean lacksBroker() {
+    return relay != null && !connection.isKnown();
+  }
+
   /** What waits for the broker. */
   List<LateStart<?>> waiting() {
     List<LateStart<?>> all = new ArrayList<>(listeners.running());
+    connection.waiting().ifPresent(all::add);
     if (relay != null) {
       relay.relay().ifPresent(all::add);
     }
