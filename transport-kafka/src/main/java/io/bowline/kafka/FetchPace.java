@@ -49,8 +49,8 @@ final class FetchPace {
    * @param hasRecords whether a lane has fetched records
    */
   long rest(long now, IntPredicate hasRecords) {
-    long rest = LONGEST_NANOS - (now - polledAt);
-    if (!skips || rest <= 0) {
+    long rest = untilDue(now);
+    if (!skips || rest == 0) {
       return 0;
     }
     for (var lanes = backlogs.entrySet().iterator(); lanes.hasNext(); ) {
@@ -64,6 +64,11 @@ final class FetchPace {
       }
     }
     return rest;
+  }
+
+  /** In how many nanoseconds the client must be polled at the latest. */
+  long untilDue(long now) {
+    return Math.max(0, Math.min(LONGEST_NANOS, LONGEST_NANOS - (now - polledAt)));
   }
 
   /** These lanes were revoked. */

@@ -55,6 +55,15 @@ final class FetchedLane {
     return first.record;
   }
 
+  /** As {@link KafkaDelivery#size()} of the record that is taken next. */
+  int sizeOfFirst() {
+    return (int) (records.element().bytes - OVERHEAD_BYTES);
+  }
+
+  int size() {
+    return records.size();
+  }
+
   boolean isEmpty() {
     return records.isEmpty();
   }

@@ -73,14 +73,15 @@ final class FetchedRecords {
     return of(lane).isFull(share());
   }
 
-  /** Whether {@link #handOut} would find a record. */
-  boolean anyReady(IntUnaryOperator room) {
+  /** How many records {@link #handOut} could find. */
+  long ready(IntUnaryOperator room) {
+    long ready = 0;
     for (FetchedLane fetched : turns) {
-      if (room.applyAsInt(fetched.lane()) > 0 && !held.atSpanLimit(fetched.lane())) {
-        return true;
-      }
+      int lane = fetched.lane();
+      long most = Math.min(room.applyAsInt(lane), held.untilSpanLimit(lane));
+      ready += Math.max(0, Math.min(most, fetched.size()));
     }
-    return false;
+    return ready;
   }
 
   /** Hands out at most {@code max} records. A lane that had its turn comes last the next time. */
@@ -101,7 +102,8 @@ final class FetchedRecords {
     long most = Math.min(max, held.untilSpanLimit(fetched.lane()));
     int count = 0;
     for (; count < most && !fetched.isEmpty(); count++) {
-      found.add(Objects.requireNonNull(held.handOut(fetched.take())));
+      int size = fetched.sizeOfFirst();
+      found.add(Objects.requireNonNull(held.handOut(fetched.take())).sized(size));
     }
     return count;
   }

@@ -19,6 +19,8 @@ final class KafkaDelivery implements Delivery {
   /** Needs no lock: a string is never seen half-written, and all threads decode the same one. */
   private @Nullable String key;
 
+  private int size = -1;
+
   /** Written by the polling thread alone. */
   private boolean settled;
 
@@ -65,7 +67,13 @@ final class KafkaDelivery implements Delivery {
 
   @Override
   public int size() {
-    return size(record);
+    return size >= 0 ? size : size(record);
+  }
+
+  /** Keeps its size, which is known already; called before it is handed out. */
+  KafkaDelivery sized(int bytes) {
+    size = bytes;
+    return this;
   }
 
   /**

@@ -260,10 +260,13 @@ final class KafkaSubscription implements Subscription {
     long now = System.nanoTime();
     long wait = Math.max(0, end - now);
     if (max > 0) {
-      boolean ready = fetched.anyReady(forFetched) || released.anyDue(now, room);
+      boolean ready = fetched.ready(forFetched) > 0 || released.anyDue(now, room);
       wait = ready ? 0 : Math.min(wait, released.untilNext(now).orElse(Long.MAX_VALUE));
     }
     long rest = max == 0 ? 0 : pace.rest(now, fetched::has);
+    if (rest == 0 && max > 0 && fetched.ready(forFetched) >= max) {
+      rest = pace.untilDue(now); // records that wait here leave the processor's cache
+    }
     if (rest == 0) {
       fetch(max > 0, wait);
     } else if (wait > 0) {

@@ -146,7 +146,8 @@ final class LaneRooms implements IntUnaryOperator {
         atOnce == 0 ? 0 : Math.min(messages.free(lane.messages), bytes.free(lane.bytes) / size);
     // Requests are worth a part of what the lane may hold, so that a full lane gets batches.
     long worth = Math.max(1, Math.min(ahead, lane.messages + free) / (hungry ? 16 : 4));
-    long wanted = hungry ? ahead : ahead - lane.messages;
+    // One lane may take what the others leave of the read-ahead: brokers deliver lanes in batches.
+    long wanted = Math.max(hungry ? ahead : ahead - lane.messages, readAhead - held.messages());
     long room = 0;
     if (total > 0 && Math.min(free, wanted) >= worth) {
       room = Math.min(wanted, atOnce);

@@ -88,7 +88,7 @@ public final class SendWindow {
     long held = counts.get(HELD);
     while (held >= 0 && fits(held, size, commonMessages, commonBytes)) {
       if (counts.compareAndSet(HELD, held, held + load)) {
-        share.held.addAndGet(load);
+        share.held.add(load);
         return Entry.ENTERED;
       }
       held = counts.get(HELD);
@@ -105,7 +105,7 @@ public final class SendWindow {
         long held = counts.addAndGet(HELD, -counts.getAndSet(GONE, 0));
         Entry entry = entry(held, share, size);
         if (entry.isIn() && counts.compareAndSet(HELD, held, held + load)) {
-          share.held.addAndGet(load);
+          share.held.add(load);
           if (entry == Entry.RESERVED) {
             share.reservedByTopic.addAndGet(load);
           }
@@ -182,7 +182,7 @@ public final class SendWindow {
    */
   void leave(WindowShare share, int size, boolean reserved) {
     long load = Load.of(size);
-    share.held.addAndGet(-load);
+    share.held.subtract(load);
     if (reserved) {
       share.reservedByTopic.addAndGet(-load);
     }

@@ -10,7 +10,7 @@ public final class WindowShare {
   /** How many lanes its topic has. */
   public final int lanes;
 
-  final AtomicLong held = new AtomicLong();
+  final LoadCounter held = new LoadCounter();
 
   /** What all lanes of the topic hold of the window's reserve. */
   final AtomicLong reservedByTopic;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
+import io.bowline.producer.engine.LoadCounter;
 import io.bowline.producer.engine.Load;
 import io.bowline.producer.engine.ProducerSettings.Window;
 
@@ -47,6 +48,11 @@ final class AdaptiveLimit {
   /** Whether one more message of any size may join this {@link Load}; always if it is empty. */
   boolean allows(long inFlight) {
     return Load.messages(inFlight) < messages && Load.bytes(inFlight) < bytes;
+  }
+
+  /** The same; it reads what other threads write only near the limit. */
+  boolean allows(LoadCounter inFlight) {
+    return allows(inFlight.atMost()) || allows(inFlight.get());
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
+import io.bowline.producer.engine.LoadCounter;
 import io.bowline.producer.engine.Load;
 import io.bowline.producer.engine.PendingSend;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -18,7 +19,7 @@ public final class LaneFlow {
   private final Sender sender;
 
   /** The {@link Load} of the attempts without an answer. */
-  private final AtomicLong inFlight = new AtomicLong();
+  private final LoadCounter inFlight = new LoadCounter();
 
   private final AtomicBoolean wakePlanned = new AtomicBoolean();
   private volatile boolean waits;
@@ -42,13 +43,12 @@ public final class LaneFlow {
 
   /** Whether a message may be handed over now. */
   public boolean isOpen() {
-    long load = inFlight.get();
-    return limit.allows(load) && (producer.isOpen() || load == 0);
+    return limit.allows(inFlight) && (producer.isOpen() || inFlight.get() == 0);
   }
 
   /** The same for a waiting message. If it may not, the lane is resumed when that changes. */
   public boolean claim() {
-    if (!limit.allows(inFlight.get())) {
+    if (!limit.allows(inFlight)) {
       return false;
     }
     if (hasTurn || isOpen()) {
@@ -87,8 +87,17 @@ public final class LaneFlow {
   /** Counts an attempt that begins. */
   public void handedOver(PendingSend send, int attempt) {
     long load = Load.of(send.size);
-    hasTurn = false;
-    peak = Load.max(peak, inFlight.addAndGet(load));
+    // Fields are written only if they change: the confirming thread reads their cache line.
+    if (hasTurn) {
+      hasTurn = false;
+    }
+    inFlight.add(load);
+    if (Load.max(peak, inFlight.atMost()) != peak) {
+      long highest = Load.max(peak, inFlight.get());
+      if (highest != peak) {
+        peak = highest;
+      }
+    }
     producer.handedOver(load);
     send.startCounting(attempt);
   }
@@ -103,13 +112,13 @@ public final class LaneFlow {
       return;
     }
     long began = send.tryBegan;
-    long before = free(send);
+    free(send);
     boolean wanted = waits;
     // A fast confirm changes no limit unless messages wait, so the clock is not read for it.
     if (wanted || producer.isContended() || producer.wasChecked(began)) {
       if (counted == attempt) {
         long now = producer.clock.nanos();
-        limit.confirmed(now - began, send.size, before, wanted);
+        limit.confirmed(now - began, send.size, inFlight.get() + Load.of(send.size), wanted);
         producer.confirmed(began, now, send.size, wanted);
       }
       roomFreed();
@@ -131,10 +140,10 @@ public final class LaneFlow {
     }
   }
 
-  private long free(PendingSend send) {
+  private void free(PendingSend send) {
     long load = Load.of(send.size);
     producer.ended(load);
-    return inFlight.getAndAdd(-load);
+    inFlight.subtract(load);
   }
 
   private void roomFreed() {

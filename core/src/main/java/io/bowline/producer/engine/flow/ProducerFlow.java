@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
+import io.bowline.producer.engine.LoadCounter;
 import io.bowline.producer.engine.Load;
 import io.bowline.producer.engine.ProducerSettings;
 import io.bowline.producer.engine.ProducerSettings.Window;
@@ -27,20 +28,14 @@ public final class ProducerFlow {
   /** After so many turns the progress thread does its other work. */
   private static final int TURNS_AT_ONCE = 256;
 
-  /** Indexes into {@link #loads}: those of sending threads share a cache line. */
-  private static final int GIVEN = 16;
-
-  private static final int SEEN_ENDED = 17;
-  private static final int ENDED = 32;
-
   final SteadyClock clock;
   final Executor progress;
   private final Window window;
   private final Delays laneDelays;
   private final AdaptiveLimit limit;
 
-  /** The {@link Load} of all attempts, and of those that have ended; they may overflow. */
-  private final AtomicLongArray loads = new AtomicLongArray(48);
+  /** The attempts without an answer. */
+  private final LoadCounter inFlight = new LoadCounter();
 
   private final Queue<LaneFlow> turns = new ConcurrentLinkedQueue<>();
   private final AtomicInteger waitingLanes = new AtomicInteger();
@@ -85,7 +80,7 @@ public final class ProducerFlow {
 
   /** Whether a lane needs no turn: there is room, and half of the limit is free if others wait. */
   boolean isOpen() {
-    return isContended() ? limit.allows(2 * inFlight()) : hasRoom();
+    return isContended() ? limit.allows(2 * inFlight.get()) : hasRoom();
   }
 
   boolean isContended() {
@@ -93,22 +88,15 @@ public final class ProducerFlow {
   }
 
   private boolean hasRoom() {
-    long seen = loads.get(SEEN_ENDED);
-    return limit.allows(loads.get(GIVEN) - seen) || limit.allows(inFlight());
-  }
-
-  private long inFlight() {
-    long ended = loads.get(ENDED); // first, so that the difference is never negative
-    loads.lazySet(SEEN_ENDED, ended);
-    return loads.get(GIVEN) - ended;
+    return limit.allows(inFlight);
   }
 
   void handedOver(long load) {
-    loads.addAndGet(GIVEN, load);
+    inFlight.add(load);
   }
 
   void ended(long load) {
-    loads.addAndGet(ENDED, load);
+    inFlight.subtract(load);
   }
 
   /** Whether an attempt that began then was in flight at the last check. */
@@ -118,7 +106,7 @@ public final class ProducerFlow {
 
   /** Adapts to the confirm of an attempt that has {@link #ended}. */
   void confirmed(long began, long now, int size, boolean laneWaits) {
-    limit.confirmed(now - began, size, inFlight() + Load.of(size), laneWaits || isContended());
+    limit.confirmed(now - began, size, inFlight.get() + Load.of(size), laneWaits || isContended());
     if (wasChecked(began)) {
       progressed(began, now);
     }
