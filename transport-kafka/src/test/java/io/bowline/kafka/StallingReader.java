@@ -36,7 +36,10 @@ final class StallingReader {
 
   /** The arguments are address, group protocol, topic, lanes, and messages of each lane. */
   public static void main(String[] arguments) {
-    var config = Patience.config(arguments[0]).properties(Map.of("group.protocol", arguments[1]));
+    // 500 is the default under a consumer's own bound, which is larger than that of a Member.
+    var config =
+        Patience.config(arguments[0])
+            .properties(Map.of("group.protocol", arguments[1], "max.poll.records", "500"));
     try (Transport transport = Transports.open(config);
         Member member = new Member(transport, arguments[2], arguments[2] + "-g")) {
       new StallingReader(member, Integer.parseInt(arguments[3]), Integer.parseInt(arguments[4]))
