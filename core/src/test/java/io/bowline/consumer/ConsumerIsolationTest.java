@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -121,6 +122,18 @@ class ConsumerIsolationTest {
     Scene.turns(member, 1);
     scene.release("hot0");
     scene.awaitBegun("hot20");
+  }
+
+  @Test
+  void aRevokedLaneFinishesTheMessagesBehindWhichThousandsWereHandled() throws Exception {
+    scene.hold("first0");
+    ScriptedSubscription member = start();
+    deliver(member, 0, "first", 250);
+    deliver(member, 0, "later", 2_000);
+    Await.until("the later ones are handled", () -> member.accepted().size() == 2_000);
+    member.whenAskedForPrefetched(() -> scene.release("first0"));
+    member.inPoll(() -> member.listener().revoking(Set.of(0))).join();
+    assertEquals(2_250, member.accepted().size());
   }
 
   @Test

@@ -36,6 +36,7 @@ public final class ScriptedSubscription implements Subscription {
 
   private final List<Delivery> fetched = new ArrayList<>();
   private final Map<Integer, String> limits = new ConcurrentHashMap<>();
+  private volatile Runnable finishing = () -> {};
   private volatile int pausable;
   private volatile @Nullable String readFailure;
   private volatile boolean inTurns;
@@ -255,6 +256,17 @@ public final class ScriptedSubscription implements Subscription {
     }
     handedOut.addAndGet(taken.size());
     return taken;
+  }
+
+  /** Runs this whenever the consumer finishes its messages before it gives up lanes. */
+  public void whenAskedForPrefetched(Runnable order) {
+    finishing = order;
+  }
+
+  @Override
+  public List<Delivery> pollPrefetched(int max) {
+    finishing.run();
+    return List.of();
   }
 
   /** Says from now on that this lane has reached a limit. */

@@ -50,7 +50,7 @@ final class FetchPace {
    */
   long rest(long now, IntPredicate hasRecords) {
     long rest = untilDue(now);
-    if (!skips || rest == 0) {
+    if (rest == 0) {
       return 0;
     }
     for (var lanes = backlogs.entrySet().iterator(); lanes.hasNext(); ) {
@@ -66,9 +66,9 @@ final class FetchPace {
     return rest;
   }
 
-  /** In how many nanoseconds the client must be polled at the latest. */
+  /** In how many nanoseconds the client must be polled at the latest; 0 without a backlog. */
   long untilDue(long now) {
-    return Math.max(0, Math.min(LONGEST_NANOS, LONGEST_NANOS - (now - polledAt)));
+    return skips ? Math.max(0, LONGEST_NANOS - (now - polledAt)) : 0;
   }
 
   /** These lanes were revoked. */

@@ -25,7 +25,7 @@ final class LaneAssignments implements LaneListener {
 
   /** Acknowledges what handlers finished. */
   interface Settler {
-    /** Processes what the broker has sent ahead for these lanes; returns the time that is left. */
+    /** Finishes the messages of these lanes if returning them costs much; returns the time left. */
     Duration finishPrefetched(IntPredicate lanes, Duration longest);
 
     /** Acknowledges finished messages until no handler of these lanes runs, or the time is over. */

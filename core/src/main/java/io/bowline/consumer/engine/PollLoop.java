@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import java.util.Collections;
 import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.engine.backlog.BacklogMonitor;
 import io.bowline.consumer.engine.backlog.HeldBacklog;
@@ -47,6 +48,9 @@ public final class PollLoop implements LaneAssignments.Settler {
 
   /** How long finishing waits for retries, once nothing else is left. */
   private static final Duration RETRY_GRACE = Duration.ofSeconds(1);
+
+  /** So many redeliveries of handled messages are not worth a slower hand-over. */
+  private static final int FEW_REPEATS = 1_000;
 
   private final ConsumerSettings settings;
   private final HeldMessages held;
@@ -204,7 +208,7 @@ public final class PollLoop implements LaneAssignments.Settler {
    */
   @Override
   public Duration finishPrefetched(IntPredicate leaving, Duration longest) {
-    if (closed || !subscription.prefetches()) {
+    if (closed || !(subscription.prefetches() || wouldRepeatMany(leaving))) {
       return longest;
     }
     Instant start = clock.instant();
@@ -225,6 +229,21 @@ public final class PollLoop implements LaneAssignments.Settler {
     }
     Duration rest = longest.minus(Duration.between(start, clock.instant()));
     return rest.isNegative() ? Duration.ZERO : rest;
+  }
+
+  /**
+   * Whether many messages were handled ahead of unfinished ones that can be finished now, as with
+   * runs of one key. A broker that keeps one position for each lane would deliver them all again.
+   */
+  private boolean wouldRepeatMany(IntPredicate leaving) {
+    long ahead = 0;
+    for (LaneMessages lane : held.all()) {
+      InFlightMessage oldest = lane.oldest();
+      if (oldest != null && !oldest.isFailing() && leaving.test(lane.lane)) {
+        ahead += lane.takenAfter(oldest) + 1 - lane.messages;
+      }
+    }
+    return seesGaps && ahead > FEW_REPEATS;
   }
 
   private void take(List<Delivery> deliveries) {
@@ -344,14 +363,17 @@ public final class PollLoop implements LaneAssignments.Settler {
   }
 
   /**
-   * Finishes what the broker has sent ahead, if it does that. Then starts no more handlers,
+   * Finishes what the broker has sent ahead, or what many handled messages wait behind. Then starts no more handlers,
    * acknowledges what finishes in time and leaves the group; reports what was not finished.
    *
    * @param settledEarlier how many messages earlier loops acknowledged
    */
   DrainReport drain(Duration longest, long settledEarlier) {
     leaveBy = in(longest);
-    whileClosing(() -> finishPrefetched(lane -> true, longest));
+    // Other transports are not polled meanwhile, which they must bear for as long as in a rebalance.
+    Duration finishing =
+        subscription.prefetches() ? longest : Collections.min(List.of(longest, settings.leaveWithin()));
+    whileClosing(() -> finishPrefetched(lane -> true, finishing));
     closed = true;
     int before = held.messages();
     long settledBefore = settled + skipped;
