@@ -112,7 +112,9 @@ public interface ReliableConsumer extends AutoCloseable {
    * Closing again returns the same report.
    *
    * <p>Where the broker counts returned messages against a limit, as RabbitMQ does, the messages
-   * that have arrived are handled first, for up to half of this time. So they are on Kafka, for up to half of {@link ConsumerBuilder#leaveWithin}, if more than 1,000 later ones were handled and would be redelivered. {@link #pause()} prevents both.
+   * that have arrived are handled first, for up to half of this time. So they are on Kafka, for up
+   * to half of {@link ConsumerBuilder#leaveWithin}, if more than 1,000 later ones were handled and
+   * would be redelivered. {@link #pause()} prevents both.
    */
   DrainReport close(Duration timeout);
 

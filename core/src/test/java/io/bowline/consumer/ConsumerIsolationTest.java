@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,6 +11,9 @@ import io.bowline.transport.ScriptedSubscription;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -134,6 +136,43 @@ class ConsumerIsolationTest {
     member.whenAskedForPrefetched(() -> scene.release("first0"));
     member.inPoll(() -> member.listener().revoking(Set.of(0))).join();
     assertEquals(2_250, member.accepted().size());
+  }
+
+  @Test
+  void manyKeysWhoseRetriesHangLeaveHandlersAndRoomForHealthyKeysOfAllLanes() throws Exception {
+    CountDownLatch over = new CountDownLatch(1);
+    scene
+        .builder
+        .concurrency(8)
+        .retry(Retry.forever().backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
+    AtomicInteger hanging = new AtomicInteger();
+    Handler handler =
+        message -> {
+          if (!message.text().startsWith("bad")) {
+            return;
+          }
+          if (message.attempt() == 1) {
+            throw new IllegalStateException("its tenant is down");
+          }
+          hanging.incrementAndGet();
+          over.await();
+        };
+    ReliableConsumer consumer = scene.builder.start(handler);
+    try {
+      ScriptedSubscription member = scene.broker.nextSubscription();
+      member.pausesLanes(2);
+      Scene.turns(member, 1);
+      for (int i = 0; i < 3_000; i++) {
+        member.deliver(0, "bad" + i % 100, "bad", Map.of());
+      }
+      Await.until("retries hang", () -> hanging.get() >= 6);
+      deliver(member, 0, "same", 10);
+      deliver(member, 1, "other", 10);
+      Await.until("the healthy keys are handled", () -> member.accepted().size() == 20);
+    } finally {
+      over.countDown();
+      consumer.close();
+    }
   }
 
   @Test

@@ -29,10 +29,13 @@ public final class LaneMessages {
   /** The queues that wait for a handler; guarded by the lock of {@code ReadyKeys}. */
   public final Deque<KeyQueue> ready = new ArrayDeque<>();
 
-  /** How many these are. */
+  /** The same for keys whose last call failed. */
+  public final Deque<KeyQueue> readyAfterFailure = new ArrayDeque<>(1);
+
+  /** How many queues are {@link #ready}. */
   public final AtomicInteger readyKeys = new AtomicInteger();
 
-  /** How many queues wait at the gate. */
+  /** How many queues wait at the gate, without those of failing keys. */
   public final AtomicInteger gatedKeys = new AtomicInteger();
 
   /** The size of its largest recent message; 0 before the first one. */
@@ -41,7 +44,7 @@ public final class LaneMessages {
   /** How many more messages it may take; set by {@link LaneRooms}, as are the next two. */
   int room;
 
-  /** Whether it has no room because its share of the memory is used up. */
+  /** Whether its share of the memory was used up at some time since the last check of health. */
   public boolean full;
 
   /** Whether it had no room at some time since this was last reset. */
@@ -128,7 +131,10 @@ public final class LaneMessages {
     return running.get();
   }
 
-  /** How many of its keys could run now, and wait for a handler or at the gate. */
+  /**
+   * How many of its keys wait for a handler or at the gate. Failing keys are no work that others
+   * should wait behind, and are not counted.
+   */
   public int waitingKeys() {
     return readyKeys.get() + gatedKeys.get();
   }

@@ -106,6 +106,7 @@ final class LaneRooms implements IntUnaryOperator {
       running += lane.running();
       waiting += lane.waitingKeys();
     }
+    whole.full = false;
     whole.messages = held.messages();
     whole.bytes = held.bytes();
     total = left(held.bytes());
@@ -115,7 +116,7 @@ final class LaneRooms implements IntUnaryOperator {
     openLanes = total > 0 ? held.all().size() : 0;
     for (LaneMessages lane : held.all()) {
       lane.room = total;
-      lane.full = whole.full;
+      lane.full |= whole.full;
       lane.wasPaused |= total == 0;
     }
   }
@@ -156,7 +157,7 @@ final class LaneRooms implements IntUnaryOperator {
     }
     ranDry |= lane.room == 0 && room > 0 && lane.messages == 0;
     lane.room = (int) Math.min(room, total);
-    lane.full = room == 0 && (total == 0 || free < worth);
+    lane.full |= room == 0 && (total == 0 || free < worth);
     if (room == 0) {
       lane.wasPaused = true;
       untilRoom += working ? (int) Math.max(1, worth - Math.min(free, wanted)) : 0;

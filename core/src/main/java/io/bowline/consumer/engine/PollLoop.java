@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
-import java.util.Collections;
 import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.engine.backlog.BacklogMonitor;
 import io.bowline.consumer.engine.backlog.HeldBacklog;
@@ -28,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -363,16 +363,20 @@ public final class PollLoop implements LaneAssignments.Settler {
   }
 
   /**
-   * Finishes what the broker has sent ahead, or what many handled messages wait behind. Then starts no more handlers,
-   * acknowledges what finishes in time and leaves the group; reports what was not finished.
+   * Finishes what the broker has sent ahead, or what many handled messages wait behind. Then starts
+   * no more handlers, acknowledges what finishes in time and leaves the group; reports what was not
+   * finished.
    *
    * @param settledEarlier how many messages earlier loops acknowledged
    */
   DrainReport drain(Duration longest, long settledEarlier) {
     leaveBy = in(longest);
-    // Other transports are not polled meanwhile, which they must bear for as long as in a rebalance.
+    // Other transports are not polled meanwhile, which they must bear for as long as in a
+    // rebalance.
     Duration finishing =
-        subscription.prefetches() ? longest : Collections.min(List.of(longest, settings.leaveWithin()));
+        subscription.prefetches()
+            ? longest
+            : Collections.min(List.of(longest, settings.leaveWithin()));
     whileClosing(() -> finishPrefetched(lane -> true, finishing));
     closed = true;
     int before = held.messages();

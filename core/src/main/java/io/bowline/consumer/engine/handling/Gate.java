@@ -92,7 +92,7 @@ public final class Gate {
       boolean begins = first && begins(inFlight);
       if (!begins) {
         waiting.add(new Waiting(inFlight, resume));
-        inFlight.lane.gatedKeys.incrementAndGet();
+        inFlight.lane.gatedKeys.addAndGet(inFlight.failedLast ? 0 : 1);
         if (first) {
           wakeInTime();
         }
@@ -120,7 +120,7 @@ public final class Gate {
       Waiting first = waiting.peek();
       while (first != null && letsIn(first.inFlight)) {
         next.add(waiting.remove());
-        first.inFlight.lane.gatedKeys.decrementAndGet();
+        first.inFlight.lane.gatedKeys.addAndGet(first.inFlight.failedLast ? 0 : -1);
         first = waiting.peek();
       }
       if (first != null) {

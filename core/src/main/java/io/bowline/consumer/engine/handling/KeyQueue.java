@@ -37,6 +37,12 @@ public final class KeyQueue {
   /** How many messages it had when its owner last took one; for that thread. */
   int length;
 
+  /** Whether the last call for this key failed; written by its owner, as is the next field. */
+  boolean failing;
+
+  /** Whether its present turn counts among those of failing keys. */
+  boolean takenAsFailing;
+
   /** The lane of its newest message, in whose turn it runs. Any thread may read it. */
   LaneMessages lane;
 

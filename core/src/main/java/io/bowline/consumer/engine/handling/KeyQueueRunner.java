@@ -121,8 +121,9 @@ public final class KeyQueueRunner {
   /** Runs waiting queues on this thread, until there is none or another task needs the thread. */
   private void serve(boolean woken) {
     for (KeyQueue queue = ready.take(woken); queue != null; queue = ready.take(false)) {
+      boolean asFailing = queue.takenAsFailing;
       if (run(queue) != Turn.OPEN_STAGE) {
-        ready.ended();
+        ready.ended(asFailing);
       }
       if (mustYield()) {
         ready.leave();
@@ -176,12 +177,16 @@ public final class KeyQueueRunner {
         }
       }
       inFlight = scheduler.next(queue);
-      if (inFlight != null && called && (mustYield() || (ready.anyWaits() && !isHot(queue)))) {
+      if (inFlight != null && called && givesWay(queue)) {
         steps.schedule(queue);
         break;
       }
     }
     return Turn.OVER;
+  }
+
+  private boolean givesWay(KeyQueue queue) {
+    return mustYield() || queue.takenAsFailing || (ready.anyWaits() && !isHot(queue));
   }
 
   /**
@@ -280,8 +285,9 @@ public final class KeyQueueRunner {
       if (heard.compareAndSet(false, true)) {
         threads.execute(
             () -> {
+              boolean asFailing = queue.takenAsFailing;
               steps.take(queue, () -> resume(failure));
-              ready.ended();
+              ready.ended(asFailing);
               serve(false);
             });
       }
@@ -299,6 +305,7 @@ public final class KeyQueueRunner {
     Throwable failure =
         rules.watch.remembered(inFlight, thrown == null ? null : WrappedFailure.unwrapped(thrown));
     boolean against = rules.watch.ended(inFlight, failure);
+    queue.failing = failure != null;
     if (failure == null) {
       inFlight.finish();
       return true;

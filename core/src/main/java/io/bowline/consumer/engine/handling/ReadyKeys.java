@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.handling;
 
-import io.bowline.consumer.engine.LaneMessages;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queues that wait for a handler. Lanes take turns, and so do the keys of a lane. A lane that
- * occupies its share of the handlers is passed over while others wait, so that slow calls of one
- * lane do not slow down the others. It has no threads and no clock. Thread-safe.
+ * The queues that wait for a handler, in their {@linkplain LaneTurns turns}. Keys whose last call
+ * failed wait apart: they take turns with the others and leave them a quarter of the handlers,
+ * since failing calls are often slow. It has no threads and no clock. Thread-safe.
  *
  * <p>Threads are woken one at a time: each that takes a queue wakes the next one if more wait. So
  * waking costs the polling thread little, and quick handlers wake few threads.
@@ -19,24 +16,26 @@ import org.jspecify.annotations.Nullable;
 final class ReadyKeys {
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** The lanes with waiting queues, the next one first. */
-  private final Deque<LaneMessages> lanes = new ArrayDeque<>();
-
-  private final int concurrency;
+  private final LaneTurns healthy;
+  private final LaneTurns failing;
+  private final int mostFailing;
   private final boolean countsCalls;
   private final Runnable wake;
   private int free;
+  private int runningFailing;
+  private boolean failingIsNext;
   private boolean waking;
   private volatile boolean waiting;
 
   /**
    * @param concurrency the most running calls
-   * @param countsCalls whether the limit is kept here, for calls that occupy no thread: then each
-   *     queue that is taken must be followed by {@link #ended}
+   * @param countsCalls whether the limit is kept here, for calls that occupy no thread
    * @param wake makes a thread call {@code take(true)}
    */
   ReadyKeys(int concurrency, boolean countsCalls, Runnable wake) {
-    this.concurrency = concurrency;
+    this.healthy = new LaneTurns(lane -> lane.ready, concurrency);
+    this.failing = new LaneTurns(lane -> lane.readyAfterFailure, concurrency);
+    this.mostFailing = Math.max(1, (int) (concurrency * 3L / 4));
     this.countsCalls = countsCalls;
     this.wake = wake;
     this.free = concurrency;
@@ -53,19 +52,15 @@ final class ReadyKeys {
   }
 
   private void append(KeyQueue queue) {
-    LaneMessages lane = queue.lane;
-    if (lane.ready.isEmpty()) {
-      lanes.add(lane);
-    }
-    lane.ready.add(queue);
-    lane.readyKeys.setRelease(lane.ready.size());
+    (queue.failing ? failing : healthy).add(queue, queue.lane);
     if (!waiting) {
       waiting = true;
     }
   }
 
   /**
-   * The next queue, which then belongs to the caller; null if none may run.
+   * The next queue, which then belongs to the caller; null if none may run. Each must be followed
+   * by {@link #ended}.
    *
    * @param woken whether this is the first call of a thread that was woken
    */
@@ -76,12 +71,12 @@ final class ReadyKeys {
       if (!mayRun()) {
         return null;
       }
-      LaneMessages lane = nextLane();
-      KeyQueue queue = lane.ready.remove();
-      lane.readyKeys.setRelease(lane.ready.size());
-      if (!lane.ready.isEmpty()) {
-        lanes.add(lane);
-      } else if (lanes.isEmpty()) {
+      boolean retries = mayRetry() && (failingIsNext || healthy.isEmpty());
+      KeyQueue queue = (retries ? failing : healthy).remove();
+      failingIsNext = !retries;
+      runningFailing += retries ? 1 : 0;
+      queue.takenAsFailing = retries;
+      if (healthy.isEmpty() && failing.isEmpty()) {
         waiting = false;
       }
       free -= countsCalls ? 1 : 0;
@@ -91,20 +86,17 @@ final class ReadyKeys {
     }
   }
 
-  private LaneMessages nextLane() {
-    int count = lanes.size();
-    for (int i = 1; i < count && (long) lanes.element().running() * count >= concurrency; i++) {
-      lanes.add(lanes.remove());
-    }
-    return lanes.remove();
-  }
-
-  /** The call for a queue that was taken has ended; the caller then calls {@link #take}. */
-  void ended() {
-    if (countsCalls) {
+  /**
+   * The turn of a queue has ended; the caller then calls {@link #take} or {@link #leave}.
+   *
+   * @param asFailing its {@link KeyQueue#takenAsFailing} when it was taken
+   */
+  void ended(boolean asFailing) {
+    if (countsCalls || asFailing) {
       lock.lock();
       try {
-        free++;
+        free += countsCalls ? 1 : 0;
+        runningFailing -= asFailing ? 1 : 0;
       } finally {
         lock.unlock();
       }
@@ -123,7 +115,11 @@ final class ReadyKeys {
   }
 
   private boolean mayRun() {
-    return free > 0 && !lanes.isEmpty();
+    return free > 0 && (!healthy.isEmpty() || mayRetry());
+  }
+
+  private boolean mayRetry() {
+    return !failing.isEmpty() && runningFailing < mostFailing;
   }
 
   private void unlockAndWake() {

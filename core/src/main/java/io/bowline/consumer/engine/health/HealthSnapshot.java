@@ -51,6 +51,10 @@ public record HealthSnapshot(
     /** Why the messages of the key stay in memory. */
     enum Cause {
       FAILING,
+      /** Deferred without using up attempts. */
+      POSTPONED,
+      /** One after another fails, and goes to the dead letters. */
+      ALL_FAILING,
       DEAD_LETTER,
       LONG_CALL,
       /** They arrive faster than they are handled. */

@@ -35,6 +35,12 @@ final class WaitingLaneText {
                       .formatted(id, span, lane.failure())
                   + " or let such messages go to the dead letters sooner: deadLetters(topic), fewer"
                   + " attempts, parkKey()";
+          case POSTPONED ->
+              "Message %s has been deferred for %s, at last by %s, and uses up no attempts. Provide what it waits for, which the log has"
+                  .formatted(id, span, lane.failure());
+          case ALL_FAILING ->
+              "For %s its messages have failed one after another, at last by %s. Fix the cause, which the log has, or spare them the retries: fatal(…), parkKey()"
+                  .formatted(span, lane.failure());
           case DEAD_LETTER ->
               "The dead letter of message %s is not confirmed. The WARNs in the log say why"
                   .formatted(id);

@@ -30,8 +30,14 @@ final class WaitingLanes {
 
   private final int concurrency;
 
-  /** Since when a lane has been filled by a key that makes progress. */
-  private Map<LaneMessages, Long> crowded = new HashMap<>();
+  /** The lanes that one key filled at the last check. */
+  private Map<LaneMessages, Crowded> crowded = new HashMap<>();
+
+  /**
+   * @param failure the class of the last failure that was seen of the key
+   * @param failedAt when that was
+   */
+  private record Crowded(long since, @Nullable Class<?> failure, long failedAt) {}
 
   /** The messages of one key, or one message without a key. */
   private static final class Run {
@@ -53,33 +59,43 @@ final class WaitingLanes {
    * @param limits the transport's limit that a lane has reached
    */
   List<WaitingLane> over(HeldMessages held, IntFunction<Optional<String>> limits, long now) {
-    Map<LaneMessages, Long> before = crowded;
+    Map<LaneMessages, Crowded> before = crowded;
     crowded = new HashMap<>();
     boolean idle = held.all().stream().mapToInt(LaneMessages::running).sum() < concurrency;
     List<WaitingLane> waiting = new ArrayList<>();
     for (LaneMessages lane : held.all()) {
+      boolean full = lane.full;
+      lane.full = false;
       String limit = lane.messages == 0 ? null : limits.apply(lane.lane).orElse(null);
-      if (lane.messages == 0 || (limit == null && !lane.full)) {
+      if (lane.messages == 0 || (limit == null && !full)) {
         continue;
       }
       List<Run> runs = runs(lane);
-      Run blocked = runs.stream().filter(run -> isBlocked(run, idle, now)).findFirst().orElse(null);
       Run longest = runs.get(0);
+      Crowded crowd = null;
+      if (idle && full && longest.messages > 1 && 2 * longest.messages > lane.messages) {
+        crowd = crowd(before.get(lane), longest.front, now);
+        crowded.put(lane, crowd);
+      }
+      Run blocked = runs.stream().filter(run -> isBlocked(run, idle, now)).findFirst().orElse(null);
       if (blocked != null && (lane.waitingKeys() == 0 || 2 * blocked.messages > lane.messages)) {
-        waiting.add(waiting(blocked, limit));
-      } else if (idle
-          && lane.full
-          && longest.messages > 1
-          && 2 * longest.messages > lane.messages) {
-        long since = before.getOrDefault(lane, now);
-        crowded.put(lane, since);
-        if (now - since >= SLOW_NANOS) {
-          waiting.add(waiting(longest, null, WaitingLane.Cause.BUSY, since));
-        }
+        waiting.add(waiting(blocked, full ? null : limit));
+      } else if (crowd != null && now - crowd.since >= SLOW_NANOS) {
+        boolean fails = crowd.failure != null && now - crowd.failedAt < FAILING_NANOS;
+        WaitingLane.Cause cause = fails ? WaitingLane.Cause.ALL_FAILING : WaitingLane.Cause.BUSY;
+        waiting.add(waiting(longest, null, cause, crowd.failure, crowd.since));
       }
     }
     waiting.sort(Comparator.comparingInt(WaitingLane::lane));
     return waiting;
+  }
+
+  private static Crowded crowd(@Nullable Crowded before, InFlightMessage front, long now) {
+    Class<?> failure = front.lastFailure;
+    if (before == null) {
+      return new Crowded(now, failure, now);
+    }
+    return failure == null ? before : new Crowded(before.since, failure, now);
   }
 
   /** The longest first; of equal ones the oldest. */
@@ -105,20 +121,25 @@ final class WaitingLanes {
   private static WaitingLane waiting(Run run, @Nullable String limit) {
     InFlightMessage front = run.front;
     if (!front.failureWasSeen) {
-      return waiting(run, limit, WaitingLane.Cause.LONG_CALL, front.callSeen);
+      return waiting(run, limit, WaitingLane.Cause.LONG_CALL, null, front.callSeen);
     }
     WaitingLane.Cause cause =
-        front.deadLetterSends > 0 ? WaitingLane.Cause.DEAD_LETTER : WaitingLane.Cause.FAILING;
-    return waiting(run, limit, cause, front.failureSeen);
+        front.deadLetterSends > 0
+            ? WaitingLane.Cause.DEAD_LETTER
+            : front.calls == 0 ? WaitingLane.Cause.POSTPONED : WaitingLane.Cause.FAILING;
+    return waiting(run, limit, cause, front.lastFailure, front.failureSeen);
   }
 
   private static WaitingLane waiting(
-      Run run, @Nullable String limit, WaitingLane.Cause cause, long since) {
+      Run run,
+      @Nullable String limit,
+      WaitingLane.Cause cause,
+      @Nullable Class<?> failure,
+      long since) {
     InFlightMessage front = run.front;
-    Class<?> failure = front.lastFailure;
     return new WaitingLane(
         front.lane.lane,
-        front.lane.full ? null : limit,
+        limit,
         front.delivery.key(),
         run.messages,
         front.message.id(),

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
-import io.bowline.producer.engine.LoadCounter;
 import io.bowline.producer.engine.Load;
+import io.bowline.producer.engine.LoadCounter;
 import io.bowline.producer.engine.ProducerSettings.Window;
 
 /**

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
-import io.bowline.producer.engine.LoadCounter;
 import io.bowline.producer.engine.Load;
+import io.bowline.producer.engine.LoadCounter;
 import io.bowline.producer.engine.PendingSend;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Limits what one lane has handed to the transport. Only its own confirms raise its limit, so a

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
-import io.bowline.producer.engine.LoadCounter;
 import io.bowline.producer.engine.Load;
+import io.bowline.producer.engine.LoadCounter;
 import io.bowline.producer.engine.ProducerSettings;
 import io.bowline.producer.engine.ProducerSettings.Window;
 import io.bowline.producer.engine.flow.AdaptiveLimit.Delays;
@@ -12,7 +12,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * Limits what all lanes together have handed to the transport, since they share a link. Lanes that

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ReadyKeysTest {
@@ -50,6 +51,19 @@ class ReadyKeysTest {
   }
 
   @Test
+  void failingKeysTakeTurnsWithTheOthersAndLeaveThemAQuarterOfTheHandlers() {
+    List<KeyQueue> failing =
+        Stream.of("p", "q", "r", "s").map(key -> new KeyQueue(key, one)).toList();
+    failing.forEach(queue -> queue.failing = true);
+    ready.add(failing);
+    add(one, "a", "b");
+    assertEquals(2, one.waitingKeys());
+    assertEquals(List.of("a", "p", "b", "q", "r"), takeAll());
+    ready.ended(true);
+    assertEquals(List.of("s"), takeAll());
+  }
+
+  @Test
   void threadsAreWokenOneAtATimeWhileQueuesWait() {
     add(one, "a", "b");
     add(two, "x");
@@ -68,7 +82,7 @@ class ReadyKeysTest {
     add(one, "a", "b", "c", "d");
     assertEquals(List.of("a", "b"), takeAll());
     assertNull(ready.take(true));
-    ready.ended();
+    ready.ended(false);
     ready.leave();
     assertEquals(2, woken, "a thread that leaves wakes another");
     assertEquals(List.of("c"), takeAll());

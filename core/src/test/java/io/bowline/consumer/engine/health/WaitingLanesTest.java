@@ -10,6 +10,7 @@ import io.bowline.consumer.engine.InFlightMessage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -19,6 +20,7 @@ class WaitingLanesTest {
   private final HeldMessages held = new HeldMessages();
   private final HeldMessageScan scan = new HeldMessageScan();
   private final WaitingLanes lanes = new WaitingLanes(4);
+  private final List<Integer> full = new ArrayList<>();
   private Optional<String> limit = Optional.empty();
 
   /** Adds messages of a key; returns the first. */
@@ -38,6 +40,7 @@ class WaitingLanesTest {
 
   private String at(int second) {
     long now = second * SECOND;
+    full.forEach(lane -> held.lane(lane).full = true);
     scan.over(held, 0, now);
     List<String> reasons = new ArrayList<>();
     WaitingLaneText.describe(lanes.over(held, lane -> limit, now), now, reasons);
@@ -53,7 +56,7 @@ class WaitingLanesTest {
     fail(arrive(3, "small", 2));
     InFlightMessage first = arrive(3, "big", 1_500);
     fail(first);
-    held.lane(3).full = true;
+    full.add(3);
     assertEquals("", at(0));
     assertEquals(
         "lane 3 waits for key 'big', of which 1,500 messages are in memory: the lane's share of"
@@ -81,7 +84,7 @@ class WaitingLanesTest {
       arrive(0, "k" + i, 1);
     }
     held.lane(0).readyKeys.set(100);
-    held.lane(0).full = true;
+    full.add(0);
     at(0);
     assertEquals("", at(60));
   }
@@ -89,7 +92,7 @@ class WaitingLanesTest {
   @Test
   void aCallThatDoesNotReturnIsTheCause() {
     arrive(0, "k", 50).step();
-    held.lane(0).full = true;
+    full.add(0);
     at(0);
     assertEquals("", at(9));
     assertTrue(at(10).contains("has been running for 10 s. See what it waits for"));
@@ -98,7 +101,7 @@ class WaitingLanesTest {
   @Test
   void aKeyThatIsMerelyBusyIsReportedOnlyWhileHandlersAreIdle() {
     arrive(0, "hot", 50);
-    held.lane(0).full = true;
+    full.add(0);
     at(0);
     assertTrue(at(10).contains("For 10 s it has had more messages than one handler finishes"));
     for (int i = 0; i < 4; i++) {
@@ -108,10 +111,33 @@ class WaitingLanesTest {
   }
 
   @Test
+  void aKeyWhoseMessagesFailOneAfterAnotherIsNotCalledBusyAndStaysReportedWhenItRecovers() {
+    arrive(0, "bad", 50);
+    full.add(0);
+    String said = "";
+    for (int second = 0; second <= 10; second++) {
+      InFlightMessage front = Objects.requireNonNull(held.lane(0).oldest());
+      fail(front);
+      said = at(second);
+      held.settled(front);
+    }
+    assertTrue(said.contains("have failed one after another, at last by java.io.IOExc"), said);
+    assertTrue(at(13).contains("more messages than one handler finishes"));
+  }
+
+  @Test
+  void aPostponedMessageGetsNoAdviceAboutAttempts() {
+    arrive(0, "k", 5).unrecorded++;
+    full.add(0);
+    at(0);
+    assertTrue(at(2).contains("uses up no attempts. Provide what it waits for"));
+  }
+
+  @Test
   void keysStayShortTextAndLanesFew() {
     for (int lane = 0; lane < 8; lane++) {
       fail(arrive(lane, "a\nb" + "c".repeat(500), 1));
-      held.lane(lane).full = true;
+      full.add(lane);
     }
     at(0);
     List<String> reasons = at(2).lines().toList();
