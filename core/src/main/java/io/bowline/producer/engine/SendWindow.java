@@ -164,7 +164,7 @@ public final class SendWindow {
       Entry entry = tryEnter(share, size);
       while (entry.isFull() && left > 0) {
         long slept = Math.min(left, CHECK_INTERVAL_NANOS);
-        left -= slept - Math.min(slept, Math.max(0, changed.awaitNanos(slept)));
+        left -= slept - changed.awaitNanos(slept); // negative if this thread woke late
         entry = tryEnter(share, size);
       }
       return entry;
@@ -245,7 +245,7 @@ public final class SendWindow {
       counts.incrementAndGet(WAITING);
       while (messages() > 0 && left > 0) {
         long slept = Math.min(left, CHECK_INTERVAL_NANOS);
-        left -= slept - Math.max(0, changed.awaitNanos(slept));
+        left -= slept - changed.awaitNanos(slept);
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
