@@ -27,6 +27,7 @@ final class InboxRun {
 
   private final Transactions known;
   private final String memory;
+  private final Duration timeout;
   private final int networkMillis;
   private final @Nullable ManagedTransactions manager;
   private final LongAdder duplicates = new LongAdder();
@@ -62,8 +63,13 @@ final class InboxRun {
    * One attempt that failed.
    *
    * @param place where the database is, if that is known
+   * @param overdue whether the handler had run for as long as the timeout
    */
-  private record Failure(Stage stage, SqlFailure kind, Throwable thrown, @Nullable Kind place) {}
+  private record Failure(Stage stage, SqlFailure kind, Throwable thrown, @Nullable Kind place, boolean overdue) {
+    Failure(Stage stage, SqlFailure kind, Throwable thrown, @Nullable Kind place) {
+      this(stage, kind, thrown, place, false);
+    }
+  }
 
   /**
    * @param known provides connections
@@ -76,6 +82,7 @@ final class InboxRun {
     this.known = known;
     this.memory = memory;
     this.manager = manager;
+    this.timeout = timeout;
     long millis = Math.max(timeout.toMillis(), Transactions.NETWORK_SECONDS * 1_000L);
     this.networkMillis = Math.toIntExact(millis);
   }
@@ -95,8 +102,12 @@ final class InboxRun {
     Task task = new Task(messages, claim, work);
     long begun = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
-      Failure failure = manager == null ? once(task) : managed(manager, task);
+      Failure failure = attempt(task);
       if (failure == null) {
+        return;
+      }
+      if (failure.overdue && failure.kind == SqlFailure.BROKEN) {
+        cutOff(task, failure, attempt);
         return;
       }
       Duration since = Duration.ofNanos(System.nanoTime() - begun);
@@ -107,6 +118,41 @@ final class InboxRun {
         case THROW -> raise(failure.thrown);
       }
     }
+  }
+
+  private @Nullable Failure attempt(Task task) {
+    return manager == null ? once(task) : managed(manager, task);
+  }
+
+  /**
+   * Ends a call whose connection was closed after the timeout. A repetition would be cut off too, so
+   * it fails, unless the messages are recorded after all or the database is away.
+   */
+  private void cutOff(Task task, Failure cut, int attempt) throws SQLTimeoutException {
+    SQLTimeoutException late =
+        new SQLTimeoutException(
+            ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection was"
+                    + " closed, so its changes were rolled back. Shorten the handler, or raise the"
+                    + " timeout")
+                .formatted(memory, shown(task.messages), timeout.toMillis()),
+            cut.thrown);
+    Work unrecorded =
+        (fresh, connection) -> {
+          throw late;
+        };
+    Failure check = attempt(new Task(task.messages, task.claim, unrecorded));
+    if (check == null) {
+      return;
+    }
+    // A statement that was cut off may still run in the server, and keep the record locked.
+    boolean locked =
+        cut.stage == Stage.HANDLER
+            && check.stage == Stage.BEFORE
+            && (check.kind == SqlFailure.LOST || check.thrown instanceof SQLTimeoutException);
+    if (check.stage == Stage.HANDLER || locked) {
+      throw late;
+    }
+    throw postponed(check, attempt + 1);
   }
 
   private Postponed postponed(Failure failure, int attempt) {
@@ -167,21 +213,25 @@ final class InboxRun {
     } catch (SQLException | RuntimeException failure) {
       return failed(Stage.BEFORE, failure, kind);
     }
-    if (!fresh.isEmpty()) {
-      Call call = new Call(connection, kind, fresh, task);
-      Failure failure = call.handle();
-      failure = failure == null ? call.verify() : failure;
-      if (failure != null) {
-        return failure;
-      }
+    int skipped = task.messages.size() - fresh.size();
+    if (fresh.isEmpty()) {
+      return commit(connection, kind, skipped);
     }
+    Call call = new Call(connection, kind, fresh, task);
+    Failure failure = call.handle();
+    failure = failure == null ? call.verify() : failure;
+    failure = failure == null ? commit(connection, kind, skipped) : failure;
+    return failure == null ? null : call.timed(failure);
+  }
+
+  private @Nullable Failure commit(Connection connection, Kind kind, int skipped) {
     try {
       connection.commit();
     } catch (SQLException uncertain) {
       SqlFailure said = InboxVerdict.ofCommit(kind.dialect(), uncertain);
       return new Failure(Stage.COMMIT, said, uncertain, kind);
     }
-    duplicates.add((long) task.messages.size() - fresh.size());
+    duplicates.add(skipped);
     return null;
   }
 
@@ -219,7 +269,8 @@ final class InboxRun {
       duplicates.add((long) task.messages.size() - work.fresh.size());
       return null;
     } catch (Throwable thrown) { // as from a handler
-      return work.failure(thrown);
+      Failure failure = work.failure(thrown);
+      return work.call == null ? failure : work.call.timed(failure);
     }
   }
 
@@ -229,6 +280,7 @@ final class InboxRun {
     private final Task task;
     private Stage stage = Stage.CONNECT;
     private List<Received> fresh = List.of();
+    private @Nullable Call call;
     private @Nullable Failure failure;
 
     Managed(ManagedTransactions by, Task task) {
@@ -242,16 +294,24 @@ final class InboxRun {
       Kind kind = known.kind(connection);
       try {
         fresh = take(connection, kind.dialect(), task);
-        if (!fresh.isEmpty()) {
-          stage = Stage.HANDLER;
-          Call call = new Call(connection, kind, fresh, task);
-          endIfFailed(call.handle());
-          by.beforeCommit(connection, same -> endIfFailed(call.verify()));
+        if (fresh.isEmpty()) {
+          stage = Stage.COMMIT;
+          return;
         }
+        stage = Stage.HANDLER;
+        Call begun = new Call(connection, kind, fresh, task);
+        call = begun;
+        endIfFailed(begun.handle());
+        by.beforeCommit(connection, same -> verify(begun));
       } catch (Throwable thrown) {
         known.undo(by, connection, kind.dialect(), thrown);
         throw thrown;
       }
+    }
+
+    /** What the manager runs before this, such as callbacks, is part of the handler. */
+    private void verify(Call handled) throws Exception {
+      endIfFailed(handled.verify());
       stage = Stage.COMMIT;
     }
 
@@ -286,6 +346,10 @@ final class InboxRun {
     private final boolean recorded;
     private final TransactionCheck check;
     private final GuardedConnection lent;
+    private final long begun = System.nanoTime();
+
+    /** How long the handler ran; null while it runs, or callbacks of a manager do. */
+    private @Nullable Duration took;
 
     Call(Connection connection, Kind kind, List<Received> fresh, Task task) {
       Dialect dialect = kind.dialect();
@@ -311,10 +375,21 @@ final class InboxRun {
         }
         return null;
       } catch (Throwable thrown) { // nothing may be committed, whatever it is
+        took = elapsed();
         return threw(thrown);
       } finally {
         lent.end();
       }
+    }
+
+    private Duration elapsed() {
+      return Duration.ofNanos(System.nanoTime() - begun);
+    }
+
+    /** The failure, with whether the handler had reached the timeout. */
+    Failure timed(Failure failure) {
+      boolean overdue = (took == null ? elapsed() : took).compareTo(timeout) >= 0;
+      return new Failure(failure.stage, failure.kind, failure.thrown, failure.place, overdue);
     }
 
     /**
@@ -333,6 +408,7 @@ final class InboxRun {
     }
 
     @Nullable Failure verify() {
+      took = elapsed();
       try {
         check.verify();
         return null;

@@ -24,10 +24,11 @@ enum InboxVerdict {
   static final Duration AGAIN_WITHIN = Duration.ofSeconds(5);
 
   /**
-   * SQL states of a commit that was refused because of the handler's changes: a deferred
-   * constraint, or a transaction that had already failed.
+   * Classes of SQL states that leave the result of a commit open: general errors, interruptions,
+   * and faults of the server. Any other names what is wrong with the handler's changes, as found by
+   * a deferred constraint or trigger, or by statements that a manager runs at the commit.
    */
-  private static final Set<String> REFUSED = Set.of("23", "25", "40", "44");
+  private static final Set<String> UNCERTAIN = Set.of("HY", "S1", "57", "58", "70", "XX");
 
   /** When the transaction failed. */
   enum Stage {
@@ -81,8 +82,8 @@ enum InboxVerdict {
    */
   static SqlFailure ofCommit(Dialect dialect, SQLException failure) {
     SqlFailure kind = SqlFailure.of(dialect, failure);
-    String state = String.valueOf(failure.getSQLState());
-    boolean refused = state.length() > 1 && REFUSED.contains(state.substring(0, 2));
+    String state = failure.getSQLState();
+    boolean refused = state != null && state.length() > 1 && !UNCERTAIN.contains(state.substring(0, 2));
     return kind == SqlFailure.OTHER && !refused ? SqlFailure.BROKEN : kind;
   }
 }

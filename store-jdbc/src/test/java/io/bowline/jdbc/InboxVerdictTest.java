@@ -78,6 +78,14 @@ final class InboxVerdictTest {
     assertEquals(kind, InboxVerdict.ofCommit(Dialects.POSTGRESQL, failure));
   }
 
+  /** A deferred trigger, or a statement that a transaction manager runs at the commit. */
+  @ParameterizedTest
+  @CsvSource({"22001", "21000", "42P01", "45000", "P0001", "0A000", "54000", "90022"})
+  void aStatementThatFailsInTheCommitIsTheHandlers(String state) {
+    SQLException failure = new SQLException("a test", state);
+    assertEquals(SqlFailure.OTHER, InboxVerdict.ofCommit(Dialects.POSTGRESQL, failure));
+  }
+
   @Test
   void anyOtherCommitMayHaveBeenDone() {
     for (String state : new String[] {"HY000", "57014", "XX000", ""}) {

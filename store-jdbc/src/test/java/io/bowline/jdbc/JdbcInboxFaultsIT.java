@@ -13,7 +13,10 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.servers.BrokerServer;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
@@ -242,5 +245,40 @@ final class JdbcInboxFaultsIT {
     }
     assertEquals(0, stage.paid("user-8"));
     assertOnce();
+  }
+
+  @Test
+  void aHandlerThatIsCutOffByTheTimeoutFailsAndIsNotRepeated() throws Exception {
+    try (JdbcInbox inbox =
+        JdbcInbox.in(new UrlDataSource(server.address()), "billing")
+            .timeout(Duration.ofSeconds(2))
+            .purgeByHand()
+            .open()) {
+      Handler slow =
+          inbox.handler(
+              (message, connection) -> {
+                deduct(message, connection);
+                outlastTimeout(connection);
+              });
+      SQLException error =
+          assertThrows(SQLTimeoutException.class, () -> slow.handle(stage.message("m")));
+      assertTrue(error.toString().contains("timeout of 2000 ms"), error::toString);
+    }
+    assertEquals(1, calls.get());
+    assertEquals(0, stage.effects("m"));
+  }
+
+  /** PostgreSQL ends an idle transaction; MariaDB keeps the locks of a statement that was left. */
+  private void outlastTimeout(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      if (kind == TestDatabases.MARIADB) {
+        statement.execute("select sleep(9)");
+        return;
+      }
+      ResultSet pid = statement.executeQuery("select pg_backend_pid()");
+      assertTrue(pid.next());
+      String session = "select count(*) from pg_stat_activity where pid = " + pid.getInt(1);
+      Patience.until("the server ends it", TestDatabases.holds(() -> stage.count(session) == 0));
+    }
   }
 }
