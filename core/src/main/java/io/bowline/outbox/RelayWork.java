@@ -36,6 +36,7 @@ final class RelayWork {
   private final SteadyClock clock;
   private final Executor threads;
   private final OutboxMeters meters;
+  private final RelayObservations observations;
   private final OncePerMinute warnings = new OncePerMinute();
   private final QueryCounter queries = new QueryCounter();
   private final BatchedDeletes finished;
@@ -78,6 +79,7 @@ final class RelayWork {
     this.clock = clock;
     this.threads = threads;
     this.meters = meters;
+    this.observations = new RelayObservations(settings.producer.telemetry());
     this.finished = new BatchedDeletes(store, this::execute);
     this.heldUntil = clock.nanos();
   }
@@ -191,7 +193,7 @@ final class RelayWork {
   /** Sends a message, and waits while the producer's window is full. Never throws. */
   Sending send(OutboxRow row) {
     try {
-      return sendWithNumber(row);
+      return observations.around(row.message(), () -> sendWithNumber(row));
     } catch (RuntimeException | Error failure) {
       return new Sending(CompletableFuture.failedFuture(failure), false);
     }

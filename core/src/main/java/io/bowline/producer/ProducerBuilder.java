@@ -13,6 +13,7 @@ import io.bowline.producer.engine.SendWindow;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.sequence.KeySequences;
+import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Connected;
 import java.time.Duration;
 import java.util.Objects;
@@ -63,6 +64,11 @@ public final class ProducerBuilder {
   /** The stable name of the producer. */
   public String source() {
     return source;
+  }
+
+  /** The registries for the producer's metrics and observations: those of its {@code Bowline}. */
+  public Telemetry telemetry() {
+    return broker.telemetry();
   }
 
   /**

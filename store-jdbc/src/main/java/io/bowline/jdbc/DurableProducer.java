@@ -5,6 +5,7 @@ import io.bowline.LateStart;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Pending;
+import io.bowline.telemetry.Telemetry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -39,8 +40,10 @@ public final class DurableProducer implements AutoCloseable {
   private final JdbcOutbox outbox;
   private final BrokerLink link;
   private final DurableWriter writer;
+  private final Telemetry telemetry;
 
-  DurableProducer(H2File file, JdbcOutbox outbox, BrokerLink link, boolean forced) {
+  DurableProducer(H2File file, JdbcOutbox outbox, BrokerLink link, boolean forced, Telemetry telemetry) {
+ this.telemetry = telemetry;
     this.file = file;
     this.outbox = outbox;
     this.link = link;
@@ -77,7 +80,7 @@ public final class DurableProducer implements AutoCloseable {
    * @return their ids
    */
   public List<String> send(List<Message> messages) {
-    return writer.store(List.copyOf(messages));
+    return AppendObservations.around(telemetry, List.copyOf(messages), writer::store);
   }
 
   /** How many messages wait, and for how long. */

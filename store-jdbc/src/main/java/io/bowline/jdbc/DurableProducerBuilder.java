@@ -3,6 +3,8 @@ package io.bowline.jdbc;
 
 import io.bowline.Bowline;
 import io.bowline.message.Names;
+import io.bowline.telemetry.Telemetry;
+import io.micrometer.observation.ObservationRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
@@ -18,6 +20,7 @@ public final class DurableProducerBuilder {
   private long mostPending = JdbcOutbox.DEFAULT_MOST_PENDING;
   private Duration kept = Duration.ZERO;
   private boolean forced = true;
+  private Telemetry telemetry = Telemetry.NONE;
 
   DurableProducerBuilder(Path path, String source) {
     this.path = Objects.requireNonNull(path);
@@ -60,6 +63,12 @@ public final class DurableProducerBuilder {
     return this;
   }
 
+  /** Continues the caller's trace, see {@link JdbcOutbox#observations}; none by default. */
+  public DurableProducerBuilder observations(ObservationRegistry registry) {
+    this.telemetry = Telemetry.NONE.observations(registry);
+    return this;
+  }
+
   /**
    * Opens the file, or creates it, and accepts messages from then on. The broker may be down:
    * connecting is retried in the background, at least every {@link
@@ -81,7 +90,7 @@ public final class DurableProducerBuilder {
       JdbcOutbox keeping = kept.isZero() ? outbox : outbox.keepSent(kept);
       keeping.freeLanes(); // of an earlier process, which no longer has the file
       BrokerLink link = new BrokerLink(keeping, source, broker);
-      return new DurableProducer(file, keeping, link, forced);
+      return new DurableProducer(file, keeping, link, forced, telemetry);
     } catch (RuntimeException failure) {
       file.close();
       throw failure;

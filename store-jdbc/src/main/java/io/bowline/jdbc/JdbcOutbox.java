@@ -12,6 +12,8 @@ import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
+import io.bowline.telemetry.Telemetry;
+import io.micrometer.observation.ObservationRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -80,7 +82,7 @@ public final class JdbcOutbox implements SeekableOutboxStore {
     OutboxBound bound = new OutboxBound(name, DEFAULT_MOST_PENDING, true);
     this.settings =
         new OutboxSettings(
-            bound, null, null, null, LockWait.of(LOCK_TIMEOUT, DEFAULT_LOCK_TIMEOUT));
+            bound, null, null, null, LockWait.of(LOCK_TIMEOUT, DEFAULT_LOCK_TIMEOUT), Telemetry.NONE, Map.of());
     this.appends = new Transactions(this.database, settings.appendedTo());
     this.transactions = new Transactions(this.database, settings.tables());
   }
@@ -107,6 +109,31 @@ public final class JdbcOutbox implements SeekableOutboxStore {
    */
   public JdbcOutbox keySequences(String source) {
     return new JdbcOutbox(this, settings.numbered(Names.required("source", source)));
+  }
+
+  /**
+   * The same, deleting the {@linkplain #keySequences sequence} of a key of this topic that had no
+   * message for this time. Running relays do that in the background. By default each key keeps its
+   * row for ever, and so do parked keys and those of other topics.
+   *
+   * <p>A key that is used again starts at 1. So if a {@link JdbcVersionGuard} reads the topic,
+   * choose a time after which its keys are never used again, as those of finished orders: the guard
+   * dead-letters messages with numbers that it has seen.
+   *
+   * @param idle by the database's clock
+   * @throws IllegalArgumentException unless it is above 0
+   * @throws IllegalStateException without {@link #keySequences}
+   */
+  public JdbcOutbox forgetKeys(String topic, Duration idle) {
+    return new JdbcOutbox(this, settings.forgetting(Names.required("topic", topic), idle));
+  }
+
+  /**
+   * The same with an observation of each appended message. The caller's trace context is then stored
+   * in its headers, and the trace continues through the relay to the consumer. None by default.
+   */
+  public JdbcOutbox observations(ObservationRegistry registry) {
+    return new JdbcOutbox(this, settings.observed(Telemetry.NONE.observations(registry)));
   }
 
   /**
@@ -197,7 +224,7 @@ public final class JdbcOutbox implements SeekableOutboxStore {
     Dialect dialect = appends.dialect(connection);
     Supplier<String> what = () -> "Appending " + OutboxAppend.shown(named) + " to outbox " + name;
     try {
-      settings.lockWait().run(connection, dialect, what, t -> append(t, named));
+      AppendObservations.around(settings.telemetry(), named, traced -> settings.lockWait().run(connection, dialect, what, t -> append(t, traced)));
     } catch (SQLException failure) {
       throw OutboxTransaction.explained(failure, dialect, what);
     }
@@ -262,9 +289,15 @@ public final class JdbcOutbox implements SeekableOutboxStore {
     listeners.add(own);
     Duration kept = settings.kept();
     Listening purge = kept == null ? () -> {} : sent().purging(kept, PURGED_EVERY)::close;
+    String source = settings.source();
+    Listening forgetting =
+        source == null || settings.forgotten().isEmpty()
+            ? () -> {}
+            : IdleKeys.purging(transactions, name, source, settings.forgotten())::close;
     return () -> {
       listeners.remove(own);
       purge.close();
+      forgetting.close();
     };
   }
 

@@ -2,9 +2,12 @@
 package io.bowline.jdbc;
 
 import io.bowline.jdbc.JdbcSchema.Table;
+import io.bowline.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,22 +16,25 @@ import org.jspecify.annotations.Nullable;
  * @param source the source whose numbers the rows have; null if they have none
  * @param kept how long sent messages are kept; null if they are deleted
  * @param manager runs transactions; null if the outbox does
+ * @param forgotten by topic, the idle time after which the sequence of a key is deleted
  */
 record OutboxSettings(
     OutboxBound bound,
     @Nullable String source,
     @Nullable Duration kept,
     @Nullable ManagedTransactions manager,
-    LockWait lockWait) {
+    LockWait lockWait,
+ Telemetry telemetry,
+ Map<String, Duration> forgotten) {
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
   private static final Duration LONGEST = Duration.ofDays(3_650);
 
   OutboxSettings bounded(OutboxBound other) {
-    return new OutboxSettings(other, source, kept, manager, lockWait);
+    return new OutboxSettings(other, source, kept, manager, lockWait, telemetry, forgotten);
   }
 
   OutboxSettings numbered(String by) {
-    return new OutboxSettings(bound, by, kept, manager, lockWait);
+    return new OutboxSettings(bound, by, kept, manager, lockWait, telemetry, forgotten);
   }
 
   OutboxSettings keeping(Duration atLeast) {
@@ -39,15 +45,34 @@ record OutboxSettings(
               + ": leave it out to keep nothing");
     }
     Duration known = atLeast.compareTo(LONGEST) < 0 ? atLeast : LONGEST;
-    return new OutboxSettings(bound, source, known, manager, lockWait);
+    return new OutboxSettings(bound, source, known, manager, lockWait, telemetry, forgotten);
   }
 
   OutboxSettings managed(ManagedTransactions by) {
-    return new OutboxSettings(bound, source, kept, by, lockWait);
+    return new OutboxSettings(bound, source, kept, by, lockWait, telemetry, forgotten);
   }
 
   OutboxSettings waiting(LockWait other) {
-    return new OutboxSettings(bound, source, kept, manager, other);
+    return new OutboxSettings(bound, source, kept, manager, other, telemetry, forgotten);
+  }
+
+  OutboxSettings observed(Telemetry by) {
+    return new OutboxSettings(bound, source, kept, manager, lockWait, by, forgotten);
+  }
+
+  OutboxSettings forgetting(String topic, Duration idle) {
+    if (source == null) {
+      throw new IllegalStateException(
+          "forgetKeys needs an outbox with key sequences: call keySequences before it");
+    }
+    if (idle.isNegative() || idle.isZero()) {
+      throw new IllegalArgumentException(
+          "The time after which keys of topic %s are forgotten is above 0, but it was %s"
+              .formatted(topic, idle));
+    }
+    Map<String, Duration> all = new HashMap<>(forgotten);
+    all.put(topic, idle);
+    return new OutboxSettings(bound, source, kept, manager, lockWait, telemetry, Map.copyOf(all));
   }
 
   /** The tables that an append needs. */
