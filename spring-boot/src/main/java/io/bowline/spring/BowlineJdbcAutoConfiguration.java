@@ -4,8 +4,10 @@ package io.bowline.spring;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.ManagedTransactions;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.observation.ObservationRegistry;
 import java.util.Objects;
 import javax.sql.DataSource;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -13,6 +15,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
@@ -33,9 +37,16 @@ import org.springframework.transaction.PlatformTransactionManager;
     })
 @ConditionalOnClass(DataSourceUtils.class)
 @ConditionalOnSingleCandidate(DataSource.class)
+@EnableConfigurationProperties({
+  DatabaseProperties.class,
+  InboxProperties.class,
+  KeySequenceProperties.class
+})
 public final class BowlineJdbcAutoConfiguration {
 
+  /** After Flyway and Liquibase: Flyway refuses a schema that has tables and no history. */
   @Bean
+  @DependsOnDatabaseInitialization
   BowlineTables bowlineTables(DataSource database, BowlineProperties settings) {
     return new BowlineTables(database, settings.createTables());
   }
@@ -51,8 +62,18 @@ public final class BowlineJdbcAutoConfiguration {
   @Bean
   @ConditionalOnBean(ManagedTransactions.class)
   ListenerInboxes bowlineInboxes(
-      DataSource database, ManagedTransactions transactions, BowlineTables tables) {
-    return new ListenerInboxes(database, transactions);
+      DataSource database,
+      ManagedTransactions transactions,
+      BowlineTables tables,
+      DatabaseProperties routing,
+      InboxProperties properties,
+      BeanFactory beans) {
+    return new ListenerInboxes(
+        database,
+        routing,
+        properties,
+        new ListenerTransactions(transactions, beans),
+        new PoolShares(database, beans));
   }
 
   /** Where there is an outbox. */
@@ -72,17 +93,39 @@ public final class BowlineJdbcAutoConfiguration {
         BowlineTables tables,
         BowlineProperties settings,
         Environment environment,
-        PlatformTransactionManager transactions) {
-      return JdbcOutbox.in(database, Objects.requireNonNull(settings.outbox().name()))
-          .keySequences(settings.source(environment))
-          .lockTimeout(settings.outbox().lockTimeout())
-          .transactions(SpringTransactions.joining(transactions, database));
+        PlatformTransactionManager transactions,
+        KeySequenceProperties sequences,
+        DatabaseProperties routing,
+        ObjectProvider<ObservationRegistry> observations) {
+      JdbcOutbox outbox =
+          JdbcOutbox.in(database, Objects.requireNonNull(settings.outbox().name()))
+              .lockTimeout(settings.outbox().lockTimeout())
+              .transactions(SpringTransactions.joining(transactions, database))
+              .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
+      requireOneDatabase(routing, database, outbox);
+      return sequences.applyTo(outbox, settings.source(environment));
     }
 
     @Bean
     @ConditionalOnMissingBean
-    TransactionalOutbox bowlineTransactionalOutbox(JdbcOutbox outbox, DataSource database) {
-      return new TransactionalOutbox(outbox, database);
+    TransactionalOutbox bowlineTransactionalOutbox(
+        JdbcOutbox outbox,
+        DataSource database,
+        DatabaseProperties routing,
+        ObjectProvider<ValueMessages> values) {
+      requireOneDatabase(routing, database, outbox);
+      return new TransactionalOutbox(
+          outbox, database, values.getIfAvailable(TransactionalOutbox::withoutMapper));
+    }
+
+    private static void requireOneDatabase(
+        DatabaseProperties routing, DataSource database, JdbcOutbox outbox) {
+      routing.requireOne(
+          database,
+          "Outbox " + outbox.name(),
+          "its relay would read only one of the targets. Remove bowline.outbox.name, and declare a"
+              + " TransactionalOutbox on that data source, and a JdbcOutbox with an OutboxRelay for"
+              + " each target");
     }
 
     @Bean

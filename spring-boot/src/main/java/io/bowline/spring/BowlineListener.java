@@ -70,7 +70,10 @@ public @interface BowlineListener {
   /** The name of the bean that is the broker, if there are several. */
   String broker() default "";
 
-  /** How many messages are handled at once; 0 for the default of the consumer. */
+  /**
+   * How many messages are handled at once; 0 for the default: 16, or with an inbox its share of
+   * half the connection pool.
+   */
   int concurrency() default 0;
 
   /** The most messages that a method gets at once that takes lists. */
@@ -79,7 +82,7 @@ public @interface BowlineListener {
   /**
    * Whether the method is called in a transaction that also records the message, so that its
    * changes in the database are committed exactly once. Needs one data source and its transaction
-   * manager.
+   * manager. The transaction has the isolation and timeout of the method's {@code @Transactional}.
    */
   boolean inbox() default false;
 }

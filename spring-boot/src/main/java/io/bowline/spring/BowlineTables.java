@@ -30,13 +30,18 @@ final class BowlineTables implements InitializingBean {
     }
   }
 
-  /** A database that is away now is none in memory. */
+  /** A database that is away now, or has no default target, is none in memory. */
   private boolean isInMemory() {
     try (Connection connection = database.getConnection()) {
       return String.valueOf(connection.getMetaData().getURL()).startsWith(IN_MEMORY);
     } catch (SQLException away) {
       log.debug("The database is away at the start", away);
       return false;
+    } catch (IllegalStateException noTarget) {
+      if (DatabaseProperties.routes(database)) {
+        return false;
+      }
+      throw noTarget;
     }
   }
 }

@@ -17,6 +17,14 @@ record ListenerConsumers(
     ObjectProvider<ConsumerCustomizer> customizers,
     Environment environment) {
 
+  /** Checks new listeners, before any of them starts. */
+  void admit(List<Listener> listeners) {
+    List<Listener> withInbox = listeners.stream().filter(one -> one.settings().inbox()).toList();
+    if (!withInbox.isEmpty()) {
+      inboxes(withInbox.get(0)).admit(withInbox);
+    }
+  }
+
   /** Starts one: at once, or later if the broker is away. */
   LateStart<RunningListener> start(Listener listener) {
     if (!brokers.areKnown()) {
@@ -47,12 +55,15 @@ record ListenerConsumers(
       builder.virtualThreads(virtual && Runtime.version().feature() >= 21); // as Boot does
     }
     listener.settings().applyTo(builder);
+    if (opener != null) {
+      builder.concurrency(opener.pool().concurrency(listener.settings()));
+    }
     BowlineListener annotation = listener.methods().get(0).listener();
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
     if (opener == null) {
       return new RunningListener(start(builder, listener, annotation.batch()), null);
     }
-    JdbcInbox inbox = opener.open(declared.group());
+    JdbcInbox inbox = opener.open(listener);
     try {
       ReliableConsumer consumer =
           listener.takesBatches()

@@ -103,10 +103,10 @@ public final class ListenerRegistry implements SmartLifecycle {
   }
 
   private List<ListenerRun> add(List<ListenerMethod> methods) {
+    List<Listener> listeners = factory.of(methods);
+    consumers.admit(listeners);
     List<ListenerRun> fresh =
-        factory.of(methods).stream()
-            .map(one -> new ListenerRun(one, () -> consumers.start(one)))
-            .toList();
+        listeners.stream().map(one -> new ListenerRun(one, () -> consumers.start(one))).toList();
     runs.addAll(fresh);
     return fresh;
   }

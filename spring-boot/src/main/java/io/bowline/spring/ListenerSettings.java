@@ -95,6 +95,11 @@ final class ListenerSettings {
     return get(one -> one.inbox(), declared.inbox ? Boolean.TRUE : null).orElse(false);
   }
 
+  /** Empty unless it is set. */
+  Optional<Integer> concurrency() {
+    return get(one -> one.concurrency(), declared.concurrency == 0 ? null : declared.concurrency);
+  }
+
   boolean skipsUnknownTypes() {
     return get(one -> one.unknownTypes()).equals(Optional.of(ListenerProperties.UnknownTypes.SKIP));
   }
@@ -107,8 +112,7 @@ final class ListenerSettings {
   void applyTo(ConsumerBuilder builder) {
     try {
       applyFailures(builder);
-      Integer annotated = declared.concurrency == 0 ? null : declared.concurrency;
-      get(one -> one.concurrency(), annotated).ifPresent(builder::concurrency);
+      concurrency().ifPresent(builder::concurrency);
       get(one -> one.rateLimit()).ifPresent(builder::rateLimit);
       get(one -> one.stuckAfter()).ifPresent(builder::stuckAfter);
       get(one -> one.redeliveredFor()).ifPresent(builder::redeliveredFor);

@@ -6,12 +6,14 @@ import io.bowline.transport.OncePerMinute;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -64,15 +66,32 @@ public final class SpringTransactions implements ManagedTransactions {
     return new SpringTransactions(manager, database, new DefaultTransactionDefinition());
   }
 
+  /** The same with this isolation level, and this timeout in seconds. */
+  SpringTransactions with(int isolation, int timeout) {
+    DefaultTransactionDefinition how = new DefaultTransactionDefinition(definition);
+    how.setIsolationLevel(isolation);
+    how.setTimeout(timeout);
+    return new SpringTransactions(manager, database, how);
+  }
+
+  /** Whether they are transactions of this manager. */
+  boolean areOf(TransactionManager other) {
+    return manager.equals(other);
+  }
+
   @Override
   public void run(Duration silence, Work work) throws Exception {
     TransactionStatus status = manager.getTransaction(definition);
     try {
+      if (!status.isNewTransaction() && TransactionEnds.hasEnded()) {
+        throw new IllegalStateException(
+            "The work of an outbox was not run, since " + TransactionEnds.ADVICE);
+      }
       Connection connection = SpringConnections.current(database);
       try {
         if (isOfInbox()) {
           TransactionSynchronizationManager.registerSynchronization(
-              new InboxTransaction(connection, Math.toIntExact(silence.toMillis())));
+              new InboxTransaction(status, connection, Math.toIntExact(silence.toMillis())));
         }
         work.in(connection);
       } finally {
@@ -95,13 +114,20 @@ public final class SpringTransactions implements ManagedTransactions {
 
   /** Whether the current transaction is that of an inbox, which is checked before its commit. */
   static boolean isInInbox() {
+    return inbox().isPresent();
+  }
+
+  private static Optional<InboxTransaction> inbox() {
     return TransactionSynchronizationManager.getSynchronizations().stream()
-        .anyMatch(InboxTransaction.class::isInstance);
+        .filter(InboxTransaction.class::isInstance)
+        .map(InboxTransaction.class::cast)
+        .findFirst();
   }
 
   /**
    * For an inbox the check runs after the handler's own callbacks, such as event listeners of phase
-   * {@code BEFORE_COMMIT}. A transaction that may be the caller's is checked at once.
+   * {@code BEFORE_COMMIT}, and after JPA has written its changes, so that their failure is not
+   * taken for one of the commit. A transaction that may be the caller's is checked at once.
    */
   @Override
   public void beforeCommit(Connection connection, Work check) throws Exception {
@@ -113,6 +139,7 @@ public final class SpringTransactions implements ManagedTransactions {
         new TransactionSynchronization() {
           @Override
           public void beforeCommit(boolean readOnly) {
+            inbox().ifPresent(current -> current.status.flush());
             try {
               check.in(connection);
             } catch (Exception failure) {
@@ -158,10 +185,12 @@ public final class SpringTransactions implements ManagedTransactions {
   private final class InboxTransaction implements TransactionSynchronization {
     private static final int NOT_SET = -1;
 
+    private final TransactionStatus status;
     private final Connection connection;
     private final int usual;
 
-    InboxTransaction(Connection connection, int silenceMillis) {
+    InboxTransaction(TransactionStatus status, Connection connection, int silenceMillis) {
+      this.status = status;
       this.connection = connection;
       this.usual = limit(silenceMillis);
     }

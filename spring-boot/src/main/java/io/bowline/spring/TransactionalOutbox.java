@@ -6,7 +6,9 @@ import io.bowline.message.Message;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import javax.sql.DataSource;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -19,7 +21,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * @Transactional
  * public void buy(Trade trade) {
  *   trades.save(trade);
- *   outbox.append(Message.to("beans.deduct").key(trade.user()).text("100"));
+ *   outbox.append("beans.deduct", trade.user(), new Deduction(100));
  * }
  * }</pre>
  *
@@ -29,23 +31,54 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class TransactionalOutbox {
   private final JdbcOutbox outbox;
   private final DataSource database;
+  private final ValueMessages values;
 
   /**
-   * Appends to this outbox.
+   * Appends to this outbox. It has no mapper, so its values are String or byte[].
    *
    * @param database that of the outbox
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database) {
+    this(outbox, database, withoutMapper());
+  }
+
+  /**
+   * Appends messages and values to this outbox.
+   *
+   * @param database that of the outbox
+   * @param codecs write the values; usually the bean of this type
+   */
+  public TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueCodecs codecs) {
+    this(outbox, database, writingWith(codecs));
+  }
+
+  TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueMessages values) {
+    this.values = values;
     this.outbox = outbox;
     this.database = SpringConnections.target(database);
+  }
+
+  /** Takes only String and byte[]. */
+  static ValueMessages withoutMapper() {
+    return writingWith(
+        type -> {
+          throw new IllegalStateException(
+              "A value of %s is neither String nor byte[], and this outbox has no mapper: pass the bean ValueCodecs to its constructor"
+                  .formatted(type.getTypeName()));
+        });
+  }
+
+  private static ValueMessages writingWith(ValueCodecs codecs) {
+    return new ValueMessages(
+        new StaticListableBeanFactory(Map.of("codecs", codecs)).getBeanProvider(ValueCodecs.class));
   }
 
   /**
    * Appends a message; it is sent after the commit.
    *
    * @return its id, a new one if it has none
-   * @throws IllegalStateException if there is no transaction, or it is read-only or in another
-   *     database
+   * @throws IllegalStateException if there is no transaction, or it has ended, as in an event
+   *     listener of phase {@code AFTER_COMMIT}, or is read-only or in another database
    * @throws DataAccessException if the database fails
    * @throws io.bowline.jdbc.OutboxFull if too many messages wait
    */
@@ -53,8 +86,27 @@ public final class TransactionalOutbox {
     return append(List.of(message)).get(0);
   }
 
+  /**
+   * Appends a message with this value as its body; see {@link #append(Message)}. A String or byte[]
+   * is sent as it is. Any other value is written by the application's mapper, and the simple name
+   * of its class is the {@linkplain Message#type type} of the message, unless that has one.
+   *
+   * @throws IllegalArgumentException if the value cannot be written
+   */
+  public String append(Message message, Object value) {
+    return append(values.with(message, value));
+  }
+
+  /** Appends a value for this topic and key; see {@link #append(Message, Object)}. */
+  public String append(String topic, String key, Object value) {
+    return append(Message.to(topic).key(key), value);
+  }
+
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
   public List<String> append(List<Message> messages) {
+    if (TransactionEnds.hasEnded()) {
+      throw refused(TransactionEnds.ADVICE);
+    }
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {
       throw refused(
           "there is no transaction. Call it in a method with @Transactional, from another class:"

@@ -60,6 +60,7 @@ final class Shop {
                 AutoConfigurations.of(
                     BowlineAutoConfiguration.class,
                     BowlineJdbcAutoConfiguration.class,
+                    BowlineTransactionAutoConfiguration.class,
                     BowlineListenerAutoConfiguration.class,
                     BowlineHealthAutoConfiguration.class))
             .withPropertyValues(

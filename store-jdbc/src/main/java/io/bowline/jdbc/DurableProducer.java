@@ -42,8 +42,9 @@ public final class DurableProducer implements AutoCloseable {
   private final DurableWriter writer;
   private final Telemetry telemetry;
 
-  DurableProducer(H2File file, JdbcOutbox outbox, BrokerLink link, boolean forced, Telemetry telemetry) {
- this.telemetry = telemetry;
+  DurableProducer(
+      H2File file, JdbcOutbox outbox, BrokerLink link, boolean forced, Telemetry telemetry) {
+    this.telemetry = telemetry;
     this.file = file;
     this.outbox = outbox;
     this.link = link;

@@ -34,28 +34,34 @@ final class GuardedConnection {
   private final Dialect dialect;
   private final TransactionCheck check;
   private final boolean ofHandler;
+  private final boolean managed;
   private final Connection guarded;
   private volatile boolean over;
   private volatile @Nullable SQLException last;
 
   private GuardedConnection(
-      Connection connection, Dialect dialect, TransactionCheck check, boolean ofHandler) {
+      Connection connection,
+      Dialect dialect,
+      TransactionCheck check,
+      boolean ofHandler,
+      boolean managed) {
     this.connection = connection;
     this.dialect = dialect;
     this.check = check;
     this.ofHandler = ofHandler;
+    this.managed = managed;
     this.guarded = proxy(Connection.class, connection, "");
   }
 
-  /** For a handler, at READ COMMITTED. */
+  /** For a handler: at READ COMMITTED, unless a manager has begun the transaction. */
   static GuardedConnection ofHandler(
-      Connection connection, Dialect dialect, TransactionCheck check) {
-    return new GuardedConnection(connection, dialect, check, true);
+      Connection connection, Dialect dialect, TransactionCheck check, boolean managed) {
+    return new GuardedConnection(connection, dialect, check, true, managed);
   }
 
   /** For work whose transaction is its caller's own: nothing is refused. */
   static Connection observed(Connection connection, Dialect dialect, TransactionCheck check) {
-    return new GuardedConnection(connection, dialect, check, false).guarded;
+    return new GuardedConnection(connection, dialect, check, false, false).guarded;
   }
 
   /**
@@ -82,6 +88,12 @@ final class GuardedConnection {
   /** Whether the connection threw this exception last; otherwise it comes from elsewhere. */
   boolean threw(SQLException failure) {
     return failure == last;
+  }
+
+  private int isolation() throws SQLException {
+    return managed && !over
+        ? connection.getTransactionIsolation()
+        : Connection.TRANSACTION_READ_COMMITTED;
   }
 
   private <T> T proxy(Class<T> type, Object target, String prepared) {
@@ -114,8 +126,7 @@ final class GuardedConnection {
                 ? target.getClass().getSimpleName() + " lent to a handler"
                 : target.toString();
         case "getConnection" -> guarded;
-        case "getTransactionIsolation" ->
-            ofHandler ? (Object) Connection.TRANSACTION_READ_COMMITTED : called(method, args);
+        case "getTransactionIsolation" -> ofHandler ? (Object) isolation() : called(method, args);
         case "unwrap" ->
             first instanceof Class<?> type && type.isInstance(proxy)
                 ? proxy
@@ -225,8 +236,7 @@ final class GuardedConnection {
           case "commit", "close", "abort", "setNetworkTimeout" -> true;
           case "rollback" -> first == null; // to a savepoint it is allowed
           case "setAutoCommit", "setReadOnly" -> Boolean.TRUE.equals(first);
-          case "setTransactionIsolation" ->
-              first instanceof Integer level && level != Connection.TRANSACTION_READ_COMMITTED;
+          case "setTransactionIsolation" -> first instanceof Integer level && level != isolation();
           default -> false;
         };
     if (refused) {

@@ -65,7 +65,8 @@ final class InboxRun {
    * @param place where the database is, if that is known
    * @param overdue whether the handler had run for as long as the timeout
    */
-  private record Failure(Stage stage, SqlFailure kind, Throwable thrown, @Nullable Kind place, boolean overdue) {
+  private record Failure(
+      Stage stage, SqlFailure kind, Throwable thrown, @Nullable Kind place, boolean overdue) {
     Failure(Stage stage, SqlFailure kind, Throwable thrown, @Nullable Kind place) {
       this(stage, kind, thrown, place, false);
     }
@@ -125,15 +126,15 @@ final class InboxRun {
   }
 
   /**
-   * Ends a call whose connection was closed after the timeout. A repetition would be cut off too, so
-   * it fails, unless the messages are recorded after all or the database is away.
+   * Ends a call whose connection was closed after the timeout. A repetition would be cut off too,
+   * so it fails, unless the messages are recorded after all or the database is away.
    */
   private void cutOff(Task task, Failure cut, int attempt) throws SQLTimeoutException {
     SQLTimeoutException late =
         new SQLTimeoutException(
-            ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection was"
-                    + " closed, so its changes were rolled back. Shorten the handler, or raise the"
-                    + " timeout")
+            ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
+                 + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
+                 + " timeout")
                 .formatted(memory, shown(task.messages), timeout.toMillis()),
             cut.thrown);
     Work unrecorded =
@@ -361,7 +362,7 @@ final class InboxRun {
       this.check =
           row.map(evidence -> TransactionCheck.byRow(connection, dialect, evidence))
               .orElseGet(() -> TransactionCheck.byMark(connection, dialect, "bowline_inbox"));
-      this.lent = GuardedConnection.ofHandler(connection, dialect, check);
+      this.lent = GuardedConnection.ofHandler(connection, dialect, check, manager != null);
     }
 
     @Nullable Failure handle() {

@@ -83,7 +83,8 @@ enum InboxVerdict {
   static SqlFailure ofCommit(Dialect dialect, SQLException failure) {
     SqlFailure kind = SqlFailure.of(dialect, failure);
     String state = failure.getSQLState();
-    boolean refused = state != null && state.length() > 1 && !UNCERTAIN.contains(state.substring(0, 2));
+    boolean refused =
+        state != null && state.length() > 1 && !UNCERTAIN.contains(state.substring(0, 2));
     return kind == SqlFailure.OTHER && !refused ? SqlFailure.BROKEN : kind;
   }
 }

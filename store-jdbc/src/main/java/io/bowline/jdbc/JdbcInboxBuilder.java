@@ -55,7 +55,8 @@ public final class JdbcInboxBuilder {
   /**
    * The longest time for a statement of a handler, and on PostgreSQL also the longest time for
    * which a handler may leave its transaction idle: 30 s by default. After that the connection is
-   * closed and the transaction rolled back, which counts as a failed attempt. Statements always have at least 8 s.
+   * closed and the transaction rolled back, which counts as a failed attempt. Statements always
+   * have at least 8 s.
    *
    * @throws IllegalArgumentException unless it is at least 1 ms and at most a day
    */

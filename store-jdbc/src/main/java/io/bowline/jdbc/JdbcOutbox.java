@@ -82,7 +82,13 @@ public final class JdbcOutbox implements SeekableOutboxStore {
     OutboxBound bound = new OutboxBound(name, DEFAULT_MOST_PENDING, true);
     this.settings =
         new OutboxSettings(
-            bound, null, null, null, LockWait.of(LOCK_TIMEOUT, DEFAULT_LOCK_TIMEOUT), Telemetry.NONE, Map.of());
+            bound,
+            null,
+            null,
+            null,
+            LockWait.of(LOCK_TIMEOUT, DEFAULT_LOCK_TIMEOUT),
+            Telemetry.NONE,
+            Map.of());
     this.appends = new Transactions(this.database, settings.appendedTo());
     this.transactions = new Transactions(this.database, settings.tables());
   }
@@ -129,8 +135,9 @@ public final class JdbcOutbox implements SeekableOutboxStore {
   }
 
   /**
-   * The same with an observation of each appended message. The caller's trace context is then stored
-   * in its headers, and the trace continues through the relay to the consumer. None by default.
+   * The same with an observation of each appended message. The caller's trace context is then
+   * stored in its headers, and the trace continues through the relay to the consumer. None by
+   * default.
    */
   public JdbcOutbox observations(ObservationRegistry registry) {
     return new JdbcOutbox(this, settings.observed(Telemetry.NONE.observations(registry)));
@@ -224,7 +231,10 @@ public final class JdbcOutbox implements SeekableOutboxStore {
     Dialect dialect = appends.dialect(connection);
     Supplier<String> what = () -> "Appending " + OutboxAppend.shown(named) + " to outbox " + name;
     try {
-      AppendObservations.around(settings.telemetry(), named, traced -> settings.lockWait().run(connection, dialect, what, t -> append(t, traced)));
+      AppendObservations.around(
+          settings.telemetry(),
+          named,
+          traced -> settings.lockWait().run(connection, dialect, what, t -> append(t, traced)));
     } catch (SQLException failure) {
       throw OutboxTransaction.explained(failure, dialect, what);
     }

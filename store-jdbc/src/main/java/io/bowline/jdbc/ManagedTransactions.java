@@ -24,7 +24,7 @@ public interface ManagedTransactions {
 
   /**
    * Runs work in a transaction and commits it; if the work throws, the transaction is rolled back.
-   * For an inbox it is a new transaction at READ COMMITTED.
+   * For an inbox it is a new transaction, at READ COMMITTED or a stricter level.
    *
    * @param silence how long the network may be silent, where the driver can limit that
    * @throws Exception what the work threw, or the failure of the manager. If the database failed,

@@ -24,8 +24,8 @@ record OutboxSettings(
     @Nullable Duration kept,
     @Nullable ManagedTransactions manager,
     LockWait lockWait,
- Telemetry telemetry,
- Map<String, Duration> forgotten) {
+    Telemetry telemetry,
+    Map<String, Duration> forgotten) {
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
   private static final Duration LONGEST = Duration.ofDays(3_650);
 

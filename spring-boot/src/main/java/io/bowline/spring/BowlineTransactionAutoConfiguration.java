@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+
+/** What every {@link TransactionalOutbox} needs, also one of a service with several databases. */
+@AutoConfiguration
+@ConditionalOnClass(DataSourceUtils.class)
+final class BowlineTransactionAutoConfiguration {
+
+  @Bean
+  static TransactionEnds bowlineTransactionEnds() {
+    return new TransactionEnds();
+  }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import io.bowline.jdbc.JdbcInboxBuilder;
+import java.time.Duration;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The properties {@code bowline.inbox.*}.
+ *
+ * @param remembers How long processed messages are remembered; longer than they may be delivered
+ *     again.
+ * @param timeout Longest time for a statement of a listener and, on PostgreSQL, between two of
+ *     them. A listener that exceeds it fails.
+ * @param purge Whether older rows are deleted in the background.
+ * @param purgeEvery Pause after a purge that left nothing to delete.
+ */
+@ConfigurationProperties(value = "bowline.inbox", ignoreUnknownFields = false)
+record InboxProperties(
+    @DefaultValue("15d") Duration remembers,
+    @DefaultValue("30s") Duration timeout,
+    @DefaultValue("true") boolean purge,
+    @DefaultValue("1m") Duration purgeEvery) {
+
+  /**
+   * Sets them.
+   *
+   * @throws IllegalStateException if a value is out of range
+   */
+  JdbcInboxBuilder applyTo(JdbcInboxBuilder inbox) {
+    try {
+      inbox.remembers(remembers).timeout(timeout).purgeEvery(purgeEvery);
+      return purge ? inbox : inbox.purgeByHand();
+    } catch (IllegalArgumentException wrong) {
+      throw new IllegalStateException(
+          "A value in bowline.inbox is wrong: " + wrong.getMessage(), wrong);
+    }
+  }
+}
