@@ -123,9 +123,8 @@ final class SharedProducer implements SmartLifecycle, AutoCloseable {
       String name = source.get();
       if (!brokers.areKnown()) {
         throw new IllegalStateException(
-            "A bean of "
-                + name
-                + " has a BowlineSender, and there is no broker: set bowline.address");
+            "A bean of %s has a BowlineSender, and there is no broker. %s"
+                .formatted(name, BrokerConnection.ADVICE));
       }
     }
     running = true;

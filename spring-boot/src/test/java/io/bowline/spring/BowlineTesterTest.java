@@ -47,17 +47,11 @@ final class BowlineTesterTest {
               inTransaction(
                   context,
                   status -> {
-                    outbox.append(Message.to(Shop.TOPIC).text("2"));
+                    outbox.append(Shop.TOPIC, "anna", new Placed(2));
                     says(IllegalStateException.class, tester::awaitIdle, "still open");
                     status.setRollbackOnly();
                   });
-              inTransaction(
-                  context,
-                  status ->
-                      outbox.append(
-                          context
-                              .getBean(ValueMessages.class)
-                              .with(Message.to(Shop.TOPIC).key("anna"), new Cancelled(3))));
+              inTransaction(context, status -> outbox.append(Shop.TOPIC, "anna", new Cancelled(3)));
 
               assertEquals(List.of(new Cancelled(3)), tester.sent(Shop.TOPIC, Cancelled.class));
               assertEquals(

@@ -41,8 +41,7 @@ class OrderChain {
 
   @BowlineListener(topic = "${chain.orders}", group = "${chain.orders}-g", inbox = true)
   void bill(Placed placed, Received message) {
-    outbox.append(
-        io.bowline.message.Message.to(bills).key("a").text("{\"order\":" + placed.order + "}"));
+    outbox.append(bills, message.key().orElseThrow(), new Billed(placed.order));
   }
 
   @BowlineListener(id = "shipping", topic = "${chain.bills}", group = "${chain.bills}-g")
