@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples.spring;
 
-import io.bowline.message.Received;
 import io.bowline.spring.BowlineListener;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,10 +24,9 @@ public class BeanService {
       group = "bean-service",
       deadLetters = "beans.dead",
       inbox = true)
-  void deduct(String beans, Received message) {
-    String user = message.key().orElseThrow();
-    jdbc.update(
-        "update account set beans = beans - ? where owner = ?", Integer.parseInt(beans), user);
+  void deduct(Deduction deduction) {
+    String user = deduction.user();
+    jdbc.update("update account set beans = beans - ? where owner = ?", deduction.beans(), user);
     log.info("{} has {} beans left", user, left(user));
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples.spring;
 
-import io.bowline.message.Message;
 import io.bowline.spring.TransactionalOutbox;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Service;
@@ -22,6 +21,6 @@ public class TradeService {
   @Transactional
   public void buy(String user, int beans) {
     jdbc.update("insert into trade (buyer, beans) values (?, ?)", user, beans);
-    outbox.append(Message.to("beans.deduct").key(user).text("" + beans));
+    outbox.append("beans.deduct", user, new Deduction(user, beans));
   }
 }
