@@ -12,9 +12,11 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.memory.InMemoryOutboxStore;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Verdict;
@@ -159,6 +161,19 @@ final class TracesTest {
     assertEquals(copied.getSpanId(), copy.getParentSpanId());
     assertEquals(copy.getSpanId(), replayed.getParentSpanId());
     assertEquals(sent.getTraceId(), replayed.getTraceId());
+  }
+
+  @Test
+  void aRelayContinuesTheTraceThatIsStoredWithAMessage() throws InterruptedException {
+    String trace = "1234567890abcdef1234567890abcdef";
+    Message stored = Message.to("orders").id("m").text("100");
+    InMemoryOutboxStore outbox = new InMemoryOutboxStore("shop");
+    outbox.append(List.of(stored.header("traceparent", "00-" + trace + "-1234567890abcdef-01")));
+    OutboxRelay relay = OutboxRelay.of(outbox, sender.producer("relay")).start();
+    try (relay) {
+      handledBy(seen::add);
+    }
+    assertEquals(trace, only(receiving.spans("process orders")).getTraceId());
   }
 
   @Test
