@@ -138,4 +138,9 @@ public final class LaneMessages {
   public int waitingKeys() {
     return readyKeys.get() + gatedKeys.get();
   }
+
+  /** How many messages have arrived. */
+  public long arrivals() {
+    return taken;
+  }
 }

@@ -156,7 +156,7 @@ public final class HealthMonitor {
     held = sweep.over(memory, heldSince, now);
     flow =
         new Flow(
-            waitingLanes.over(memory, subscription::limitReached, now),
+            waitingLanes.over(memory, subscription::limitReached, subscription.prefetches(), now),
             subscription.readFailure().map(why -> unreadable(why, now)).orElse(null));
     return true;
   }

@@ -28,6 +28,12 @@ final class WaitingLanes {
   /** The same for a call that has not returned, and for a key that is merely busy. */
   static final long SLOW_NANOS = Duration.ofSeconds(10).toNanos();
 
+  /** Under a prefetch, a key with fewer messages in memory is not taken to fill its lane. */
+  private static final int LEAST_PREFETCHED = 10;
+
+  private static final String PREFETCH =
+      "the broker sends the lane's messages only as fast as they are handled";
+
   private final int concurrency;
 
   /** The lanes that one key filled at the last check. */
@@ -36,8 +42,9 @@ final class WaitingLanes {
   /**
    * @param failure the class of the last failure that was seen of the key
    * @param failedAt when that was
+   * @param arrivals those of the lane when the key began to fill it
    */
-  private record Crowded(long since, @Nullable Class<?> failure, long failedAt) {}
+  private record Crowded(long since, @Nullable Class<?> failure, long failedAt, long arrivals) {}
 
   /** The messages of one key, or one message without a key. */
   private static final class Run {
@@ -57,8 +64,11 @@ final class WaitingLanes {
    * The lanes that wait, in order.
    *
    * @param limits the transport's limit that a lane has reached
+   * @param prefetches whether the broker sends only as much ahead as the handlers finish, so that a
+   *     lane waits before it reaches a limit
    */
-  List<WaitingLane> over(HeldMessages held, IntFunction<Optional<String>> limits, long now) {
+  List<WaitingLane> over(
+      HeldMessages held, IntFunction<Optional<String>> limits, boolean prefetches, long now) {
     Map<LaneMessages, Crowded> before = crowded;
     crowded = new HashMap<>();
     boolean idle = held.all().stream().mapToInt(LaneMessages::running).sum() < concurrency;
@@ -67,23 +77,35 @@ final class WaitingLanes {
       boolean full = lane.full;
       lane.full = false;
       String limit = lane.messages == 0 ? null : limits.apply(lane.lane).orElse(null);
-      if (lane.messages == 0 || (limit == null && !full)) {
+      boolean limited = full || limit != null;
+      boolean paced = prefetches && idle && lane.messages >= LEAST_PREFETCHED;
+      if (lane.messages == 0 || !(limited || paced)) {
         continue;
       }
       List<Run> runs = runs(lane);
       Run longest = runs.get(0);
       Crowded crowd = null;
-      if (idle && full && longest.messages > 1 && 2 * longest.messages > lane.messages) {
+      if (idle && (full || paced) && longest.messages > 1 && 2 * longest.messages > lane.messages) {
         crowd = crowd(before.get(lane), longest.front, now);
         crowded.put(lane, crowd);
       }
       Run blocked = runs.stream().filter(run -> isBlocked(run, idle, now)).findFirst().orElse(null);
-      if (blocked != null && (lane.waitingKeys() == 0 || 2 * blocked.messages > lane.messages)) {
+      if (limited
+          && blocked != null
+          && (lane.waitingKeys() == 0 || 2 * blocked.messages > lane.messages)) {
         waiting.add(waiting(blocked, full ? null : limit));
-      } else if (crowd != null && now - crowd.since >= SLOW_NANOS) {
+      } else if (crowd != null
+          && now - crowd.since >= SLOW_NANOS
+          && (limited || lane.arrivals() > crowd.arrivals)) {
         boolean fails = crowd.failure != null && now - crowd.failedAt < FAILING_NANOS;
         WaitingLane.Cause cause = fails ? WaitingLane.Cause.ALL_FAILING : WaitingLane.Cause.BUSY;
-        waiting.add(waiting(longest, null, cause, crowd.failure, crowd.since));
+        waiting.add(
+            waiting(
+                longest,
+                full ? null : limit == null ? PREFETCH : limit,
+                cause,
+                crowd.failure,
+                crowd.since));
       }
     }
     waiting.sort(Comparator.comparingInt(WaitingLane::lane));
@@ -93,9 +115,9 @@ final class WaitingLanes {
   private static Crowded crowd(@Nullable Crowded before, InFlightMessage front, long now) {
     Class<?> failure = front.lastFailure;
     if (before == null) {
-      return new Crowded(now, failure, now);
+      return new Crowded(now, failure, now, front.lane.arrivals());
     }
-    return failure == null ? before : new Crowded(before.since, failure, now);
+    return failure == null ? before : new Crowded(before.since, failure, now, before.arrivals);
   }
 
   /** The longest first; of equal ones the oldest. */

@@ -21,6 +21,7 @@ class WaitingLanesTest {
   private final HeldMessageScan scan = new HeldMessageScan();
   private final WaitingLanes lanes = new WaitingLanes(4);
   private final List<Integer> full = new ArrayList<>();
+  private boolean prefetches;
   private Optional<String> limit = Optional.empty();
 
   /** Adds messages of a key; returns the first. */
@@ -43,7 +44,7 @@ class WaitingLanesTest {
     full.forEach(lane -> held.lane(lane).full = true);
     scan.over(held, 0, now);
     List<String> reasons = new ArrayList<>();
-    WaitingLaneText.describe(lanes.over(held, lane -> limit, now), now, reasons);
+    WaitingLaneText.describe(lanes.over(held, lane -> limit, prefetches, now), now, reasons);
     return String.join("\n", reasons);
   }
 
@@ -131,6 +132,18 @@ class WaitingLanesTest {
     full.add(0);
     at(0);
     assertTrue(at(2).contains("uses up no attempts. Provide what it waits for"));
+  }
+
+  @Test
+  void underAPrefetchAHotKeyIsReportedBelowEveryLimitIfItsMessagesKeepComing() {
+    prefetches = true;
+    arrive(0, "hot", 300);
+    at(0);
+    assertEquals("", at(10), "the broker may have no more");
+    arrive(0, "hot", 50);
+    assertSays(
+        "lane 0 waits for key 'hot', of which 350 messages are in memory: the broker sends",
+        at(11));
   }
 
   @Test
