@@ -64,9 +64,12 @@ final class LaneShare {
     return current == null || current.ended() != null ? null : current;
   }
 
-  /** Whether the channel is closed and may be opened now. */
+  /**
+   * Whether a channel may be opened now. One that has ended must be {@linkplain #drop dropped}
+   * first: it may still be open at the broker, where it keeps the queue from every other consumer.
+   */
   boolean isWaiting() {
-    return channel() == null && backoff.isOver() && probe.isOver();
+    return channel == null && backoff.isOver() && probe.isOver();
   }
 
   void open(Connection connection) throws IOException {

@@ -9,6 +9,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -161,6 +163,46 @@ final class RabbitLaneFlowIT {
   }
 
   @Test
+  void aChannelThatEndsWhileAnotherIsReopenedIsReportedAsLostToo() {
+    scene.ensure(2);
+    send(0, 1, 10);
+    send(1, 1, 10);
+    AtomicReference<Runnable> atFirstLoss = new AtomicReference<>();
+    LaneListener listener =
+        new LaneListener() {
+          @Override
+          public void assigned(Set<Integer> lanes) {}
+
+          @Override
+          public void revoking(Set<Integer> lanes) {}
+
+          @Override
+          public void lost(Set<Integer> lanes) {
+            diary.lost(lanes);
+            atFirstLoss.getAndSet(() -> {}).run();
+          }
+        };
+    SubscriptionSpec oneEach = new SubscriptionSpec(scene.topic(), "g", 1);
+    try (Subscription member = scene.transport().subscribe(oneEach, listener)) {
+      take(member, 2, lane -> 1);
+      assertTrue(member.limitReached(1).isPresent());
+      atFirstLoss.set(
+          () -> {
+            delete(1);
+            Patience.until("its channel has ended", () -> member.limitReached(1).isEmpty());
+            scene.ensure(2);
+          });
+      delete(0);
+      Patience.until(
+          "both lanes are lost",
+          () -> member.poll(0, WAIT).isEmpty() && diary.lanes("lost").equals(Set.of(0, 1)),
+          () -> diary.lanes("lost"));
+      send(1, 1, 10);
+      assertEquals(ids(1, 0, 1), ids(take(member, 1, lane -> 1)));
+    }
+  }
+
+  @Test
   @Tag("long")
   void theConsumerTimeoutOfAStalledLaneEndsNoOtherLane() throws IOException {
     try (LocalRabbit server = LocalRabbit.startNewest()) {
@@ -243,6 +285,14 @@ final class RabbitLaneFlowIT {
 
   private String queue(int lane) {
     return RabbitNames.queue(scene.topic(), "g", lane);
+  }
+
+  private void delete(int lane) {
+    try {
+      scene.plain().queueDelete(queue(lane));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private long ready(int lane) {
