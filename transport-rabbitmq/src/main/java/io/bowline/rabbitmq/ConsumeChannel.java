@@ -154,6 +154,15 @@ final class ConsumeChannel {
   }
 
   private void arrive(int lane, Delivery message, @Nullable String counter) {
+    try {
+      add(lane, message, counter);
+    } catch (RuntimeException | Error e) {
+      end("receiving a message failed"); // at once, or later messages would overtake it
+      throw e;
+    }
+  }
+
+  private void add(int lane, Delivery message, @Nullable String counter) {
     AMQP.BasicProperties properties = message.getProperties();
     Content content =
         new Content(
