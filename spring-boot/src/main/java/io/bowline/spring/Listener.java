@@ -3,6 +3,7 @@ package io.bowline.spring;
 
 import io.bowline.consumer.TypeRoutes;
 import io.bowline.message.Received;
+import io.bowline.transport.OncePerMinute;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,12 +19,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.log.LogFormatUtils;
 
 /**
  * The methods that one consumer calls: a single one, or those of a topic and group that take
  * different types. Immutable.
  */
 final class Listener {
+  private static final Logger log = LoggerFactory.getLogger(Listener.class);
+
   /** The end of work that is done. */
   static final CompletionStage<?> DONE = CompletableFuture.completedFuture(null);
 
@@ -113,15 +119,19 @@ final class Listener {
     Member first = members.get(0);
     this.members = members;
     this.settings = first.settings;
-    this.routes =
-        members.size() == 1 && first.types.isEmpty()
-            ? TypeRoutes.<Call>empty().otherwise(first)
-            : routes(members);
+    boolean takesAll = members.size() == 1 && first.types.isEmpty();
+    this.routes = takesAll ? TypeRoutes.<Call>empty().otherwise(first) : routes(members);
+    if (takesAll && settings.skipsUnknownTypes()) {
+      log.warn(
+          "unknown-types=skip has no effect on {}: a single method without types gets every"
+              + " message. Add types = \"name\" to skip the others",
+          first.method);
+    }
   }
 
   private static TypeRoutes<Call> routes(List<Member> members) {
     Member first = members.get(0);
-    Call skip = (messages, connection) -> DONE;
+    Call skip = skipping(first.settings.declared().group());
     TypeRoutes<Call> routes = TypeRoutes.empty();
     routes = first.settings.skipsUnknownTypes() ? routes.otherwise(skip) : routes;
     Map<String, Member> taken = new HashMap<>();
@@ -138,6 +148,24 @@ final class Listener {
       }
     }
     return routes;
+  }
+
+  private static Call skipping(String group) {
+    OncePerMinute warnings = new OncePerMinute();
+    return (messages, connection) -> {
+      if (warnings.allows("skip")) {
+        Received message = messages.get(0);
+        log.warn(
+            "Group {} skips message {} of {}, since no method takes its type {}"
+                + " (unknown-types=skip). If one should, add that name to its types. Logged at most"
+                + " once a minute",
+            group,
+            message.id(),
+            message.topic(),
+            message.type().map(type -> LogFormatUtils.formatValue(type, true)).orElse("(none)"));
+      }
+      return DONE;
+    };
   }
 
   private static void requireAlike(Member member, Member first) {

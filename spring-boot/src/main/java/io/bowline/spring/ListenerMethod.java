@@ -4,10 +4,12 @@ package io.bowline.spring;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.messaging.handler.annotation.SendTo;
 import org.springframework.scheduling.annotation.Async;
@@ -40,11 +42,28 @@ final class ListenerMethod {
     this.bean = bean;
     this.beanClass = AopUtils.getTargetClass(bean);
     this.declared = declared;
-    this.invocable = AopUtils.selectInvocableMethod(declared, bean.getClass());
+    this.invocable = invocable(bean, declared);
     this.listener = listener;
+    if (AopUtils.isCglibProxy(bean) && Modifier.isFinal(declared.getModifiers())) {
+      throw refused(
+          "it is final, and would run on the proxy of its bean, whose fields are null: remove"
+              + " final");
+    }
     checkResult();
     checkAnnotations();
     ReflectionUtils.makeAccessible(invocable);
+  }
+
+  /** A JDK proxy has the method of a generic interface only with the erased parameters. */
+  private static Method invocable(Object bean, Method declared) {
+    if (AopUtils.isJdkDynamicProxy(bean)) {
+      for (Method bridge : declared.getDeclaringClass().getMethods()) {
+        if (bridge.isBridge() && BridgeMethodResolver.findBridgedMethod(bridge).equals(declared)) {
+          return AopUtils.selectInvocableMethod(bridge, bean.getClass());
+        }
+      }
+    }
+    return AopUtils.selectInvocableMethod(declared, bean.getClass());
   }
 
   private void checkResult() {

@@ -66,7 +66,10 @@ public final class ListenerRegistry implements SmartLifecycle {
     with(id).forEach(ListenerRun::start);
   }
 
-  /** Stops a listener, so that other members take its lanes. Waits up to 15 s for running calls. */
+  /**
+   * Stops a listener, so that other members take its lanes. Waits up to 15 s for running calls, so
+   * a listener should {@link #pause} itself instead.
+   */
   public void stop(String id) {
     stopTogether(with(id));
   }

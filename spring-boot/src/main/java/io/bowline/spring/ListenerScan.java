@@ -2,6 +2,7 @@
 package io.bowline.spring;
 
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -14,11 +15,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.type.MethodMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -64,6 +68,9 @@ final class ListenerScan implements BeanPostProcessor {
     List<String> names = List.of(beans.getBeanNamesForType(Object.class, true, true));
     for (String name : names) {
       Class<?> type = ScopedProxyUtils.isScopedTarget(name) ? null : beans.getType(name, false);
+      if (type != null && mayHideListeners(name, type)) {
+        beans.getBean(name); // this post-processor then sees its class
+      }
       if (type == null || !hasListeners(ClassUtils.getUserClass(type))) {
         continue;
       }
@@ -84,6 +91,27 @@ final class ListenerScan implements BeanPostProcessor {
     created.clear();
     Set<Object> distinct = Collections.newSetFromMap(new IdentityHashMap<>());
     return found.stream().filter(distinct::add).flatMap(bean -> methodsOf(bean).stream()).toList();
+  }
+
+  /**
+   * Whether a {@code @Bean} method of the application declares less than the class of its bean, and
+   * is lazy only because {@code spring.main.lazy-initialization} makes all beans so.
+   */
+  private boolean mayHideListeners(String name, Class<?> type) {
+    if (beans.containsSingleton(name)
+        || !beans.containsBeanDefinition(name)
+        || !(beans.getBeanDefinition(name) instanceof AnnotatedBeanDefinition definition)) {
+      return false;
+    }
+    MethodMetadata factory = definition.getFactoryMethodMetadata();
+    return factory != null
+        && definition.isSingleton()
+        && (type == Object.class || Modifier.isAbstract(type.getModifiers()))
+        && !factory.isAnnotated(Lazy.class.getName())
+        && !definition.getMetadata().isAnnotated(Lazy.class.getName())
+        && !factory
+            .getDeclaringClassName()
+            .matches("org\\.springframework\\..*|.*AutoConfiguration.*");
   }
 
   private boolean hasListeners(Class<?> type) {

@@ -5,11 +5,18 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedParameterizedType;
+import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
+import org.springframework.messaging.Message;
 import org.springframework.validation.BeanPropertyBindingResult;
 import org.springframework.validation.Errors;
 import org.springframework.validation.FieldError;
@@ -28,7 +35,9 @@ record ListenerValues(ObjectProvider<ValueCodecs> codecs, ObjectProvider<Validat
    */
   Function<Received, Object> reader(ListenerMethod method, MethodParameter parameter, Type type) {
     Function<Received, Object> decoder = decoder(method, type);
-    for (Annotation annotation : parameter.getParameterAnnotations()) {
+    List<Annotation> annotations = new ArrayList<>(List.of(parameter.getParameterAnnotations()));
+    addOfElement(parameter.getParameter().getAnnotatedType(), annotations);
+    for (Annotation annotation : annotations) {
       Object[] groups = ValidationAnnotationUtils.determineValidationHints(annotation);
       if (groups != null) {
         Validator validator = validator(method, ResolvableType.forType(type).toClass());
@@ -36,6 +45,19 @@ record ListenerValues(ObjectProvider<ValueCodecs> codecs, ObjectProvider<Validat
       }
     }
     return decoder;
+  }
+
+  /**
+   * Adds the annotations of the value in a {@code List<@Valid T>} or a {@code Message<@Valid T>}.
+   */
+  private static void addOfElement(AnnotatedType type, List<Annotation> annotations) {
+    Class<?> raw = ResolvableType.forType(type.getType()).toClass();
+    if ((raw == List.class || raw == Message.class)
+        && type instanceof AnnotatedParameterizedType generic) {
+      AnnotatedType element = generic.getAnnotatedActualTypeArguments()[0];
+      annotations.addAll(List.of(element.getAnnotations()));
+      addOfElement(element, annotations);
+    }
   }
 
   private Function<Received, Object> decoder(ListenerMethod method, Type type) {
@@ -52,7 +74,25 @@ record ListenerValues(ObjectProvider<ValueCodecs> codecs, ObjectProvider<Validat
               + " a bean of type ValueCodecs");
     }
     Codec<?> codec = values.of(type);
-    return message -> message.body(codec);
+    Map<String, Codec<?>> subclasses = new HashMap<>();
+    addSubclasses(ResolvableType.forType(type).toClass(), values, subclasses);
+    return subclasses.isEmpty()
+        ? message -> message.body(codec)
+        : message -> message.body(subclasses.getOrDefault(message.type().orElse(""), codec));
+  }
+
+  /** The type of a message may choose among the subclasses that a sealed class declares. */
+  private static void addSubclasses(
+      Class<?> type, ValueCodecs values, Map<String, Codec<?>> codecs) {
+    if (!type.isSealed() || type.isEnum()) {
+      return;
+    }
+    for (Class<?> subclass : type.getPermittedSubclasses()) {
+      Codec<?> codec = values.of(subclass);
+      codecs.put(subclass.getName(), codec);
+      codecs.put(subclass.getSimpleName(), codec);
+      addSubclasses(subclass, values, codecs);
+    }
   }
 
   private Validator validator(ListenerMethod method, Class<?> type) {

@@ -4,10 +4,12 @@ package io.bowline.spring;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import java.sql.Connection;
+import java.sql.SQLDataException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -94,12 +96,38 @@ public final class TransactionalOutbox {
    * @throws IllegalArgumentException if the value cannot be written
    */
   public String append(Message message, Object value) {
-    return append(values.with(message, value));
+    Message written;
+    try {
+      written = values.with(message, value);
+    } catch (IllegalArgumentException unwritable) {
+      failCommit(unwritable);
+      throw unwritable;
+    }
+    return append(written);
   }
 
-  /** Appends a value for this topic and key; see {@link #append(Message, Object)}. */
-  public String append(String topic, String key, Object value) {
-    return append(Message.to(topic).key(key), value);
+  /** A change must not be committed without its message because an exception was caught. */
+  private void failCommit(IllegalArgumentException cause) {
+    if (TransactionSynchronizationManager.isActualTransactionActive()
+        && !TransactionEnds.hasEnded()) {
+      Connection connection = SpringConnections.current(database);
+      try {
+        AppendedMessages.current(outbox, connection)
+            .failed(new SQLDataException("Its value cannot be written", cause));
+      } finally {
+        DataSourceUtils.releaseConnection(connection, database);
+      }
+    }
+  }
+
+  /**
+   * Appends a value for this topic; see {@link #append(Message, Object)}.
+   *
+   * @param key messages of one key stay in order; null for none
+   */
+  public String append(String topic, @Nullable String key, Object value) {
+    Message message = Message.to(topic);
+    return append(key == null ? message : message.key(key), value);
   }
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */

@@ -311,4 +311,59 @@ final class ListenerParametersTest {
     assertNotNull(hints.reflection().getTypeHint(WithValid.class));
     assertNotNull(hints.reflection().getTypeHint(Order.class));
   }
+
+  static class WithValidElement extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(List<org.springframework.messaging.Message<@Valid Order>> orders) {
+      orders.forEach(order -> seen().add(order.getPayload()));
+    }
+  }
+
+  @Test
+  void validOnATypeArgumentIsApplied() {
+    Billing billing = new Billing(WithValidElement.class, LocalValidatorFactoryBean.class);
+    billing.run(
+        context -> assertEquals(List.of(), billing.handle(Billing.order("{\"beans\":-1}"))));
+  }
+
+  static class Final extends WithAsyncFuture {
+    @BowlineListener(topic = Billing.TOPIC, group = "other")
+    final void other(String body) {}
+  }
+
+  @Test
+  void aFinalMethodOfAProxiedBeanEndsTheStart() {
+    new Billing(Executors.class, Final.class).isRefused("remove final");
+  }
+
+  interface Port<T> {
+    CompletableFuture<Void> on(T value);
+  }
+
+  @EnableAsync
+  static class JdkProxies {}
+
+  static class Adapter implements Port<Order> {
+    private final Billing.Noting noting;
+
+    Adapter(Billing.Noting noting) {
+      this.noting = noting;
+    }
+
+    @Override
+    @Async
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    public CompletableFuture<Void> on(Order value) {
+      noting.seen().add(value);
+      return CompletableFuture.completedFuture(null);
+    }
+  }
+
+  @Test
+  void aMethodOfAGenericInterfaceIsCalledThroughAJdkProxy() {
+    Billing billing = new Billing(JdkProxies.class, Billing.Noting.class, Adapter.class);
+    billing.run(
+        context ->
+            assertEquals(List.of(new Order(5)), billing.handle(Billing.order("{\"beans\":5}"))));
+  }
 }

@@ -189,4 +189,21 @@ final class ListenerRegistryTest {
     boolean expected = enabled && Runtime.version().feature() >= 21;
     billing.run(context -> assertEquals(List.of(expected), billing.handle(Billing.order("one"))));
   }
+
+  @Configuration(proxyBeanMethods = false)
+  static class BehindItsInterface {
+    @Bean
+    Object service() {
+      return new Plain();
+    }
+  }
+
+  @Test
+  void underLazyInitializationAListenerRunsAlsoIfItsBeanMethodDeclaresAnotherType() {
+    new Billing(AllLazy.class, BehindItsInterface.class)
+        .run(
+            context ->
+                assertEquals(
+                    1, context.getBean(ListenerRegistry.class).consumers("billing").size()));
+  }
 }

@@ -155,4 +155,27 @@ final class ListenerTypesTest {
                 assertEquals(
                     2, context.getBean(ListenerRegistry.class).consumers("billing").size()));
   }
+
+  sealed interface Payment {}
+
+  record Paid(int id) implements Payment {}
+
+  record Refunded(int id) implements Payment {}
+
+  static class Sealed extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(Payment event) {
+      seen().add(event);
+    }
+  }
+
+  @Test
+  void theTypeChoosesTheSubclassOfASealedParameter() {
+    Billing billing = new Billing(Sealed.class);
+    billing.run(
+        context ->
+            assertEquals(
+                List.of(new Paid(1), new Refunded(2)),
+                billing.handle(event(1).type("Paid"), event(2).type("Refunded"))));
+  }
 }

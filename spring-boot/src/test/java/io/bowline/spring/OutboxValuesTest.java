@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationContext;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -118,6 +119,29 @@ final class OutboxValuesTest {
             context -> {
               append(context, 1, outbox -> outbox.append(Shop.TOPIC, "user-7", "100"));
               Patience.until("it is deleted", () -> sequences(context).isEmpty());
+            });
+  }
+
+  @Test
+  void aValueThatCannotBeWrittenFailsTheCommitAlsoIfThatIsCaught() {
+    new Shop(false)
+        .run(
+            context -> {
+              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+              Shop.Trades trades = context.getBean(Shop.Trades.class);
+              TransactionTemplate transaction = context.getBean(TransactionTemplate.class);
+              Runnable buy =
+                  () -> {
+                    trades.store("one");
+                    outbox.append(Shop.TOPIC, null, "without a key");
+                    assertThrows(
+                        IllegalArgumentException.class,
+                        () -> outbox.append(Shop.TOPIC, "anna", Message.to("no value")));
+                  };
+              assertThrows(
+                  DataAccessException.class,
+                  () -> transaction.executeWithoutResult(status -> buy.run()));
+              assertEquals(0, trades.count());
             });
   }
 }
