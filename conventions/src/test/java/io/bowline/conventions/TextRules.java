@@ -89,11 +89,12 @@ final class TextRules {
     String module = file.module();
     boolean harmless = module.isEmpty() || module.equals("conventions");
     boolean settings = module.equals("testkit") && file.name().startsWith("Local");
-    // These refuse a client's types as parameters of a listener.
-    boolean refusals =
+    // These refuse a client's types as parameters of a listener, or write a user's JAAS setting.
+    boolean asText =
         module.equals("spring-boot")
-            && file.name().matches("Listener(Arguments|ParametersTest).java");
-    if (harmless || settings || refusals || file.name().startsWith("logback")) {
+            && file.name()
+                .matches("(ListenerArguments|ListenerParametersTest|SpringKafkaTlsIT).java");
+    if (harmless || settings || asText || file.name().startsWith("logback")) {
       return Stream.empty();
     }
     return BROKER_PACKAGES.entrySet().stream()
