@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs where a Docker engine has the images or can pull them: see scripts/containers-once. */
+/** Runs where a Docker engine has the images or can pull them. */
 @ParameterizedClass(name = "{0}")
 @EnumSource
 @Tag("long")
@@ -61,7 +61,7 @@ class ContainersIT {
     require(started.isPresent(), "the engine cannot run the image of " + broker);
   }
 
-  /** A missing engine skips these tests, except in the script that starts one. */
+  /** A missing engine skips these tests, unless {@code -Dbowline.containers.required=true}. */
   private static void require(boolean there, String otherwise) {
     if (Boolean.getBoolean("bowline.containers.required")) {
       assertTrue(there, otherwise);
