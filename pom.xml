@@ -15,19 +15,6 @@
     </license>
   </licenses>
 
-  <!-- Set when publishing: -Dbowline.url=…, -Dbowline.scm=… and -Dbowline.developer=… -->
-  <url>${bowline.url}</url>
-  <developers>
-    <developer>
-      <name>${bowline.developer}</name>
-      <url>${bowline.url}</url>
-    </developer>
-  </developers>
-  <scm>
-    <connection>scm:git:${bowline.scm}</connection>
-    <url>${bowline.scm}</url>
-  </scm>
-
   <modules>
     <module>bom</module>
     <module>core</module>
@@ -36,7 +23,7 @@
     <module>servers/zookeeper</module>
     <module>transport-memory</module>
     <module>testkit</module>
-    <!-- Several are built at a time: those whose tests take longest come first. -->
+    <!-- Modules are built in parallel, so those with the longest tests come first. -->
     <module>transport-kafka</module>
     <module>transport-rabbitmq</module>
     <module>transport-rocketmq</module>
@@ -46,12 +33,21 @@
     <module>store-zookeeper</module>
     <module>spring-boot</module>
     <module>cli</module>
+    <!-- Not published. -->
+    <module>spring-boot/boot-4</module>
+    <module>examples/spring-boot</module>
+    <module>examples</module>
+    <module>benchmarks</module>
+    <module>benchmarks/outboxes</module>
+    <module>benchmarks/parallel-consumer</module>
+    <module>conventions</module>
+    <module>compatibility</module>
   </modules>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- true: the long tier: tests with the tag "long" too, and full counts: CONTRIBUTING.md. -->
+    <!-- true selects the long tier: also tests with the tag "long", and full counts. -->
     <bowline.long>false</bowline.long>
     <bowline.excluded>long</bowline.excluded>
     <!-- How many times the usual limit a test waits for what must happen; raise it on a slow machine. -->
@@ -60,60 +56,14 @@
     <bowline.hang>10 m</bowline.hang>
     <!-- Most test JVMs end before the optimizing compiler has paid for itself. -->
     <bowline.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</bowline.jvm>
-    <!-- The same for unit tests; in the long tier their property tests are worth compiling. -->
+    <!-- Options of JVMs for unit tests. In the long tier, property tests are worth optimizing. -->
     <bowline.unit-jvm>${bowline.jvm}</bowline.unit-jvm>
-    <!-- The folder of class archives for JVMs that tests start; they pay only in the long tier. -->
-    <bowline.archives />
+    <bowline.nullaway>-Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</bowline.nullaway>
+    <!-- These checks ask for Error Prone's own annotations, which are not a dependency. -->
+    <bowline.suggesters>-Xep:AnnotateFormatMethod:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF</bowline.suggesters>
     <!-- More options of Error Prone, for one module. -->
     <bowline.errorprone />
-    <!-- Error Prone's checks for libraries and annotations that Bowline does not use: Android, AutoValue, Dagger, Error Prone's own,
-         Flogger, Guava, Guice, Joda, JUnit 3 and 4, Mockito, Protocol Buffers, RxJava, Truth. They took a quarter of the compile time. -->
-    <bowline.errorprone-unused>
-      -Xep:ASTHelpersSuggestions:OFF -Xep:AndroidInjectionBeforeSuper:OFF -Xep:AnnotateFormatMethod:OFF
-      -Xep:AssistedInjectAndInjectOnSameConstructor:OFF -Xep:AsyncCallableReturnsNull:OFF -Xep:AsyncFunctionReturnsNull:OFF
-      -Xep:AutoValueBoxedValues:OFF -Xep:AutoValueBuilderDefaultsInConstructor:OFF -Xep:AutoValueConstructorOrderChecker:OFF
-      -Xep:AutoValueFinalMethods:OFF -Xep:AutoValueImmutableFields:OFF -Xep:AutoValueSubclassLeaked:OFF -Xep:BugPatternNaming:OFF
-      -Xep:BundleDeserializationCast:OFF -Xep:CacheLoaderNull:OFF -Xep:ChainedAssertionLosesContext:OFF -Xep:CheckNotNullMultipleTimes:OFF
-      -Xep:CloseableProvides:OFF -Xep:CompatibleWithAnnotationMisuse:OFF -Xep:CompileTimeConstant:OFF -Xep:DaggerProvidesNull:OFF
-      -Xep:DirectInvocationOnMock:OFF -Xep:DoNotCallSuggester:OFF -Xep:DoNotMock:OFF -Xep:DoNotMockAutoValue:OFF
-      -Xep:EmptySetMultibindingContributions:OFF -Xep:ExpensiveLenientFormatString:OFF -Xep:ExtendingJUnitAssert:OFF
-      -Xep:FloatingPointAssertionWithinEpsilon:OFF -Xep:FloggerArgumentToString:OFF -Xep:FloggerFormatString:OFF -Xep:FloggerLogString:OFF
-      -Xep:FloggerLogVarargs:OFF -Xep:FloggerPerWithoutRateLimit:OFF -Xep:FloggerSplitLogStatement:OFF -Xep:FloggerStringConcatenation:OFF
-      -Xep:ForOverride:OFF -Xep:FormatStringAnnotation:OFF -Xep:FragmentInjection:OFF -Xep:FragmentNotInstantiable:OFF -Xep:FutureTransformAsync:OFF
-      -Xep:FuturesGetCheckedIllegalExceptionType:OFF -Xep:FuzzyEqualsShouldNotBeUsedInEqualsMethod:OFF -Xep:GuardedBy:OFF
-      -Xep:GuiceAssistedInjectScoping:OFF -Xep:GuiceAssistedParameters:OFF -Xep:GuiceInjectOnFinalField:OFF -Xep:GuiceNestedCombine:OFF
-      -Xep:IgnoredPureGetter:OFF -Xep:Immutable:OFF -Xep:IncompatibleArgumentType:OFF -Xep:IncompatibleModifiers:OFF
-      -Xep:InjectInvalidTargetingOnScopingAnnotation:OFF -Xep:InjectMoreThanOneScopeAnnotationOnClass:OFF -Xep:InjectOnBugCheckers:OFF
-      -Xep:InjectOnConstructorOfAbstractClass:OFF -Xep:InjectOnMemberAndConstructor:OFF -Xep:InjectScopeAnnotationOnInterfaceOrAbstractClass:OFF
-      -Xep:InjectedConstructorAnnotations:OFF -Xep:InlineMeInliner:OFF -Xep:InlineMeSuggester:OFF -Xep:InlineMeValidator:OFF
-      -Xep:IsLoggableTagLength:OFF -Xep:JUnit3FloatingPointComparisonWithoutDelta:OFF -Xep:JUnit3TestNotRun:OFF
-      -Xep:JUnit4ClassAnnotationNonStatic:OFF -Xep:JUnit4ClassUsedInJUnit3:OFF -Xep:JUnit4EmptyMethods:OFF -Xep:JUnit4SetUpNotRun:OFF
-      -Xep:JUnit4TearDownNotRun:OFF -Xep:JUnit4TestNotRun:OFF -Xep:JUnit4TestsNotRunWithinEnclosed:OFF -Xep:JUnitAmbiguousTestClass:OFF
-      -Xep:JUnitParameterMethodNotFound:OFF -Xep:JavaxInjectOnAbstractMethod:OFF -Xep:JavaxInjectOnFinalField:OFF -Xep:JodaConstructors:OFF
-      -Xep:JodaDateTimeConstants:OFF -Xep:JodaDurationWithMillis:OFF -Xep:JodaInstantWithMillis:OFF -Xep:JodaNewPeriod:OFF -Xep:JodaPlusMinusLong:OFF
-      -Xep:JodaTimeConverterManager:OFF -Xep:JodaToSelf:OFF -Xep:JodaWithDurationAddedLong:OFF -Xep:LenientFormatStringValidation:OFF
-      -Xep:LiteByteStringUtf8:OFF -Xep:LiteEnumValueOf:OFF -Xep:LiteProtoToString:OFF -Xep:MemoizeConstantVisitorStateLookups:OFF
-      -Xep:MisformattedTestData:OFF -Xep:MislabeledAndroidString:OFF -Xep:MisplacedScopeAnnotations:OFF -Xep:MissingRefasterAnnotation:OFF
-      -Xep:MissingSuperCall:OFF -Xep:MissingTestCall:OFF -Xep:MixedDescriptors:OFF -Xep:MockIllegalThrows:OFF -Xep:MockNotUsedInProduction:OFF
-      -Xep:MockitoUsage:OFF -Xep:MoreThanOneInjectableConstructor:OFF -Xep:MultimapKeys:OFF -Xep:MustBeClosedChecker:OFF
-      -Xep:NoCanIgnoreReturnValueOnClasses:OFF -Xep:NonFinalCompileTimeConstant:OFF -Xep:OutlineNone:OFF
-      -Xep:OverlappingQualifierAndScopeAnnotation:OFF -Xep:OverridesGuiceInjectableMethod:OFF -Xep:OverridesJavaxInjectableMethod:OFF
-      -Xep:ParametersButNotParameterized:OFF -Xep:ParcelableCreator:OFF -Xep:PreconditionsCheckNotNullRepeated:OFF
-      -Xep:PreconditionsInvalidPlaceholder:OFF -Xep:PreferInstanceofOverGetKind:OFF -Xep:PrivateSecurityContractProtoAccess:OFF
-      -Xep:ProtoBuilderReturnValueIgnored:OFF -Xep:ProtoDurationGetSecondsGetNano:OFF -Xep:ProtoStringFieldReferenceEquality:OFF
-      -Xep:ProtoTimestampGetSecondsGetNano:OFF -Xep:ProtoTruthMixedDescriptors:OFF -Xep:ProtocolBufferOrdinal:OFF
-      -Xep:ProvidesMethodOutsideOfModule:OFF -Xep:QualifierOrScopeOnInjectMethod:OFF -Xep:RectIntersectReturnValueIgnored:OFF
-      -Xep:RedundantSetterCall:OFF -Xep:RequiredModifiers:OFF -Xep:RestrictedApi:OFF -Xep:RobolectricShadowDirectlyOn:OFF -Xep:RuleNotRun:OFF
-      -Xep:RxReturnValueIgnored:OFF -Xep:SetUnrecognized:OFF -Xep:ShouldHaveEvenArgs:OFF -Xep:StaticMockMember:OFF -Xep:SwigMemoryLeak:OFF
-      -Xep:TestParametersNotInitialized:OFF -Xep:TheoryButNoTheories:OFF -Xep:ThrowIfUncheckedKnownChecked:OFF -Xep:ThrowIfUncheckedKnownUnchecked:OFF
-      -Xep:TreeToString:OFF -Xep:TruthAssertExpected:OFF -Xep:TruthConstantAsserts:OFF -Xep:TruthGetOrDefault:OFF -Xep:TruthIncompatibleType:OFF
-      -Xep:TypeEquals:OFF -Xep:UnnecessaryCheckNotNull:OFF -Xep:UnnecessaryMethodInvocationMatcher:OFF -Xep:UnnecessaryQualifier:OFF -Xep:UseBinds:OFF
-      -Xep:WakelockReleasedDangerously:OFF -Xep:WithSignatureDiscouraged:OFF -Xep:WrongOneof:OFF
-    </bowline.errorprone-unused>
-    <bowline.url>https://example.org/bowline</bowline.url>
-    <bowline.scm>https://example.org/bowline.git</bowline.scm>
-    <bowline.developer>The Bowline developers</bowline.developer>
-    <!-- Where a module's tests are: those of some are run by its module "checks". -->
+    <!-- Where a module's tests are. Two modules run the tests of the module above them. -->
     <bowline.tests>src/test</bowline.tests>
     <!-- JVMs for a module's integration tests. Each starts servers of its own, so more pay only where tests wait long. -->
     <bowline.forks>1</bowline.forks>
@@ -340,6 +290,8 @@
           <version>3.16.0</version>
           <configuration>
             <parameters>true</parameters>
+            <!-- Applies to tests only: they are compiled and run on the class path. -->
+            <useModulePath>false</useModulePath>
             <showWarnings>true</showWarnings>
             <compilerArgs>
               <arg>-Xlint:all,-processing,-classfile</arg>
@@ -347,7 +299,7 @@
               <arg>-Werror</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF ${bowline.errorprone-unused} ${bowline.errorprone} -XepOpt:NullAway:OnlyNullMarked=true</arg>
+              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* ${bowline.nullaway} -Xep:ArrayRecordComponent:OFF ${bowline.suggesters} ${bowline.errorprone}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>
@@ -368,6 +320,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
             <argLine>${bowline.unit-jvm}</argLine>
             <systemPropertyVariables>
@@ -388,12 +341,12 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
             <argLine>${bowline.jvm}</argLine>
             <forkCount>${bowline.forks}</forkCount>
             <systemPropertyVariables>
               <bowline.root>${maven.multiModuleProjectDirectory}</bowline.root>
-              <bowline.archives>${bowline.archives}</bowline.archives>
               <rocketmq.log.level>${rocketmq.log.level}</rocketmq.log.level>
               <h2.bindAddress>127.0.0.1</h2.bindAddress>
               <bowline.long>${bowline.long}</bowline.long>
@@ -432,6 +385,20 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>3.12.0</version>
+          <configuration>
+            <quiet>true</quiet>
+            <doclint>all,-missing</doclint>
+            <detectJavaApiLink>false</detectJavaApiLink>
+            <!-- Engine packages are not API. -->
+            <sourceFileExcludes>
+              <sourceFileExclude>**/engine/**</sourceFileExclude>
+            </sourceFileExcludes>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
@@ -521,27 +488,8 @@
       </build>
     </profile>
     <profile>
-      <!-- What is built to be tested, and nothing that users need. -->
-      <id>tests</id>
-      <activation>
-        <property>
-          <name>!skipTests</name>
-        </property>
-      </activation>
-      <modules>
-        <module>spring-boot/boot-4</module>
-        <module>examples/spring-boot</module>
-        <module>examples</module>
-        <module>benchmarks</module>
-        <module>benchmarks/outboxes</module>
-        <module>benchmarks/parallel-consumer</module>
-        <module>conventions</module>
-        <module>compatibility</module>
-      </modules>
-    </profile>
-    <profile>
-      <!-- mvn install -DskipTests: what users need, with sources, Javadoc and poms that stand alone. -->
-      <id>artifacts</id>
+      <!-- -DskipTests does not compile the tests either, or check the format. -->
+      <id>skip-tests</id>
       <activation>
         <property>
           <name>skipTests</name>
@@ -551,6 +499,10 @@
         <maven.test.skip>true</maven.test.skip>
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
+    </profile>
+    <profile>
+      <!-- Adds sources, Javadoc and POMs without a parent to the artifacts. -->
+      <id>release</id>
       <build>
         <plugins>
           <plugin>
@@ -569,18 +521,12 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.12.0</version>
             <executions>
               <execution>
                 <id>javadoc</id>
                 <goals>
                   <goal>jar</goal>
                 </goals>
-                <configuration>
-                  <quiet>true</quiet>
-                  <doclint>all,-missing</doclint>
-                  <detectJavaApiLink>false</detectJavaApiLink>
-                </configuration>
               </execution>
             </executions>
           </plugin>
@@ -616,16 +562,14 @@
       <properties>
         <bowline.excluded />
         <bowline.hang>90 m</bowline.hang>
-        <bowline.archives>${maven.multiModuleProjectDirectory}/target/archives</bowline.archives>
         <bowline.unit-jvm>-XX:+UseSerialGC</bowline.unit-jvm>
       </properties>
     </profile>
     <profile>
+      <!-- For ./verify. The two longest suites, Kafka's and store-jdbc's, would otherwise run one after the other. -->
       <id>tests-apart</id>
       <modules>
-        <module>core/checks</module>
         <module>transport-kafka/checks</module>
-        <module>testkit/checks</module>
       </modules>
     </profile>
   </profiles>

@@ -19,6 +19,7 @@
     <spring-rabbit.version>4.1.1</spring-rabbit.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 
   <dependencyManagement>

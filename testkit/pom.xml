@@ -57,16 +57,6 @@
     </dependency>
   </dependencies>
 
-  <profiles>
-    <profile>
-      <!-- Its tests run in checks/, so that the transports need not wait for them. -->
-      <id>tests-apart</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-  </profiles>
-
   <build>
     <plugins>
       <plugin>

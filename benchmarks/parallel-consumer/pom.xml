@@ -19,6 +19,7 @@
     <parallel-consumer.kafka.version>4.3.1</parallel-consumer.kafka.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 
   <dependencies>

@@ -14,7 +14,7 @@
   <description>A Kafka broker that tests start as a child process: its jars lie in this one as files</description>
 
   <properties>
-    <!-- Nobody compiles against it. -->
+    <!-- It has no API. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <!-- Only in profile tests-apart: the transport's own tests, so that the stores need not wait for them. -->
+  <!-- Only in profile tests-apart: runs the transport's tests, so that store-jdbc, whose tests use the transport, does not wait for them. -->
   <artifactId>bowline-transport-kafka-checks</artifactId>
   <name>Bowline transport for Kafka: its tests</name>
   <description>Runs what lies in transport-kafka/src/test</description>

@@ -7,18 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
  * The command for a JVM that a test starts: the same Java as this JVM, set up to start quickly. It
  * has no optimizing compiler, and does not verify byte code.
  *
- * <p>If the system property {@code bowline.archives} names a folder, a program that is started
- * often gets a class data sharing archive there, which shortens its later starts. An archive takes
- * up to 200 MB. Delete the folder between builds.
- *
- * <p>Immutable. Call {@link #toList()} again for each start.
+ * <p>Immutable.
  */
 public final class JavaCommand {
   static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
@@ -70,20 +65,15 @@ public final class JavaCommand {
         List.of("-Xmx" + size, "-XX:+ExitOnOutOfMemoryError", "-XX:+DisplayVMOutputToStderr"));
   }
 
-  /**
-   * The command for one start.
-   *
-   * @throws UncheckedIOException if the folder of the archives cannot be written
-   */
+  /** The command, with options and class path on the command line. */
   public List<String> toList() {
     return command(forJvm());
   }
 
   /**
-   * The command for one start, with options and class path written to this file to keep the command
-   * line short.
+   * The command, with options and class path written to this file to keep the command line short.
    *
-   * @throws UncheckedIOException if the file or the folder of the archives cannot be written
+   * @throws UncheckedIOException if the file cannot be written
    */
   public List<String> toList(Path argumentFile) {
     String lines = forJvm().stream().map(JavaCommand::quoted).collect(Collectors.joining("\n"));
@@ -105,11 +95,7 @@ public final class JavaCommand {
 
   private List<String> forJvm() {
     List<String> all = new ArrayList<>(options);
-    all.addAll(
-        Optional.ofNullable(System.getProperty("bowline.archives"))
-            .filter(folder -> !folder.isEmpty())
-            .map(folder -> ClassArchive.in(Path.of(folder), classPath, main).optionsForOneStart())
-            .orElse(List.of("-cp", classPath)));
+    all.addAll(List.of("-cp", classPath));
     return all;
   }
 
