@@ -11,7 +11,7 @@
 
   <artifactId>bowline-examples</artifactId>
   <name>Bowline examples</name>
-  <description>The bean story, one main per broker</description>
+  <description>The bean demo, one main per broker</description>
 
   <properties>
     <!-- The README's program is one file that can be copied. -->

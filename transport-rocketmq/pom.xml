@@ -185,7 +185,7 @@
         </property>
       </activation>
       <properties>
-        <!-- Beside another fault story, sends time out and are repeated: the story takes several times as long. -->
+        <!-- Beside another fault test, sends time out and are repeated: the test takes several times as long. -->
         <bowline.forks>1</bowline.forks>
       </properties>
     </profile>

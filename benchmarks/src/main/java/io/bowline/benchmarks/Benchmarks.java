@@ -5,7 +5,7 @@ import io.bowline.benchmarks.consume.Consuming;
 import io.bowline.benchmarks.effects.Effects;
 import io.bowline.benchmarks.measure.Options;
 import io.bowline.benchmarks.measure.Options.Side;
-import io.bowline.benchmarks.outbox.OutboxScenes;
+import io.bowline.benchmarks.outbox.OutboxScenarios;
 import io.bowline.benchmarks.send.Sending;
 import io.bowline.benchmarks.uneven.Uneven;
 import java.io.PrintStream;
@@ -58,7 +58,7 @@ public final class Benchmarks {
       new Effects(options, out).run();
     }
     if (options.sides().contains(Side.OUTBOX)) {
-      new OutboxScenes(options, out).run();
+      new OutboxScenarios(options, out).run();
     }
   }
 }

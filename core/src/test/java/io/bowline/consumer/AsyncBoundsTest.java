@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -16,28 +16,28 @@ import org.junit.jupiter.api.Test;
 
 /** Open stages: how many, how long, and what becomes of them at the end. */
 class AsyncBoundsTest {
-  private final AsyncScene scene = new AsyncScene();
+  private final AsyncConsumerFixture fixture = new AsyncConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void concurrencyBoundsTheStagesThatAreOpen() throws InterruptedException {
-    scene.builder.concurrency(2);
-    ScriptedSubscription member = scene.start();
+    fixture.builder.concurrency(2);
+    ScriptedSubscription member = fixture.start();
     for (String text : List.of("a", "b", "c", "d")) {
       member.deliver(text, text);
     }
     Await.until("all arrived", () -> member.handedOut() == 4);
-    Await.until("two began", () -> scene.begun.size() == 2);
-    Scene.turns(member, 3);
-    assertEquals(2, scene.begun.size());
+    Await.until("two began", () -> fixture.begun.size() == 2);
+    ConsumerFixture.turns(member, 3);
+    assertEquals(2, fixture.begun.size());
     for (int ended = 0; ended < 4; ended++) {
-      scene.stage(scene.begun.get(ended)).complete("");
+      fixture.stage(fixture.begun.get(ended)).complete("");
       int least = Math.min(4, ended + 3);
-      Await.until("the next began", () -> scene.begun.size() == least);
+      Await.until("the next began", () -> fixture.begun.size() == least);
     }
     Await.until("all are accepted", () -> member.accepted().size() == 4);
   }
@@ -45,66 +45,66 @@ class AsyncBoundsTest {
   /** A message that waits for its next try leaves its place to others. */
   @Test
   void aMessageBetweenItsTriesTakesNoPlace() throws InterruptedException {
-    scene
+    fixture
         .builder
         .concurrency(1)
         .retry(io.bowline.retry.Retry.forever().backoff(Duration.ofHours(1), Duration.ofHours(1)));
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver("a", "a");
-    scene.stage("a").completeExceptionally(new Exception("made by the test"));
+    fixture.stage("a").completeExceptionally(new Exception("made by the test"));
     member.deliver("b", "b");
-    scene.stage("b").complete("");
+    fixture.stage("b").complete("");
     awaitAccepted(member, "b");
   }
 
   @Test
   void moreStagesThanThreadsAreOpenAtOnce() throws InterruptedException {
     int many = ConsumerBuilder.MAX_CALLING_THREADS * 10;
-    scene.builder.concurrency(many);
-    ScriptedSubscription member = scene.start();
+    fixture.builder.concurrency(many);
+    ScriptedSubscription member = fixture.start();
     for (int i = 0; i < many; i++) {
       member.deliver("k" + i, "m" + i);
     }
-    Await.until("all are open", () -> scene.begun.size() == many);
-    scene.stages.values().forEach(stage -> stage.complete(""));
+    Await.until("all are open", () -> fixture.begun.size() == many);
+    fixture.stages.values().forEach(stage -> stage.complete(""));
     Await.until("all are accepted", () -> member.accepted().size() == many);
   }
 
   @Test
   void closingWaitsForOpenStages() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    CompletableFuture<String> stage = scene.stage("a");
-    ReliableConsumer closing = scene.consumer();
+    CompletableFuture<String> stage = fixture.stage("a");
+    ReliableConsumer closing = fixture.consumer();
     var report = CompletableFuture.supplyAsync(() -> closing.close(Await.limit()));
-    Scene.turns(member, 3);
+    ConsumerFixture.turns(member, 3);
     assertFalse(report.isDone());
     stage.complete("");
-    Scene.assertLeft(1, 0, 0, report.join());
+    ConsumerFixture.assertLeft(1, 0, 0, report.join());
     awaitAccepted(member, "a");
   }
 
   @Test
   void aStageThatNeverCompletesHoldsItsKeyAloneAndIsReported() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a1");
     member.deliver("k", "a2");
     member.deliver("other", "b");
-    scene.stage("b").complete("");
+    fixture.stage("b").complete("");
     awaitAccepted(member, "b");
-    ReliableConsumer closing = scene.consumer();
-    Scene.assertLeft(1, 2, 1, closing.close(Duration.ofMillis(20)));
-    scene.stage("a1").complete("too late");
+    ReliableConsumer closing = fixture.consumer();
+    ConsumerFixture.assertLeft(1, 2, 1, closing.close(Duration.ofMillis(20)));
+    fixture.stage("a1").complete("too late");
     assertEquals(List.of("b"), member.accepted());
-    assertFalse(scene.begun.contains("a2"));
+    assertFalse(fixture.begun.contains("a2"));
   }
 
   /** As with threads: what began on a lane that was lost ends before its key continues here. */
   @Test
   void aLostLaneStartsNoSecondStageOfAKey() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    CompletableFuture<String> first = scene.stage("a");
+    CompletableFuture<String> first = fixture.stage("a");
     member
         .inPoll(
             () -> {
@@ -113,11 +113,11 @@ class AsyncBoundsTest {
             })
         .join();
     member.deliver("k", "a");
-    Scene.turns(member, 3);
-    assertEquals(1, scene.begun.size());
+    ConsumerFixture.turns(member, 3);
+    assertEquals(1, fixture.begun.size());
     first.complete("");
-    scene.awaitBegun(2, "a");
-    scene.stage("a").complete("");
+    fixture.awaitBegun(2, "a");
+    fixture.stage("a").complete("");
     awaitAccepted(member, "a");
   }
 }

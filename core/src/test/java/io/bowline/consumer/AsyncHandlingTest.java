@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,19 +19,19 @@ import org.junit.jupiter.api.Test;
 
 /** Handlers whose work continues after they returned. */
 class AsyncHandlingTest {
-  private final AsyncScene scene = new AsyncScene();
+  private final AsyncConsumerFixture fixture = new AsyncConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void aMessageIsAcceptedOnlyAfterItsStageCompleted() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    CompletableFuture<String> stage = scene.stage("a");
-    Scene.turns(member, 3);
+    CompletableFuture<String> stage = fixture.stage("a");
+    ConsumerFixture.turns(member, 3);
     assertEquals(List.of(), member.accepted());
     stage.complete("done");
     awaitAccepted(member, "a");
@@ -39,45 +39,45 @@ class AsyncHandlingTest {
 
   @Test
   void aKeyWaitsForItsOpenStageAndOthersGoOn() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a1");
     member.deliver("k", "a2");
     member.deliver("other", "b");
-    scene.stage("b").complete("");
+    fixture.stage("b").complete("");
     awaitAccepted(member, "b");
-    assertFalse(scene.begun.contains("a2"));
-    scene.stage("a1").complete("");
-    scene.stage("a2").complete("");
+    assertFalse(fixture.begun.contains("a2"));
+    fixture.stage("a1").complete("");
+    fixture.stage("a2").complete("");
     awaitAccepted(member, "b", "a1", "a2");
   }
 
   @Test
   void aStageThatFailsIsTriedAgainAndThenDeadLettered() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead");
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     member.deliver("k", "b");
     for (int attempt = 1; attempt <= 3; attempt++) {
-      scene.awaitBegun(attempt, "a");
-      scene.stage("a").completeExceptionally(new Exception("attempt " + attempt));
+      fixture.awaitBegun(attempt, "a");
+      fixture.stage("a").completeExceptionally(new Exception("attempt " + attempt));
     }
-    var copy = scene.broker.nextSend();
+    var copy = fixture.broker.nextSend();
     assertEquals("attempt 3", copy.message().headers().get("bowline-dead-reason"));
     assertEquals("3", copy.message().headers().get("bowline-dead-attempts"));
-    assertFalse(scene.begun.contains("b"));
+    assertFalse(fixture.begun.contains("b"));
     copy.confirm();
-    scene.stage("b").complete("");
+    fixture.stage("b").complete("");
     awaitAccepted(member, "a", "b");
   }
 
   /** What a stage of a chain fails with is wrapped; the class of what it wraps counts. */
   @Test
   void aStageThatFailsForGoodIsNotTriedAgain() throws InterruptedException {
-    scene.builder.deadLetters("dead");
+    fixture.builder.deadLetters("dead");
     ScriptedSubscription member =
-        scene.start(
+        fixture.start(
             message -> {
-              scene.begun.add(message.text());
+              fixture.begun.add(message.text());
               return CompletableFuture.runAsync(
                       () -> {
                         throw new Unprocessable("no such bean");
@@ -85,19 +85,19 @@ class AsyncHandlingTest {
                   .thenRun(() -> {});
             });
     member.deliver("k", "a");
-    var copy = scene.broker.nextSend();
+    var copy = fixture.broker.nextSend();
     copy.confirm();
     awaitAccepted(member, "a");
-    assertEquals(List.of("a"), scene.begun);
+    assertEquals(List.of("a"), fixture.begun);
     assertEquals("no such bean", copy.message().headers().get("bowline-dead-reason"));
   }
 
   @Test
   void aNullStageAndACallThatThrowsAreFailures() throws InterruptedException {
     ScriptedSubscription member =
-        scene.start(
+        fixture.start(
             message -> {
-              scene.begun.add(message.text());
+              fixture.begun.add(message.text());
               return switch (message.attempt()) {
                 case 1 -> nothing();
                 case 2 -> throw new StackOverflowError();
@@ -107,7 +107,7 @@ class AsyncHandlingTest {
     member.deliver("k", "a");
     member.deliver("k", "b");
     awaitAccepted(member, "a", "b");
-    assertEquals(List.of("a", "a", "a", "b", "b", "b"), scene.begun);
+    assertEquals(List.of("a", "a", "a", "b", "b", "b"), fixture.begun);
   }
 
   @SuppressWarnings("NullAway") // the mistake of a handler that is not checked for nulls
@@ -118,25 +118,25 @@ class AsyncHandlingTest {
   @Test
   void stagesThatAreDoneAtOnceKeepTheOrderOfTheKey() throws InterruptedException {
     ScriptedSubscription member =
-        scene.start(
+        fixture.start(
             message -> {
-              scene.begun.add(message.text());
+              fixture.begun.add(message.text());
               return CompletableFuture.completedFuture(message);
             });
     for (int i = 0; i < 300; i++) {
       member.deliver("k", "m" + i);
     }
     Await.until("all are accepted", () -> member.accepted().size() == 300);
-    assertEquals(scene.begun, member.accepted());
+    assertEquals(fixture.begun, member.accepted());
   }
 
   @Test
   void aStageThatEndsTwiceCountsOnce() throws InterruptedException {
-    ScriptedSubscription member = scene.start(message -> new Echo());
+    ScriptedSubscription member = fixture.start(message -> new Echo());
     member.deliver("k", "a");
     member.deliver("k", "b");
     awaitAccepted(member, "a", "b");
-    Scene.turns(member, 3);
+    ConsumerFixture.turns(member, 3);
     assertEquals(List.of("a", "b"), member.accepted());
   }
 
@@ -153,10 +153,10 @@ class AsyncHandlingTest {
 
   @Test
   void valuesAreDecodedAndWhatIsUndecodableIsDeadLettered() throws InterruptedException {
-    scene.builder.deadLetters("dead");
+    fixture.builder.deadLetters("dead");
     List<String> values = new CopyOnWriteArrayList<>();
     ScriptedSubscription member =
-        scene.start(
+        fixture.start(
             AsyncHandler.typed(
                 new Refusing(),
                 (value, message) -> {
@@ -165,10 +165,10 @@ class AsyncHandlingTest {
                 }));
     member.deliver("k", "bad");
     member.deliver("k", "good");
-    scene.broker.nextSend().confirm();
+    fixture.broker.nextSend().confirm();
     awaitAccepted(member, "bad", "good");
     assertEquals(List.of("GOOD/good"), values);
-    assertTrue(scene.broker.sendsWaiting() == 0);
+    assertTrue(fixture.broker.sendsWaiting() == 0);
   }
 
   /** Reads texts as capitals, and {@code bad} not at all. */

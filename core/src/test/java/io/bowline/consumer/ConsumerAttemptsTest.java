@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,28 +25,28 @@ public class ConsumerAttemptsTest {
   private static final String FIRST = "orders/0/0";
   private static final String SECOND = "orders/0/1";
 
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final MemoryAttempts store = new MemoryAttempts();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private ScriptedSubscription start() throws InterruptedException {
-    scene.builder.deadLetters("dead").attempts(store);
-    return scene.start();
+    fixture.builder.deadLetters("dead").attempts(store);
+    return fixture.start();
   }
 
   @Test
   void anAttemptIsCountedBeforeItsHandlerBeginsAndForgottenOnceItEndedWell()
       throws InterruptedException {
     ScriptedSubscription member = start();
-    scene.hold("a1");
+    fixture.hold("a1");
     member.deliver("a", "a1");
-    scene.awaitBegun("a1");
+    fixture.awaitBegun("a1");
     assertEquals(Map.of(FIRST, 1), store.counts);
-    scene.release("a1");
+    fixture.release("a1");
     awaitAccepted(member, "a1");
     assertEquals(Map.of(), store.counts);
   }
@@ -55,11 +55,11 @@ public class ConsumerAttemptsTest {
   void attemptsThatNeverEndedCountAndTheLastOneAllowedIsStillMade() throws InterruptedException {
     store.counts.put(FIRST, 2);
     ScriptedSubscription member = start();
-    scene.fail("a1", new IllegalStateException("again"));
+    fixture.fail("a1", new IllegalStateException("again"));
     member.deliver("a", "a1");
-    Sent dead = scene.broker.nextSend();
-    assertEquals(List.of("a1"), scene.begun);
-    assertEquals(3, scene.seen.get(0).attempt());
+    Sent dead = fixture.broker.nextSend();
+    assertEquals(List.of("a1"), fixture.begun);
+    assertEquals(3, fixture.seen.get(0).attempt());
     assertEquals("3", dead.message().headers().get("bowline-dead-attempts"));
     assertEquals(Map.of(FIRST, 3), store.counts, "until the dead letter is confirmed");
     dead.confirm();
@@ -73,14 +73,14 @@ public class ConsumerAttemptsTest {
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
     member.deliver("a", "a2");
-    Sent dead = scene.broker.nextSend();
-    assertEquals(List.of(), scene.begun);
+    Sent dead = fixture.broker.nextSend();
+    assertEquals(List.of(), fixture.begun);
     Map<String, String> headers = dead.message().headers();
     assertEquals("3", headers.get("bowline-dead-attempts"));
     assertEquals(AttemptsExhausted.class.getName(), headers.get("bowline-dead-exception"));
     dead.confirm();
     awaitAccepted(member, "a1", "a2");
-    assertEquals(List.of("a2"), scene.begun);
+    assertEquals(List.of("a2"), fixture.begun);
     assertEquals(Map.of(), store.counts);
   }
 
@@ -88,12 +88,12 @@ public class ConsumerAttemptsTest {
   void triesInPlaceAndAttemptsElsewhereShareOneLimit() throws InterruptedException {
     store.counts.put(FIRST, 1);
     ScriptedSubscription member = start();
-    scene.fail("a1", new IllegalStateException("one"), new IllegalStateException("two"));
+    fixture.fail("a1", new IllegalStateException("one"), new IllegalStateException("two"));
     member.deliver("a", "a1");
-    scene.broker.nextSend().confirm();
+    fixture.broker.nextSend().confirm();
     awaitAccepted(member, "a1");
-    assertEquals(List.of("a1", "a1"), scene.begun);
-    assertEquals(List.of(2, 3), scene.seen.stream().map(Received::attempt).toList());
+    assertEquals(List.of("a1", "a1"), fixture.begun);
+    assertEquals(List.of(2, 3), fixture.seen.stream().map(Received::attempt).toList());
   }
 
   @Test
@@ -103,16 +103,16 @@ public class ConsumerAttemptsTest {
     member.deliver("a", "a1");
     member.deliver("a", "a2");
     Await.until("it was asked again and again", () -> store.asked.get() > 12);
-    assertEquals(List.of(), scene.begun);
+    assertEquals(List.of(), fixture.begun);
     assertEquals(List.of(), member.accepted());
-    assertEquals(0, scene.broker.sendsWaiting());
-    Await.until("that is reported", () -> scene.consumer().health().status() == Status.DEGRADED);
-    String why = scene.consumer().health().reason();
+    assertEquals(0, fixture.broker.sendsWaiting());
+    Await.until("that is reported", () -> fixture.consumer().health().status() == Status.DEGRADED);
+    String why = fixture.consumer().health().reason();
     assertTrue(why.contains(AttemptNotRecorded.class.getName()), why);
     store.fails = false;
     awaitAccepted(member, "a1", "a2");
-    assertEquals(List.of("a1", "a2"), scene.begun);
-    assertEquals(1, scene.seen.get(0).attempt(), "nothing is held against it");
+    assertEquals(List.of("a1", "a2"), fixture.begun);
+    assertEquals(1, fixture.seen.get(0).attempt(), "nothing is held against it");
   }
 
   @Test
@@ -121,18 +121,18 @@ public class ConsumerAttemptsTest {
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
     Await.until("it was asked again and again", () -> store.asked.get() > 6);
-    assertEquals(List.of(), scene.begun);
-    assertEquals(0, scene.broker.sendsWaiting(), "nothing is held against it");
+    assertEquals(List.of(), fixture.begun);
+    assertEquals(0, fixture.broker.sendsWaiting(), "nothing is held against it");
   }
 
   @Test
   void aStoreThatCannotForgetCostsNoMessage() throws InterruptedException {
     ScriptedSubscription member = start();
-    scene.hold("a1");
+    fixture.hold("a1");
     member.deliver("a", "a1");
-    scene.awaitBegun("a1");
+    fixture.awaitBegun("a1");
     store.fails = true;
-    scene.release("a1");
+    fixture.release("a1");
     awaitAccepted(member, "a1");
     assertEquals(Map.of(FIRST, 1), store.counts);
   }
@@ -140,11 +140,11 @@ public class ConsumerAttemptsTest {
   @Test
   void aHandlerThatTheClosingInterruptsHasSpentNoAttempt() throws InterruptedException {
     ScriptedSubscription member = start();
-    scene.hold("a1");
+    fixture.hold("a1");
     member.deliver("a", "a1");
-    scene.awaitBegun("a1");
-    assertEquals(1, scene.consumer().close(Duration.ofMillis(20)).stillRunning());
-    scene.interrupted.await();
+    fixture.awaitBegun("a1");
+    assertEquals(1, fixture.consumer().close(Duration.ofMillis(20)).stillRunning());
+    fixture.interrupted.await();
     Await.until("it is forgiven", store.counts::isEmpty);
     assertEquals(List.of(), member.accepted());
   }
@@ -152,10 +152,10 @@ public class ConsumerAttemptsTest {
   @Test
   void aStagesAttemptIsForgottenOnceItCompleted() throws InterruptedException {
     CompletableFuture<Void> stage = new CompletableFuture<>();
-    scene.builder.deadLetters("dead").attempts(store);
-    ReliableConsumer consumer = scene.builder.startAsync(message -> stage);
+    fixture.builder.deadLetters("dead").attempts(store);
+    ReliableConsumer consumer = fixture.builder.startAsync(message -> stage);
     try {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "a1");
       Await.until("it is counted", () -> store.counts.equals(Map.of(FIRST, 1)));
       stage.complete(null);
@@ -172,15 +172,15 @@ public class ConsumerAttemptsTest {
     List<List<String>> calls = new CopyOnWriteArrayList<>();
     store.counts.put(FIRST, 3);
     store.counts.put(SECOND, 1);
-    scene.builder.deadLetters("dead").attempts(store);
+    fixture.builder.deadLetters("dead").attempts(store);
     ReliableConsumer consumer =
-        scene.builder.startBatches(
+        fixture.builder.startBatches(
             10, batch -> calls.add(batch.stream().map(Received::text).toList()));
     try {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       var unused =
           member.inPoll(() -> List.of("a1", "a2", "a3").forEach(text -> member.deliver("a", text)));
-      Sent dead = scene.broker.nextSend();
+      Sent dead = fixture.broker.nextSend();
       assertEquals("a1", dead.text());
       dead.confirm();
       awaitAccepted(member, "a1", "a2", "a3");
@@ -194,9 +194,9 @@ public class ConsumerAttemptsTest {
   @Test
   void aBatchThatFailsInPlaceSpendsNoAttemptsOfItsMessages() throws InterruptedException {
     List<List<String>> calls = new CopyOnWriteArrayList<>();
-    scene.builder.deadLetters("dead").attempts(store);
+    fixture.builder.deadLetters("dead").attempts(store);
     ReliableConsumer consumer =
-        scene.builder.startBatches(
+        fixture.builder.startBatches(
             10,
             batch -> {
               calls.add(batch.stream().map(Received::text).toList());
@@ -205,7 +205,7 @@ public class ConsumerAttemptsTest {
               }
             });
     try {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       var unused =
           member.inPoll(() -> List.of("a1", "a2").forEach(text -> member.deliver("a", text)));
       awaitAccepted(member, "a1", "a2");
@@ -219,8 +219,8 @@ public class ConsumerAttemptsTest {
 
   @Test
   void withoutDeadLettersAStoreIsRefused() {
-    scene.builder.attempts(store);
-    IllegalStateException refused = assertThrows(IllegalStateException.class, scene::start);
+    fixture.builder.attempts(store);
+    IllegalStateException refused = assertThrows(IllegalStateException.class, fixture::start);
     String said = String.valueOf(refused.getMessage());
     assertTrue(said.contains("add deadLetters(topic)"), said);
   }

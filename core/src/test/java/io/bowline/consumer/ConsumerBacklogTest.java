@@ -28,25 +28,25 @@ import org.junit.jupiter.api.Test;
 class ConsumerBacklogTest {
   private static final BacklogPolicy POLICY = BacklogPolicy.above(100).below(10);
 
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final AtomicLong left = new AtomicLong();
   private final AtomicInteger questions = new AtomicInteger();
   private final List<BacklogAlert> alerts = new CopyOnWriteArrayList<>();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private ScriptedSubscription start() throws InterruptedException {
-    scene.broker.backlog(
+    fixture.broker.backlog(
         () -> {
           questions.incrementAndGet();
           Map<Integer, Long> lanes = Map.of(0, left.get(), 1, 0L);
           return Backlog.ofLanes("orders", "billing", lanes, Quality.AT_LEAST);
         });
-    scene.builder.lagEvery(Duration.ofMillis(1)).stuckAfter(Duration.ofMillis(20));
-    return scene.start();
+    fixture.builder.lagEvery(Duration.ofMillis(1)).stuckAfter(Duration.ofMillis(20));
+    return fixture.start();
   }
 
   private void awaitMoreLooks() {
@@ -57,15 +57,15 @@ class ConsumerBacklogTest {
   private BacklogView awaitView(long messages) {
     Await.until(
         messages + " to be left",
-        () -> scene.consumer().backlog().messages().orElse(-1) == messages);
-    return scene.consumer().backlog();
+        () -> fixture.consumer().backlog().messages().orElse(-1) == messages);
+    return fixture.consumer().backlog();
   }
 
   @Test
   void whatTheBrokerSaysAndWhatIsInMemoryIsReportedByLane() throws InterruptedException {
     ScriptedSubscription member = start();
     left.set(5);
-    scene.hold("a1");
+    fixture.hold("a1");
     List.of("a1", "a2", "a3").forEach(text -> member.deliver("a", text));
     BacklogView view = awaitView(8);
     assertEquals(Quality.AT_LEAST, view.quality());
@@ -74,14 +74,14 @@ class ConsumerBacklogTest {
         new BacklogView.Lane(8, Quality.AT_LEAST, Optional.empty(), 3), view.lanes().get(0));
     assertEquals(
         new BacklogView.Lane(0, Quality.AT_LEAST, Optional.empty(), 0), view.lanes().get(1));
-    scene.release("a1");
+    fixture.release("a1");
     awaitView(5);
   }
 
   @Test
   void theBrokerIsNotAskedUntilSomebodyWantsToKnow() throws InterruptedException {
     ScriptedSubscription member = start();
-    Scene.turns(member, 20);
+    ConsumerFixture.turns(member, 20);
     assertEquals(0, questions.get());
     awaitView(0);
   }
@@ -90,15 +90,15 @@ class ConsumerBacklogTest {
   void afterTheEndNothingIsKnown() throws InterruptedException {
     start();
     awaitView(0);
-    scene.close();
-    Await.until("it is over", () -> !scene.consumer().backlog().isKnown());
-    assertEquals("the consumer is closed", scene.consumer().backlog().trouble());
+    fixture.close();
+    Await.until("it is over", () -> !fixture.consumer().backlog().isKnown());
+    assertEquals("the consumer is closed", fixture.consumer().backlog().trouble());
   }
 
   @Test
   void eachCrossingIsReportedOnceOffThePollingThread() throws InterruptedException {
     List<String> threads = new CopyOnWriteArrayList<>();
-    scene.builder.onBacklog(
+    fixture.builder.onBacklog(
         POLICY,
         alert -> {
           threads.add(Thread.currentThread().getName());
@@ -127,7 +127,7 @@ class ConsumerBacklogTest {
 
   @Test
   void aListenerThatThrowsHearsOfTheNextCrossing() throws InterruptedException {
-    scene.builder.onBacklog(
+    fixture.builder.onBacklog(
         POLICY,
         alert -> {
           alerts.add(alert);
@@ -143,7 +143,7 @@ class ConsumerBacklogTest {
   @Test
   void aListenerThatHangsHoldsNothingUpAndIsInterruptedByTheClosing() throws InterruptedException {
     CountDownLatch interrupted = new CountDownLatch(1);
-    scene.builder.onBacklog(
+    fixture.builder.onBacklog(
         POLICY,
         alert -> {
           alerts.add(alert);
@@ -157,12 +157,12 @@ class ConsumerBacklogTest {
     left.set(101);
     Await.until("it is reported", () -> alerts.size() == 1);
     member.deliver("a", "a1");
-    Scene.awaitAccepted(member, "a1");
+    ConsumerFixture.awaitAccepted(member, "a1");
     left.set(0);
     awaitView(0);
     awaitMoreLooks();
     assertEquals(1, alerts.size());
-    scene.close();
+    fixture.close();
     interrupted.await();
     assertEquals(1, alerts.size(), "nothing is reported after the end");
   }
@@ -170,7 +170,7 @@ class ConsumerBacklogTest {
   @Test
   void whileAListenerIsBusyACrossingAndItsWayBackAreNotReported() throws InterruptedException {
     CountDownLatch free = new CountDownLatch(1);
-    scene.builder.onBacklog(
+    fixture.builder.onBacklog(
         POLICY,
         alert -> {
           alerts.add(alert);
@@ -192,13 +192,13 @@ class ConsumerBacklogTest {
 
   @Test
   void theAdviceKnowsThatNothingMoves() throws InterruptedException {
-    scene.builder.concurrency(2).onBacklog(POLICY, alerts::add);
+    fixture.builder.concurrency(2).onBacklog(POLICY, alerts::add);
     ScriptedSubscription member = start();
-    scene.hold("a1");
+    fixture.hold("a1");
     for (int i = 1; i <= 9; i++) {
       member.deliver("a", "a" + i);
     }
-    Await.until("all are in memory", () -> scene.consumer().backlog().held() == 9);
+    Await.until("all are in memory", () -> fixture.consumer().backlog().held() == 9);
     awaitMoreLooks();
     left.set(101);
     Await.until("it is reported", () -> alerts.size() == 1);

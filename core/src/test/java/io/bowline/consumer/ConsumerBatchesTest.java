@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -26,11 +26,11 @@ import org.junit.jupiter.api.Test;
 
 /** Handlers of batches. */
 class ConsumerBatchesTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final List<List<String>> batches = new CopyOnWriteArrayList<>();
   private final List<Received> seen = new CopyOnWriteArrayList<>();
 
-  /** The first batch of each scene waits here, so that what follows it gathers. */
+  /** The first batch of each setup waits here, so that what follows it gathers. */
   private final Semaphore gate = new Semaphore(0);
 
   private volatile Predicate<List<String>> poisoned = batch -> false;
@@ -60,15 +60,15 @@ class ConsumerBatchesTest {
   /** The first message is at work, alone, and the others have arrived behind it. */
   private ScriptedSubscription start(@Nullable String key, String... texts)
       throws InterruptedException {
-    consumer = scene.builder.concurrency(1).startBatches(4, this::handle);
-    ScriptedSubscription member = scene.broker.nextSubscription();
+    consumer = fixture.builder.concurrency(1).startBatches(4, this::handle);
+    ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver(key, texts[0]);
     Await.until("the first is at work", () -> batches.size() == 1);
     for (int i = 1; i < texts.length; i++) {
       member.deliver(key, texts[i]);
     }
     Await.until("all arrived", () -> member.handedOut() == texts.length);
-    Scene.turns(member, 1);
+    ConsumerFixture.turns(member, 1);
     return member;
   }
 
@@ -91,7 +91,7 @@ class ConsumerBatchesTest {
   @Test
   void noMessageOfABatchIsAcceptedBeforeAllAreDone() throws InterruptedException {
     ScriptedSubscription member = start("k", "0");
-    Scene.turns(member, 3);
+    ConsumerFixture.turns(member, 3);
     assertEquals(List.of(), member.accepted());
     gate.release();
     awaitAccepted(member, "0");
@@ -112,16 +112,16 @@ class ConsumerBatchesTest {
 
   @Test
   void onePoisonMessageTakesNoNeighbourToTheDeadLetters() throws InterruptedException {
-    scene.builder.deadLetters("dead");
+    fixture.builder.deadLetters("dead");
     poisoned = batch -> batch.contains("2");
     ScriptedSubscription member = start("k", "0", "1", "2", "3");
     gate.release();
-    var copy = scene.broker.nextSend();
+    var copy = fixture.broker.nextSend();
     assertEquals("2", copy.text());
     assertEquals("6", copy.message().headers().get("bowline-dead-attempts"));
     copy.confirm();
     awaitAccepted(member, "0", "1", "2", "3");
-    assertEquals(0, scene.broker.sendsWaiting());
+    assertEquals(0, fixture.broker.sendsWaiting());
     List<String> all = List.of("1", "2", "3");
     List<String> two = List.of("2");
     assertEquals(
@@ -130,12 +130,12 @@ class ConsumerBatchesTest {
 
   @Test
   void aFatalFailureTakesTheBatchApartAtOnce() throws InterruptedException {
-    scene.builder.deadLetters("dead");
+    fixture.builder.deadLetters("dead");
     failure = new Unprocessable("no such bean");
     poisoned = batch -> batch.contains("2");
     ScriptedSubscription member = start("k", "0", "1", "2", "3");
     gate.release();
-    scene.broker.nextSend().confirm();
+    fixture.broker.nextSend().confirm();
     awaitAccepted(member, "0", "1", "2", "3");
     assertEquals(
         List.of(List.of("0"), List.of("1", "2", "3"), List.of("1"), List.of("2"), List.of("3")),
@@ -157,30 +157,30 @@ class ConsumerBatchesTest {
 
   @Test
   void aBatchOfALaneThatIsLostIsDroppedWhole() throws InterruptedException {
-    scene.builder.deadLetters("dead").retry(io.bowline.retry.Retry.attempts(1));
-    consumer = scene.builder.startBatches(4, this::handle);
-    ScriptedSubscription member = scene.broker.nextSubscription();
+    fixture.builder.deadLetters("dead").retry(io.bowline.retry.Retry.attempts(1));
+    consumer = fixture.builder.startBatches(4, this::handle);
+    ScriptedSubscription member = fixture.broker.nextSubscription();
     poisoned = batch -> batch.contains("0");
     member.deliver("k", "0");
     Await.until("the first is at work", () -> batches.size() == 1);
     member.deliver("k", "1");
-    Scene.turns(member, 2);
+    ConsumerFixture.turns(member, 2);
     member.inPoll(() -> member.listener().lost(Set.of(0, 1))).join();
     member.deliver("k", "0 again");
-    Scene.turns(member, 2);
+    ConsumerFixture.turns(member, 2);
     poisoned = batch -> batches.size() == 1;
     gate.release();
     awaitAccepted(member, "0 again");
     assertEquals(List.of(List.of("0"), List.of("0 again")), batches);
-    assertEquals(0, scene.broker.sendsWaiting());
+    assertEquals(0, fixture.broker.sendsWaiting());
   }
 
   @Test
   void manyKeysKeepTheirOrderWhateverFails() throws InterruptedException {
     poisoned = batch -> batches.size() % 7 == 3 && batches.size() < 100;
-    consumer = scene.builder.concurrency(8).startBatches(10, this::handle);
+    consumer = fixture.builder.concurrency(8).startBatches(10, this::handle);
     gate.release();
-    ScriptedSubscription member = scene.broker.nextSubscription();
+    ScriptedSubscription member = fixture.broker.nextSubscription();
     for (int i = 0; i < 500; i++) {
       for (String key : List.of("a", "b", "c")) {
         member.deliver(key, key + i);
@@ -198,9 +198,9 @@ class ConsumerBatchesTest {
   void valuesAreDecodedTogether() throws InterruptedException {
     List<List<String>> values = new CopyOnWriteArrayList<>();
     consumer =
-        scene.builder.startBatches(
+        fixture.builder.startBatches(
             4, BatchHandler.typed(Codec.text(), (texts, messages) -> values.add(texts)));
-    ScriptedSubscription member = scene.broker.nextSubscription();
+    ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver("k", "a");
     awaitAccepted(member, "a");
     assertEquals(List.of(List.of("a")), values);
@@ -208,7 +208,8 @@ class ConsumerBatchesTest {
 
   @Test
   void theListCannotBeChangedAndHasAtLeastRoomForOne() throws InterruptedException {
-    assertThrows(IllegalArgumentException.class, () -> scene.builder.startBatches(0, this::handle));
+    assertThrows(
+        IllegalArgumentException.class, () -> fixture.builder.startBatches(0, this::handle));
     gate.release();
     ScriptedSubscription member = start("k", "a");
     awaitAccepted(member, "a");

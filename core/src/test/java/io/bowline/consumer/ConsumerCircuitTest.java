@@ -16,19 +16,19 @@ import org.junit.jupiter.api.Test;
 
 /** A dependency that fails costs no message its attempts. */
 class ConsumerCircuitTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final AtomicBoolean down = new AtomicBoolean(true);
   private final AtomicInteger calls = new AtomicInteger();
   private final AtomicInteger highest = new AtomicInteger();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void attemptsAreNotSpentWhileItIsOpenAndAllIsHandledAfterwards() throws InterruptedException {
-    scene
+    fixture
         .builder
         .deadLetters("dead")
         .concurrency(4)
@@ -37,7 +37,7 @@ class ConsumerCircuitTest {
             // fewer than attempts: so no message can die before it opens
             CircuitBreaker.after(4).backoff(Duration.ofMillis(1), Duration.ofMillis(4)));
     try (ReliableConsumer consumer =
-        scene.builder.start(
+        fixture.builder.start(
             message -> {
               calls.incrementAndGet();
               highest.accumulateAndGet(message.attempt(), Math::max);
@@ -45,7 +45,7 @@ class ConsumerCircuitTest {
                 throw new IllegalStateException("the database is down");
               }
             })) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       for (int i = 0; i < 20; i++) {
         member.deliver(i % 4 == 0 ? null : "k" + i % 4, "" + i);
       }
@@ -57,7 +57,7 @@ class ConsumerCircuitTest {
       Await.until("there were many probes", () -> calls.get() > 100);
       down.set(false);
       Await.until("all are accepted", () -> member.accepted().size() == 20);
-      assertEquals(0, scene.broker.sendsWaiting(), "none was dead-lettered");
+      assertEquals(0, fixture.broker.sendsWaiting(), "none was dead-lettered");
       assertTrue(highest.get() <= 5, () -> "attempt " + highest);
       Await.until("it is well", () -> consumer.health().status() == Status.UP);
     }

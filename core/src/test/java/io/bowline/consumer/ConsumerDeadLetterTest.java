@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -24,48 +24,48 @@ import org.junit.jupiter.api.Test;
 
 /** Messages that fail for good. */
 class ConsumerDeadLetterTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void theCopyIsConfirmedBeforeTheOriginalIsAccepted() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    scene.fail("a", new Exception("1"), new Exception("2"), new Exception("3"));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Exception("1"), new Exception("2"), new Exception("3"));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     member.deliver("k", "b");
-    Sent copy = scene.broker.nextSend();
-    assertEquals(List.of("a", "a", "a"), scene.begun);
-    Scene.turns(member, 3);
+    Sent copy = fixture.broker.nextSend();
+    assertEquals(List.of("a", "a", "a"), fixture.begun);
+    ConsumerFixture.turns(member, 3);
     assertEquals(List.of(), member.accepted());
-    assertFalse(scene.begun.contains("b"));
+    assertFalse(fixture.begun.contains("b"));
     copy.confirm();
     awaitAccepted(member, "a", "b");
   }
 
   @Test
   void whatIsUnprocessableGoesAtOnce() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    scene.fail("a", new Unprocessable("no such bean"));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("no such bean"));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    scene.broker.nextSend().confirm();
+    fixture.broker.nextSend().confirm();
     awaitAccepted(member, "a");
-    assertEquals(List.of("a"), scene.begun);
+    assertEquals(List.of("a"), fixture.begun);
   }
 
   @Test
   void theCopyHasAllAboutTheOriginal() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    scene.fail("a", new Unprocessable("no such bean"));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("no such bean"));
+    ScriptedSubscription member = fixture.start();
     Stamp stamp = new Stamp("id-1", "shop", 255, new KeyNumber(7, 0, false));
     member.deliver(1, "k", "a", Map.of("h", "v", "bowline-stamp", StampCodec.write(stamp)));
-    Sent copy = scene.broker.nextSend();
+    Sent copy = fixture.broker.nextSend();
     copy.confirm();
     awaitAccepted(member, "a");
     assertEquals("id-1", copy.message().messageId());
@@ -94,16 +94,16 @@ class ConsumerDeadLetterTest {
 
   @Test
   void aFailedCopyKeepsTheOriginalAndItsKeyAndIsSentAgain() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    scene.fail("a", new Unprocessable("no such bean"));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("no such bean"));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     member.deliver("k", "b");
-    scene.broker.nextSend().fail(Verdict.REFUSED);
-    Sent again = scene.broker.nextSend();
-    Scene.turns(member, 2);
+    fixture.broker.nextSend().fail(Verdict.REFUSED);
+    Sent again = fixture.broker.nextSend();
+    ConsumerFixture.turns(member, 2);
     assertEquals(List.of(), member.accepted());
-    assertEquals(List.of("a"), scene.begun);
+    assertEquals(List.of("a"), fixture.begun);
     again.confirm();
     awaitAccepted(member, "a", "b");
   }
@@ -111,13 +111,13 @@ class ConsumerDeadLetterTest {
   /** Plain clients may write header names that Bowline itself would not. */
   @Test
   void theOddHeadersOfAPlainClientAreCarriedToo() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    scene.fail("a", new Unprocessable("odd"));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("odd"));
+    ScriptedSubscription member = fixture.start();
     String tooLong = "x".repeat(500);
     member.deliver(
         0, "k", "a", Map.of("correlation id", "1", "größe%", "2", "", "3", tooLong, "4"));
-    Sent copy = scene.broker.nextSend();
+    Sent copy = fixture.broker.nextSend();
     copy.confirm();
     awaitAccepted(member, "a");
     Map<String, String> headers = copy.message().headers();
@@ -128,11 +128,11 @@ class ConsumerDeadLetterTest {
 
   @Test
   void aFailureWhoseMessageCannotBeReadIsDeadLetteredAllTheSame() throws InterruptedException {
-    scene.builder.deadLetters("dead").retry(Retry.attempts(1));
-    scene.fail("a", new Unspeakable());
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead").retry(Retry.attempts(1));
+    fixture.fail("a", new Unspeakable());
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    scene.broker.nextSend().confirm();
+    fixture.broker.nextSend().confirm();
     awaitAccepted(member, "a");
   }
 
@@ -147,11 +147,11 @@ class ConsumerDeadLetterTest {
 
   @Test
   void aReasonIsCutAtALimit() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    scene.fail("a", new Unprocessable("x".repeat(100_000)));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("x".repeat(100_000)));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    Sent copy = scene.broker.nextSend();
+    Sent copy = fixture.broker.nextSend();
     copy.confirm();
     String reason = String.valueOf(copy.message().headers().get("bowline-dead-reason"));
     assertEquals(1_001, reason.length());
@@ -159,12 +159,12 @@ class ConsumerDeadLetterTest {
 
   @Test
   void withoutDeadLettersAMessageIsHeldAndTriedOn() throws InterruptedException {
-    scene.fail("a", failures(7));
-    ScriptedSubscription member = scene.start();
+    fixture.fail("a", failures(7));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     member.deliver("k", "b");
     awaitAccepted(member, "a", "b");
-    assertEquals(8, scene.begun.stream().filter("a"::equals).count());
+    assertEquals(8, fixture.begun.stream().filter("a"::equals).count());
   }
 
   private static Throwable[] failures(int count) {
@@ -175,8 +175,8 @@ class ConsumerDeadLetterTest {
 
   @Test
   void aDeadLetterTopicThatDoesNotExistIsReportedAtTheStart() {
-    scene.builder.deadLetters("nowhere");
-    TransportException reported = assertThrows(TransportException.class, scene::start);
+    fixture.builder.deadLetters("nowhere");
+    TransportException reported = assertThrows(TransportException.class, fixture::start);
     assertTrue(String.valueOf(reported.getMessage()).contains("nowhere"));
     Await.until("no thread is left", () -> threads("bowline-poll-billing") == 0);
   }
@@ -189,38 +189,38 @@ class ConsumerDeadLetterTest {
 
   @Test
   void deadLettersCannotGoToTheTopicItself() {
-    assertThrows(IllegalArgumentException.class, () -> scene.builder.deadLetters("orders"));
+    assertThrows(IllegalArgumentException.class, () -> fixture.builder.deadLetters("orders"));
   }
 
   /** Closing interrupts a hung handler; that is no failure of its message. */
   @Test
   void aHandlerThatTheClosingInterruptsIsNotDeadLettered() throws InterruptedException {
-    scene.builder.deadLetters("dead").retry(Retry.attempts(1));
-    scene.hold("a");
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead").retry(Retry.attempts(1));
+    fixture.hold("a");
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    scene.awaitBegun("a");
-    DrainReport report = scene.consumer().close(Duration.ofMillis(10));
-    Scene.assertLeft(0, 1, 1, report);
-    scene.interrupted.await();
-    Await.until("the handler ended", () -> scene.atWork.get() == 0);
-    assertEquals(0, scene.broker.sendsWaiting());
+    fixture.awaitBegun("a");
+    DrainReport report = fixture.consumer().close(Duration.ofMillis(10));
+    ConsumerFixture.assertLeft(0, 1, 1, report);
+    fixture.interrupted.await();
+    Await.until("the handler ended", () -> fixture.atWork.get() == 0);
+    assertEquals(0, fixture.broker.sendsWaiting());
   }
 
   @Test
   void whatFailsOnALaneThatIsLostIsNotDeadLettered() throws InterruptedException {
-    scene.builder.deadLetters("dead").retry(Retry.attempts(1));
-    scene.fail("a", new Exception("for good"));
-    scene.hold("a");
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead").retry(Retry.attempts(1));
+    fixture.fail("a", new Exception("for good"));
+    fixture.hold("a");
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    scene.awaitBegun("a");
+    fixture.awaitBegun("a");
     member.inPoll(() -> member.listener().lost(java.util.Set.of(0, 1))).join();
-    scene.release("a");
+    fixture.release("a");
     member.deliver(1, "fence", "b", Map.of());
     awaitAccepted(member, "b");
-    Await.until("the handler ended", () -> scene.atWork.get() == 0);
-    Scene.turns(member, 2);
-    assertEquals(0, scene.broker.sendsWaiting());
+    Await.until("the handler ended", () -> fixture.atWork.get() == 0);
+    ConsumerFixture.turns(member, 2);
+    assertEquals(0, fixture.broker.sendsWaiting());
   }
 }

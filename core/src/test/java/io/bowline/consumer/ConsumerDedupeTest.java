@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,27 +24,27 @@ class ConsumerDedupeTest {
   private static final String SECOND = "orders/0/1";
   private static final Map<String, String> DONE = Map.of(FIRST, MemoryDedupe.DONE);
 
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final MemoryDedupe store = new MemoryDedupe();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private ScriptedSubscription start() throws InterruptedException {
-    scene.builder.dedupe(store);
-    return scene.start();
+    fixture.builder.dedupe(store);
+    return fixture.start();
   }
 
   @Test
   void aMessageIsClaimedBeforeItsHandlerAndDoneAfterIt() throws InterruptedException {
-    scene.hold("a1");
+    fixture.hold("a1");
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
-    scene.awaitBegun("a1");
+    fixture.awaitBegun("a1");
     assertEquals(List.of("claim " + FIRST), store.calls);
-    scene.release("a1");
+    fixture.release("a1");
     awaitAccepted(member, "a1");
     assertEquals(List.of("claim " + FIRST, "done " + FIRST), store.calls);
     assertEquals(DONE, store.states);
@@ -57,7 +57,7 @@ class ConsumerDedupeTest {
     member.deliver("a", "a1");
     member.deliver("a", "a2");
     awaitAccepted(member, "a1", "a2");
-    assertEquals(List.of("a2"), scene.begun);
+    assertEquals(List.of("a2"), fixture.begun);
   }
 
   @Test
@@ -65,18 +65,18 @@ class ConsumerDedupeTest {
     MemoryAttempts attempts = new MemoryAttempts();
     attempts.counts.put(FIRST, 2); // of members whose process ended
     store.states.put(FIRST, "another");
-    scene.builder.deadLetters("dead").attempts(attempts).circuitBreaker(CircuitBreaker.after(2));
+    fixture.builder.deadLetters("dead").attempts(attempts).circuitBreaker(CircuitBreaker.after(2));
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
     member.deliver("a", "a2");
     Await.until("it was asked again and again", () -> store.asked.get() > 20);
-    assertEquals(List.of(), scene.begun);
+    assertEquals(List.of(), fixture.begun);
     assertEquals(List.of(), member.accepted());
     assertEquals(Map.of(FIRST, 2), attempts.counts, "neither counted nor forgiven");
-    assertEquals(Status.UP, scene.consumer().health().status(), "nothing is wrong");
+    assertEquals(Status.UP, fixture.consumer().health().status(), "nothing is wrong");
     store.states.put(FIRST, MemoryDedupe.DONE);
     awaitAccepted(member, "a1", "a2");
-    assertEquals(List.of("a2"), scene.begun);
+    assertEquals(List.of("a2"), fixture.begun);
   }
 
   @Test
@@ -87,13 +87,13 @@ class ConsumerDedupeTest {
     Await.until("it was asked", () -> store.asked.get() > 2);
     store.states.remove(FIRST);
     awaitAccepted(member, "a1");
-    assertEquals(List.of("a1"), scene.begun);
-    assertEquals(1, scene.seen.get(0).attempt());
+    assertEquals(List.of("a1"), fixture.begun);
+    assertEquals(1, fixture.seen.get(0).attempt());
   }
 
   @Test
   void whatFailedIsReleasedAndClaimedAnewForEachTry() throws InterruptedException {
-    scene.fail("a1", new IllegalStateException("one"), new IllegalStateException("two"));
+    fixture.fail("a1", new IllegalStateException("one"), new IllegalStateException("two"));
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
     awaitAccepted(member, "a1");
@@ -105,11 +105,11 @@ class ConsumerDedupeTest {
 
   @Test
   void whatIsDeadLetteredIsNotDoneSoThatAReplayIsHandled() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    scene.fail("a1", new Unprocessable("never"));
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a1", new Unprocessable("never"));
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
-    Sent dead = scene.broker.nextSend();
+    Sent dead = fixture.broker.nextSend();
     assertEquals(Map.of(), store.states);
     dead.confirm();
     awaitAccepted(member, "a1");
@@ -122,14 +122,14 @@ class ConsumerDedupeTest {
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
     Await.until("it was asked again and again", () -> store.asked.get() > 12);
-    assertEquals(List.of(), scene.begun);
+    assertEquals(List.of(), fixture.begun);
     assertEquals(List.of(), member.accepted());
-    Await.until("that is reported", () -> scene.consumer().health().status() == Status.DEGRADED);
-    String why = scene.consumer().health().reason();
+    Await.until("that is reported", () -> fixture.consumer().health().status() == Status.DEGRADED);
+    String why = fixture.consumer().health().reason();
     assertTrue(why.contains(DedupeFailed.class.getName()), why);
     store.fails = "";
     awaitAccepted(member, "a1");
-    assertEquals(1, scene.seen.get(0).attempt(), "nothing is held against it");
+    assertEquals(1, fixture.seen.get(0).attempt(), "nothing is held against it");
   }
 
   @Test
@@ -140,34 +140,34 @@ class ConsumerDedupeTest {
     member.deliver("a", "a1");
     member.deliver("a", "a2");
     Await.until("it was asked again and again", () -> store.asked.get() > 12);
-    assertEquals(List.of("a1"), scene.begun);
+    assertEquals(List.of("a1"), fixture.begun);
     assertEquals(List.of(), member.accepted());
     store.fails = "";
     awaitAccepted(member, "a1", "a2");
-    assertEquals(List.of("a1", "a2"), scene.begun);
+    assertEquals(List.of("a1", "a2"), fixture.begun);
   }
 
   @Test
   void aClaimThatCannotBeReleasedCostsNoMessage() throws InterruptedException {
     store.fails = "release";
-    scene.fail("a1", new IllegalStateException("one"));
+    fixture.fail("a1", new IllegalStateException("one"));
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
     Await.until("it waits for its own claim", () -> store.asked.get() > 6);
-    assertEquals(List.of("a1"), scene.begun);
+    assertEquals(List.of("a1"), fixture.begun);
     store.states.remove(FIRST); // as the end of its lease does
     awaitAccepted(member, "a1");
-    assertEquals(List.of("a1", "a1"), scene.begun);
+    assertEquals(List.of("a1", "a1"), fixture.begun);
   }
 
   @Test
   void whatAnotherOneMayHaveClaimedMeanwhileIsStillAcknowledged() throws InterruptedException {
-    scene.hold("a1");
+    fixture.hold("a1");
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
-    scene.awaitBegun("a1");
+    fixture.awaitBegun("a1");
     store.states.put(FIRST, "another");
-    scene.release("a1");
+    fixture.release("a1");
     awaitAccepted(member, "a1");
     assertEquals(Map.of(FIRST, "another"), store.states);
   }
@@ -175,7 +175,7 @@ class ConsumerDedupeTest {
   @Test
   void aHandlerThatOutlastsTheLeaseIsExtended() throws InterruptedException {
     store.lease = Duration.ofMillis(30);
-    scene.hold("a1");
+    fixture.hold("a1");
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
     String extended = "extend " + FIRST;
@@ -184,7 +184,7 @@ class ConsumerDedupeTest {
     int asked = store.asked.get();
     Await.until("that it fails ends nothing", () -> store.asked.get() > asked + 2);
     store.fails = "";
-    scene.release("a1");
+    fixture.release("a1");
     awaitAccepted(member, "a1");
     assertEquals(DONE, store.states);
   }
@@ -192,9 +192,9 @@ class ConsumerDedupeTest {
   @Test
   void aHandlerThatTheClosingInterruptsIsNotDoneHoweverItEnds() throws InterruptedException {
     CompletableFuture<Void> returned = new CompletableFuture<>();
-    scene.builder.dedupe(store);
+    fixture.builder.dedupe(store);
     ReliableConsumer consumer =
-        scene.builder.start(
+        fixture.builder.start(
             message -> {
               try {
                 new CompletableFuture<Void>().get();
@@ -202,7 +202,7 @@ class ConsumerDedupeTest {
                 returned.complete(null);
               }
             });
-    scene.broker.nextSubscription().deliver("a", "a1");
+    fixture.broker.nextSubscription().deliver("a", "a1");
     Await.until("it is claimed", () -> store.states.containsKey(FIRST));
     assertEquals(1, consumer.close(Duration.ofMillis(20)).stillRunning());
     returned.join();
@@ -212,21 +212,21 @@ class ConsumerDedupeTest {
   @Test
   void aStageIsDoneOnceItCompletedAndReleasedIfItFailed() throws InterruptedException {
     CompletableFuture<Void> stage = new CompletableFuture<>();
-    scene.builder.dedupe(store).deadLetters("dead");
+    fixture.builder.dedupe(store).deadLetters("dead");
     try (ReliableConsumer consumer =
-        scene.builder.startAsync(
+        fixture.builder.startAsync(
             message ->
                 message.text().equals("a1")
                     ? stage
                     : CompletableFuture.failedFuture(new Unprocessable("never")))) {
       assertEquals("billing", consumer.group());
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "a1");
       member.deliver("a", "a2");
       Await.until("it is claimed", () -> store.calls.contains("claim " + FIRST));
       assertEquals(List.of("claim " + FIRST), store.calls);
       stage.complete(null);
-      scene.broker.nextSend().confirm();
+      fixture.broker.nextSend().confirm();
       awaitAccepted(member, "a1", "a2");
       assertEquals(DONE, store.states);
       assertTrue(store.calls.contains("release " + SECOND), store.calls::toString);
@@ -235,9 +235,10 @@ class ConsumerDedupeTest {
 
   @Test
   void batchesAreRefused() {
-    scene.builder.dedupe(store);
+    fixture.builder.dedupe(store);
     IllegalStateException refused =
-        assertThrows(IllegalStateException.class, () -> scene.builder.startBatches(2, batch -> {}));
+        assertThrows(
+            IllegalStateException.class, () -> fixture.builder.startBatches(2, batch -> {}));
     String said = String.valueOf(refused.getMessage());
     assertTrue(said.contains("one by one"), said);
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,23 +22,23 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whatever a handler throws costs neither a message, nor a key, nor the consumer. */
 class ConsumerFailuresTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void whatIsFatalGoesToTheDeadLettersAtOnce() throws InterruptedException {
-    scene.builder.deadLetters("dead").fatal(IllegalStateException.class);
-    scene.fail("a", new CompletionException(new IllegalStateException("for good")));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead").fatal(IllegalStateException.class);
+    fixture.fail("a", new CompletionException(new IllegalStateException("for good")));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    Sent copy = scene.broker.nextSend();
+    Sent copy = fixture.broker.nextSend();
     copy.confirm();
     awaitAccepted(member, "a");
-    assertEquals(List.of("a"), scene.begun);
+    assertEquals(List.of("a"), fixture.begun);
     assertEquals(
         IllegalStateException.class.getName(),
         copy.message().headers().get("bowline-dead-exception"));
@@ -46,15 +46,15 @@ class ConsumerFailuresTest {
 
   @Test
   void onlyWhatIsRetryableIsTriedAgainWhereAllElseIsFatal() throws InterruptedException {
-    scene.builder.deadLetters("dead").fatal(Throwable.class).retryable(IOException.class);
-    scene.fail("a", new EOFException());
-    scene.fail("b", new Exception());
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead").fatal(Throwable.class).retryable(IOException.class);
+    fixture.fail("a", new EOFException());
+    fixture.fail("b", new Exception());
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     member.deliver("k", "b");
-    scene.broker.nextSend().confirm();
+    fixture.broker.nextSend().confirm();
     awaitAccepted(member, "a", "b");
-    assertEquals(List.of("a", "a", "b"), scene.begun);
+    assertEquals(List.of("a", "a", "b"), fixture.begun);
   }
 
   /** The worst that a handler can throw, each class twice, on one thread. */
@@ -71,17 +71,17 @@ class ConsumerFailuresTest {
         Throwable.class
       })
   void anyThrowableIsTriedAgain(Class<? extends Throwable> type) throws InterruptedException {
-    scene.builder.concurrency(1);
+    fixture.builder.concurrency(1);
     List<String> begun = new CopyOnWriteArrayList<>();
     Handler handler =
         message -> {
           begun.add(message.text());
           if (message.attempt() < 3) {
-            Scene.raise(made(type));
+            ConsumerFixture.raise(made(type));
           }
         };
-    try (ReliableConsumer consumer = scene.builder.start(handler)) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+    try (ReliableConsumer consumer = fixture.builder.start(handler)) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");
       member.deliver("k", "b");
       member.deliver("other", "c");
@@ -106,7 +106,7 @@ class ConsumerFailuresTest {
   /** {@code Thread.stop} still works on JDK 17; from 20 on it throws instead. */
   @Test
   void aHandlerThatKillsItsThreadCostsNothing() throws InterruptedException {
-    scene.builder.concurrency(1);
+    fixture.builder.concurrency(1);
     List<String> begun = new CopyOnWriteArrayList<>();
     Handler handler =
         message -> {
@@ -115,8 +115,8 @@ class ConsumerFailuresTest {
             Thread.class.getMethod("stop").invoke(Thread.currentThread());
           }
         };
-    try (ReliableConsumer consumer = scene.builder.start(handler)) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+    try (ReliableConsumer consumer = fixture.builder.start(handler)) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");
       member.deliver("k", "b");
       awaitAccepted(member, "a", "b");
@@ -128,7 +128,7 @@ class ConsumerFailuresTest {
   /** A stack that is full while the handler unwinds is empty again where the engine catches. */
   @Test
   void aRealStackOverflowIsTriedAgain() throws InterruptedException {
-    scene.builder.concurrency(1);
+    fixture.builder.concurrency(1);
     List<Integer> attempts = new CopyOnWriteArrayList<>();
     Handler handler =
         message -> {
@@ -137,8 +137,8 @@ class ConsumerFailuresTest {
             assertTrue(endless(1) > 0);
           }
         };
-    try (ReliableConsumer consumer = scene.builder.start(handler)) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+    try (ReliableConsumer consumer = fixture.builder.start(handler)) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");
       awaitAccepted(member, "a");
       assertEquals(List.of(1, 2), attempts);
@@ -159,7 +159,7 @@ class ConsumerFailuresTest {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch ended = new CountDownLatch(1);
     ReliableConsumer consumer =
-        scene
+        fixture
             .builder
             .retry(io.bowline.retry.Retry.attempts(1))
             .deadLetters("dead")
@@ -172,12 +172,12 @@ class ConsumerFailuresTest {
                     ended.countDown();
                   }
                 });
-    ScriptedSubscription member = scene.broker.nextSubscription();
+    ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver("k", "a");
     begun.await();
-    Scene.assertLeft(0, 1, 1, consumer.close(Duration.ofMillis(10)));
+    ConsumerFixture.assertLeft(0, 1, 1, consumer.close(Duration.ofMillis(10)));
     ended.await();
     assertEquals(List.of(), member.accepted());
-    assertEquals(0, scene.broker.sendsWaiting());
+    assertEquals(0, fixture.broker.sendsWaiting());
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** What a group has completed, kept in a store before it is acknowledged. */
 class ConsumerGapStoreTest {
   private static final GapStore.GroupLane PLACE = new GapStore.GroupLane("orders", "billing", 0);
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final Watched store = new Watched();
   private final List<Gap> gaps = new CopyOnWriteArrayList<>();
 
@@ -72,12 +72,12 @@ class ConsumerGapStoreTest {
         new ChainState(
             "kept", 1, extent, List.of(), List.of(), List.of(), List.of(), ChainState.Counts.NONE);
     assertTrue(store.kept.save(store.kept.claim(PLACE), List.of(other)));
-    scene.builder.gapStore(store).onGap(gaps::add);
+    fixture.builder.gapStore(store).onGap(gaps::add);
   }
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private static void deliver(ScriptedSubscription member, long... numbers) {
@@ -92,7 +92,7 @@ class ConsumerGapStoreTest {
   @Test
   void whatIsCompletedIsSavedBeforeItIsAcknowledged() throws InterruptedException {
     List<String> acknowledgedUnsaved = new CopyOnWriteArrayList<>();
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.ours(
         delivery -> {
           long number = Long.parseLong(delivery.position()) + 1;
@@ -113,9 +113,9 @@ class ConsumerGapStoreTest {
   @Test
   void whileTheStoreFailsNothingIsAcknowledgedAndAllIsAfterwards() throws InterruptedException {
     store.saves = () -> false;
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     deliver(member, 1, 2);
-    scene.awaitBegun("2");
+    fixture.awaitBegun("2");
     Await.until("it was tried again", () -> store.refusedSaves.get() >= 2);
     assertEquals(List.of(), member.accepted());
     store.saves = () -> true;
@@ -125,21 +125,21 @@ class ConsumerGapStoreTest {
   @Test
   void aLaneThatCannotBeClaimedIsNotWorkedOnUntilItCan() throws InterruptedException {
     store.claims = () -> store.refusedClaims.get() > 0;
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     deliver(member, 1);
-    ScriptedSubscription next = scene.broker.nextSubscription();
-    assertEquals(List.of(), scene.begun);
+    ScriptedSubscription next = fixture.broker.nextSubscription();
+    assertEquals(List.of(), fixture.begun);
     deliver(next, 1);
     awaitAccepted(next, "1");
   }
 
   @Test
   void aLossAroundARestartIsReported() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     deliver(member, 1, 2, 3);
     Await.until("all are acknowledged", () -> member.accepted().size() == 3);
-    scene.consumer().close();
-    ScriptedSubscription next = scene.start();
+    fixture.consumer().close();
+    ScriptedSubscription next = fixture.start();
     deliver(next, 6);
     Await.until("the gap is reported", () -> !gaps.isEmpty());
     assertEquals("4-5", gaps.get(0).from() + "-" + gaps.get(0).to());
@@ -147,7 +147,7 @@ class ConsumerGapStoreTest {
 
   @Test
   void aLaneLostAndWonBackGoesOnWhereItWas() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     deliver(member, 1, 2, 3);
     Await.until("all are acknowledged", () -> member.accepted().size() == 3);
     member.inPoll(() -> member.listener().lost(Set.of(0, 1))).join();
@@ -159,16 +159,16 @@ class ConsumerGapStoreTest {
 
   @Test
   void whoseClaimIsOverAcknowledgesNothingMore() throws InterruptedException {
-    scene.hold("2");
-    ScriptedSubscription member = scene.start();
+    fixture.hold("2");
+    ScriptedSubscription member = fixture.start();
     deliver(member, 1);
     awaitAccepted(member, "1");
     deliver(member, 2);
-    scene.awaitBegun("2");
+    fixture.awaitBegun("2");
     GapStore.Claim newer = store.kept.claim(PLACE);
     assertTrue(newer.number() > 1);
-    scene.release("2");
-    ScriptedSubscription next = scene.broker.nextSubscription();
+    fixture.release("2");
+    ScriptedSubscription next = fixture.broker.nextSubscription();
     assertEquals(List.of("1"), member.accepted());
     deliver(next, 2);
     awaitAccepted(next, "2");

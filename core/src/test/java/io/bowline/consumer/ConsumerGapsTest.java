@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -24,14 +24,14 @@ import org.junit.jupiter.api.Test;
 
 /** What a consumer shows of open gaps, and how one is dismissed. */
 class ConsumerGapsTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final GapStore store = new InMemoryGapStore();
   private final List<Gap> reported = new CopyOnWriteArrayList<>();
 
   ConsumerGapsTest() {
     Numbers.know(store);
-    scene.broker.lateness(Duration.ofMillis(20));
-    scene.builder.onGap(
+    fixture.broker.lateness(Duration.ofMillis(20));
+    fixture.builder.onGap(
         new GapListener() {
           @Override
           public void onGap(Gap gap) {
@@ -47,16 +47,16 @@ class ConsumerGapsTest {
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private ScriptedSubscription start() throws InterruptedException {
-    scene.builder.gapStore(store);
-    return scene.start();
+    fixture.builder.gapStore(store);
+    return fixture.start();
   }
 
   private ReliableConsumer consumer() {
-    return scene.consumer();
+    return fixture.consumer();
   }
 
   private static String shown(Gap gap) {
@@ -93,7 +93,7 @@ class ConsumerGapsTest {
 
   @Test
   void whatIsSuspectedIsListedToo() throws InterruptedException {
-    scene.broker.lateness(Duration.ofHours(1));
+    fixture.broker.lateness(Duration.ofHours(1));
     ScriptedSubscription member = start();
     Numbers.deliver(member, 1, 2, 3, 6);
     awaitOpen("SUSPECT shop 4-5");
@@ -157,7 +157,7 @@ class ConsumerGapsTest {
 
   @Test
   void withoutAStoreItIsDismissedForThisMember() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     Numbers.deliver(member, 1, 2, 3, 6);
     assertEquals(Dismissal.DISMISSED, dismissed(theGap()));
     awaitOpen();
@@ -202,9 +202,9 @@ class ConsumerGapsTest {
     ScriptedSubscription member = start();
     Numbers.deliver(member, 1, 2, 3, 6);
     Gap gap = theGap();
-    scene.hold("7");
+    fixture.hold("7");
     Numbers.deliver(member, 7);
-    scene.awaitBegun("7");
+    fixture.awaitBegun("7");
     assertEquals(Dismissal.DISMISSED, dismissed(gap));
     assertFalse(member.accepted().contains("7"));
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,36 +19,36 @@ import org.junit.jupiter.api.Test;
 
 /** From arrival to acknowledgement. */
 class ConsumerHandlingTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void aMessageIsAcceptedOnlyAfterItsHandlerReturned() throws InterruptedException {
-    scene.hold("a");
-    ScriptedSubscription member = scene.start();
+    fixture.hold("a");
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    scene.awaitBegun("a");
-    Scene.turns(member, 3);
+    fixture.awaitBegun("a");
+    ConsumerFixture.turns(member, 3);
     assertEquals(List.of(), member.accepted());
-    scene.release("a");
+    fixture.release("a");
     awaitAccepted(member, "a");
   }
 
   @Test
   void aFailedOneIsTriedAgainInPlaceWhileItsKeyWaitsAndOthersGoOn() throws InterruptedException {
-    scene.builder.retry(
+    fixture.builder.retry(
         Retry.attempts(3).backoff(Duration.ofMillis(300), Duration.ofMillis(300)).jitter(0));
-    scene.fail("a1", new Exception("first"), new Exception("second"));
-    ScriptedSubscription member = scene.start();
+    fixture.fail("a1", new Exception("first"), new Exception("second"));
+    ScriptedSubscription member = fixture.start();
     member.deliver("a", "a1");
     member.deliver("a", "a2");
     member.deliver("b", "b1");
     awaitAccepted(member, "b1", "a1", "a2");
-    assertEquals(List.of("a1", "b1", "a1", "a1", "a2"), inKeyOrder(scene.begun));
+    assertEquals(List.of("a1", "b1", "a1", "a1", "a2"), inKeyOrder(fixture.begun));
     assertEquals(List.of(1, 2, 3), attempts("a1"));
   }
 
@@ -63,7 +63,7 @@ class ConsumerHandlingTest {
   }
 
   private List<Integer> attempts(String text) {
-    return scene.seen.stream()
+    return fixture.seen.stream()
         .filter(message -> message.text().equals(text))
         .map(Received::attempt)
         .toList();
@@ -71,12 +71,12 @@ class ConsumerHandlingTest {
 
   @Test
   void aHandlerThatThrowsAnErrorIsTriedAgain() throws InterruptedException {
-    scene.fail("a", new StackOverflowError(), new AssertionError("no"));
-    ScriptedSubscription member = scene.start();
+    fixture.fail("a", new StackOverflowError(), new AssertionError("no"));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     member.deliver("k", "b");
     awaitAccepted(member, "a", "b");
-    assertEquals(List.of("a", "a", "a", "b"), scene.begun);
+    assertEquals(List.of("a", "a", "a", "b"), fixture.begun);
   }
 
   /** A failure that cannot even be printed. */
@@ -91,8 +91,8 @@ class ConsumerHandlingTest {
 
   @Test
   void aFailureThatCannotBePrintedCostsNeitherMessageNorKey() throws InterruptedException {
-    scene.fail("a", new Unspeakable());
-    ScriptedSubscription member = scene.start();
+    fixture.fail("a", new Unspeakable());
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     member.deliver("k", "b");
     awaitAccepted(member, "a", "b");
@@ -100,42 +100,42 @@ class ConsumerHandlingTest {
 
   @Test
   void oneHandlerAtATimePerKeyAndSeveralAcrossKeys() throws InterruptedException {
-    scene.builder.concurrency(3);
+    fixture.builder.concurrency(3);
     for (String text : List.of("a1", "b1", "c1", "d1")) {
-      scene.hold(text);
+      fixture.hold(text);
     }
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     for (String text : List.of("a1", "a2", "b1", "c1", "d1")) {
       member.deliver(text.substring(0, 1), text);
     }
-    scene.awaitBegun("c1");
-    Scene.turns(member, 3);
-    assertEquals(3, scene.atWork.get());
-    assertFalse(scene.begun.contains("a2"));
-    assertFalse(scene.begun.contains("d1"));
-    List.of("a1", "b1", "c1", "d1").forEach(scene::release);
+    fixture.awaitBegun("c1");
+    ConsumerFixture.turns(member, 3);
+    assertEquals(3, fixture.atWork.get());
+    assertFalse(fixture.begun.contains("a2"));
+    assertFalse(fixture.begun.contains("d1"));
+    List.of("a1", "b1", "c1", "d1").forEach(fixture::release);
     Await.until("all are accepted", () -> member.accepted().size() == 5);
-    assertEquals(3, scene.mostAtWork.get());
+    assertEquals(3, fixture.mostAtWork.get());
   }
 
   @Test
   void messagesWithoutKeyRunSideBySide() throws InterruptedException {
-    scene.hold("1");
-    scene.hold("2");
-    ScriptedSubscription member = scene.start();
+    fixture.hold("1");
+    fixture.hold("2");
+    ScriptedSubscription member = fixture.start();
     member.deliver(null, "1");
     member.deliver(null, "2");
-    Await.until("both are at work", () -> scene.atWork.get() == 2);
-    scene.release("2");
+    Await.until("both are at work", () -> fixture.atWork.get() == 2);
+    fixture.release("2");
     awaitAccepted(member, "2");
-    scene.release("1");
+    fixture.release("1");
     awaitAccepted(member, "2", "1");
   }
 
   @Test
   void aKeysMessagesRunInOrder() throws InterruptedException {
-    scene.fail("a/3", new Exception());
-    ScriptedSubscription member = scene.start();
+    fixture.fail("a/3", new Exception());
+    ScriptedSubscription member = fixture.start();
     for (int i = 0; i < 500; i++) {
       member.deliver("a", "a/" + i);
       member.deliver("b", "b/" + i);
@@ -143,7 +143,7 @@ class ConsumerHandlingTest {
     Await.until("all are accepted", () -> member.accepted().size() == 1_000);
     for (String key : List.of("a", "b")) {
       List<Integer> order =
-          scene.begun.stream()
+          fixture.begun.stream()
               .filter(text -> text.startsWith(key))
               .map(text -> Integer.parseInt(text.substring(2)))
               .distinct()
@@ -154,10 +154,10 @@ class ConsumerHandlingTest {
 
   @Test
   void aMessageOfAPlainClientIsDeliveredUnderItsNativeId() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     awaitAccepted(member, "a");
-    Received seen = scene.seen.get(0);
+    Received seen = fixture.seen.get(0);
     assertEquals("orders/0/0", seen.id());
     assertTrue(seen.stamp().isEmpty());
     assertFalse(seen.stampGarbled());
@@ -165,18 +165,18 @@ class ConsumerHandlingTest {
 
   @Test
   void aGarbledStampIsFlaggedAndTheMessageDelivered() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver(0, "k", "a", Map.of("bowline-stamp", "7;zzz", "h", "v"));
     awaitAccepted(member, "a");
-    assertTrue(scene.seen.get(0).stampGarbled());
-    assertEquals(Map.of("h", "v"), scene.seen.get(0).headers());
+    assertTrue(fixture.seen.get(0).stampGarbled());
+    assertEquals(Map.of("h", "v"), fixture.seen.get(0).headers());
   }
 
   @Test
   void anInterruptFlagThatAHandlerLeavesReachesNoOther() throws InterruptedException {
     List<Boolean> flags = new java.util.concurrent.CopyOnWriteArrayList<>();
     try (ReliableConsumer one =
-        scene
+        fixture
             .builder
             .concurrency(1)
             .start(
@@ -184,7 +184,7 @@ class ConsumerHandlingTest {
                   flags.add(Thread.currentThread().isInterrupted());
                   Thread.currentThread().interrupt();
                 })) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");
       member.deliver("k", "b");
       awaitAccepted(member, "a", "b");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -21,57 +21,57 @@ import org.junit.jupiter.api.Test;
 
 /** A consumer that makes no progress says so, and why. */
 class ConsumerHealthTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private void awaitHealth(Status status, String reason) {
     Await.until(
         "it is " + status + " by: " + reason,
         () -> {
-          Health health = scene.consumer().health();
+          Health health = fixture.consumer().health();
           return health.status() == status && health.reason().contains(reason);
         });
   }
 
   @Test
   void aHandlerThatNeverReturnsIsNamedWhileOthersGoOn() throws InterruptedException {
-    scene.builder.stuckAfter(Duration.ofMillis(100));
-    scene.hold("a");
-    ScriptedSubscription member = scene.start();
+    fixture.builder.stuckAfter(Duration.ofMillis(100));
+    fixture.hold("a");
+    ScriptedSubscription member = fixture.start();
     member.deliver(1, "k", "a", Map.of());
-    scene.awaitBegun("a");
+    fixture.awaitBegun("a");
     awaitHealth(Status.STUCK, "the handler of message orders/1/0 of orders (lane 1, position 0)");
     member.deliver(1, "l", "b", Map.of());
     awaitAccepted(member, "b");
     awaitHealth(Status.STUCK, "1 later messages of its lane were taken since");
-    scene.release("a");
+    fixture.release("a");
     awaitAccepted(member, "b", "a");
     awaitHealth(Status.UP, "");
   }
 
   @Test
   void aHandlerThatHangsIsNamedAfterItsLaneWasLost() throws InterruptedException {
-    scene.builder.stuckAfter(Duration.ofMillis(100));
-    scene.hold("a");
-    ScriptedSubscription member = scene.start();
+    fixture.builder.stuckAfter(Duration.ofMillis(100));
+    fixture.hold("a");
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    scene.awaitBegun("a");
+    fixture.awaitBegun("a");
     member.inPoll(() -> member.listener().lost(Set.of(0))).join();
     awaitHealth(Status.STUCK, "has been at work for");
-    scene.release("a");
+    fixture.release("a");
     awaitHealth(Status.UP, "");
   }
 
   @Test
   void aMessageThatFailsForEverIsNamed() throws InterruptedException {
-    scene.builder.stuckAfter(Duration.ofMillis(100)).retry(Retry.attempts(1));
-    scene.fail("a", new Unprocessable("no such bean"));
-    scene.builder.retry(Retry.attempts(1).backoff(Duration.ofDays(1), Duration.ofDays(1)));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.stuckAfter(Duration.ofMillis(100)).retry(Retry.attempts(1));
+    fixture.fail("a", new Unprocessable("no such bean"));
+    fixture.builder.retry(Retry.attempts(1).backoff(Duration.ofDays(1), Duration.ofDays(1)));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     awaitHealth(Status.DEGRADED, "none of the 1 messages in memory was acknowledged");
     awaitHealth(Status.DEGRADED, "has been failing for");
@@ -79,10 +79,10 @@ class ConsumerHealthTest {
 
   @Test
   void everyCallFailingIsReported() throws InterruptedException {
-    scene.builder.retry(Retry.forever().backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
+    fixture.builder.retry(Retry.forever().backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
     IllegalStateException down = new IllegalStateException("down");
-    scene.fail("a", Collections.nCopies(2_000, (Throwable) down).toArray(Throwable[]::new));
-    ScriptedSubscription member = scene.start();
+    fixture.fail("a", Collections.nCopies(2_000, (Throwable) down).toArray(Throwable[]::new));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     awaitHealth(Status.DEGRADED, "calls of the handler all failed, at last by java.lang.Illegal");
     awaitAccepted(member, "a");
@@ -91,11 +91,11 @@ class ConsumerHealthTest {
 
   @Test
   void aPauseIsReportedWithItsReason() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
-    assertEquals(new Health(Status.UP, List.of()), scene.consumer().health());
-    scene.consumer().pause("the till is counted");
+    ScriptedSubscription member = fixture.start();
+    assertEquals(new Health(Status.UP, List.of()), fixture.consumer().health());
+    fixture.consumer().pause("the till is counted");
     awaitHealth(Status.DEGRADED, ": the till is counted");
-    scene.consumer().resume();
+    fixture.consumer().resume();
     member.deliver("k", "a");
     awaitAccepted(member, "a");
     awaitHealth(Status.UP, "");
@@ -103,8 +103,8 @@ class ConsumerHealthTest {
 
   @Test
   void aPollThatNeverReturnsIsReported() throws InterruptedException {
-    scene.builder.stuckAfter(Duration.ofMillis(100));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.stuckAfter(Duration.ofMillis(100));
+    ScriptedSubscription member = fixture.start();
     CountDownLatch hang = new CountDownLatch(1);
     var poll = member.inPoll(() -> awaitQuietly(hang));
     awaitHealth(Status.STUCK, "has not returned from a poll");
@@ -123,9 +123,9 @@ class ConsumerHealthTest {
 
   @Test
   void anErrorOnThePollingThreadIsReportedAndTheGroupIsJoinedAnew() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     CountDownLatch joinable = new CountDownLatch(1);
-    scene.broker.subscribing(() -> awaitQuietly(joinable));
+    fixture.broker.subscribing(() -> awaitQuietly(joinable));
     var broken =
         member.inPoll(
             () -> {
@@ -134,7 +134,7 @@ class ConsumerHealthTest {
     assertThrows(CompletionException.class, broken::join);
     awaitHealth(Status.DEGRADED, "the subscription broke by java.lang.OutOfMemoryError");
     joinable.countDown();
-    ScriptedSubscription next = scene.broker.nextSubscription();
+    ScriptedSubscription next = fixture.broker.nextSubscription();
     next.deliver("k", "a");
     awaitAccepted(next, "a");
     awaitHealth(Status.UP, "");
@@ -143,7 +143,7 @@ class ConsumerHealthTest {
   /** What was thrown cannot even be logged. */
   @Test
   void aPollingThreadThatDiesIsStuckAndClosingGoesOnWorking() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     var broken =
         member.inPoll(
             () -> {
@@ -151,8 +151,8 @@ class ConsumerHealthTest {
             });
     assertThrows(CompletionException.class, broken::join);
     awaitHealth(Status.STUCK, "its polling thread died of ");
-    assertEquals(0, scene.consumer().close(Await.limit()).settled());
-    assertEquals(Status.STUCK, scene.consumer().health().status());
+    assertEquals(0, fixture.consumer().close(Await.limit()).settled());
+    assertEquals(Status.STUCK, fixture.consumer().health().status());
   }
 
   private static final class Unspeakable extends RuntimeException {
@@ -171,24 +171,24 @@ class ConsumerHealthTest {
 
   @Test
   void aStrayInterruptEndsNothing() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.inPoll(() -> Thread.currentThread().interrupt()).join();
     member.deliver("k", "a");
     awaitAccepted(member, "a");
-    assertEquals(Status.UP, scene.consumer().health().status());
+    assertEquals(Status.UP, fixture.consumer().health().status());
   }
 
   @Test
   void aClosedConsumerSaysSo() throws InterruptedException {
-    scene.start();
-    scene.consumer().close(Await.limit());
-    assertEquals(Status.CLOSED, scene.consumer().health().status());
+    fixture.start();
+    fixture.consumer().close(Await.limit());
+    assertEquals(Status.CLOSED, fixture.consumer().health().status());
   }
 
   @Test
   void nonsenseIsRefused() {
     for (Duration bad : List.of(Duration.ZERO, Duration.ofSeconds(-1))) {
-      assertThrows(IllegalArgumentException.class, () -> scene.builder.stuckAfter(bad));
+      assertThrows(IllegalArgumentException.class, () -> fixture.builder.stuckAfter(bad));
     }
   }
 }

@@ -19,17 +19,17 @@ import org.junit.jupiter.api.Test;
 
 /** What holds up one key or lane does not reach the others. */
 class ConsumerIsolationTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private ScriptedSubscription start() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.pausesLanes(2);
-    Scene.turns(member, 1);
+    ConsumerFixture.turns(member, 1);
     return member;
   }
 
@@ -40,15 +40,15 @@ class ConsumerIsolationTest {
   }
 
   private Health awaitHealth(Status status) {
-    Await.until("it is " + status, () -> scene.consumer().health().status() == status);
-    return scene.consumer().health();
+    Await.until("it is " + status, () -> fixture.consumer().health().status() == status);
+    return fixture.consumer().health();
   }
 
   @Test
   void behindAFailingKeyWithMoreMessagesThanFitOtherLanesGoOnAndHealthNamesIt() throws Exception {
     Duration hour = Duration.ofHours(1);
-    scene.builder.retry(Retry.attempts(3).backoff(hour, hour));
-    scene.fail("big0", new IllegalStateException("its account is locked"));
+    fixture.builder.retry(Retry.attempts(3).backoff(hour, hour));
+    fixture.fail("big0", new IllegalStateException("its account is locked"));
     ScriptedSubscription member = start();
     deliver(member, 0, "big", ConsumerBuilder.DEFAULT_MAX_MESSAGES + 1_000);
     String reason = awaitHealth(Status.DEGRADED).reason();
@@ -61,79 +61,80 @@ class ConsumerIsolationTest {
 
   @Test
   void otherKeysOfTheLaneGoOnBehindThousandsOfMessagesOfABlockedKey() throws Exception {
-    scene.hold("big0");
+    fixture.hold("big0");
     ScriptedSubscription member = start();
     deliver(member, 0, "big", 5_000);
     deliver(member, 0, "other", 1);
-    Scene.awaitAccepted(member, "other0");
+    ConsumerFixture.awaitAccepted(member, "other0");
   }
 
   @Test
   void runsOfOneKeyKeepAllHandlersBusy() throws Exception {
-    scene.builder.concurrency(64);
+    fixture.builder.concurrency(64);
     ScriptedSubscription member = start();
     for (int key = 0; key < 64; key++) {
-      scene.hold(key + "-0");
+      fixture.hold(key + "-0");
       deliver(member, key / 32, key + "-", 250);
     }
-    Await.until("all handlers are at work", () -> scene.atWork.get() == 64);
+    Await.until("all handlers are at work", () -> fixture.atWork.get() == 64);
   }
 
   @Test
   void aBacklogOfManyKeysIsNotReadFarAhead() throws Exception {
-    scene.builder.concurrency(1);
-    scene.hold("k0-0");
+    fixture.builder.concurrency(1);
+    fixture.hold("k0-0");
     ScriptedSubscription member = start();
     for (int key = 0; key < 5_000; key++) {
       deliver(member, 0, "k" + key + "-", 1);
     }
     Await.until("it has read ahead", () -> member.handedOut() > 750);
-    Scene.turns(member, 3);
+    ConsumerFixture.turns(member, 3);
     assertTrue(member.handedOut() <= 1_500, "read " + member.handedOut());
   }
 
   @Test
   void aKeyWithALongQueueTakesTurnsWithOtherKeysAndLanes() throws Exception {
-    scene.builder.concurrency(1);
-    scene.hold("hot0");
+    fixture.builder.concurrency(1);
+    fixture.hold("hot0");
     ScriptedSubscription member = start();
     deliver(member, 0, "hot", 100);
-    scene.awaitBegun("hot0");
+    fixture.awaitBegun("hot0");
     deliver(member, 0, "a", 1);
     deliver(member, 0, "b", 1);
     deliver(member, 1, "x", 1);
     Await.until("all have arrived", () -> member.handedOut() == 103);
-    Scene.turns(member, 1);
-    scene.release("hot0");
-    scene.awaitBegun("hot1");
-    assertEquals(List.of("hot0", "a0", "x0", "b0", "hot1"), List.copyOf(scene.begun).subList(0, 5));
+    ConsumerFixture.turns(member, 1);
+    fixture.release("hot0");
+    fixture.awaitBegun("hot1");
+    assertEquals(
+        List.of("hot0", "a0", "x0", "b0", "hot1"), List.copyOf(fixture.begun).subList(0, 5));
   }
 
   @Test
   void aKeyWithMostOfTheMessagesKeepsItsHandlerWhileOthersShareTheRest() throws Exception {
-    scene.builder.concurrency(4);
-    scene.hold("hot0");
+    fixture.builder.concurrency(4);
+    fixture.hold("hot0");
     ScriptedSubscription member = start();
     deliver(member, 0, "hot", 100);
-    scene.awaitBegun("hot0");
+    fixture.awaitBegun("hot0");
     for (int key = 0; key < 10; key++) {
-      scene.hold(key + "-0");
+      fixture.hold(key + "-0");
       deliver(member, 0, key + "-", 1);
     }
-    Await.until("all have arrived", () -> member.handedOut() == 110 && scene.atWork.get() == 4);
-    Scene.turns(member, 1);
-    scene.release("hot0");
-    scene.awaitBegun("hot20");
+    Await.until("all have arrived", () -> member.handedOut() == 110 && fixture.atWork.get() == 4);
+    ConsumerFixture.turns(member, 1);
+    fixture.release("hot0");
+    fixture.awaitBegun("hot20");
   }
 
   @Test
   void aRevokedLaneFinishesTheMessagesBehindWhichThousandsWereHandled() throws Exception {
-    scene.hold("first0");
+    fixture.hold("first0");
     ScriptedSubscription member = start();
     deliver(member, 0, "first", 250);
     deliver(member, 0, "later", 2_000);
     Await.until("the later ones are handled", () -> member.accepted().size() == 2_000);
-    member.whenAskedForPrefetched(() -> scene.release("first0"));
+    member.whenAskedForPrefetched(() -> fixture.release("first0"));
     member.inPoll(() -> member.listener().revoking(Set.of(0))).join();
     assertEquals(2_250, member.accepted().size());
   }
@@ -141,7 +142,7 @@ class ConsumerIsolationTest {
   @Test
   void manyKeysWhoseRetriesHangLeaveHandlersAndRoomForHealthyKeysOfAllLanes() throws Exception {
     CountDownLatch over = new CountDownLatch(1);
-    scene
+    fixture
         .builder
         .concurrency(8)
         .retry(Retry.forever().backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
@@ -157,11 +158,11 @@ class ConsumerIsolationTest {
           hanging.incrementAndGet();
           over.await();
         };
-    ReliableConsumer consumer = scene.builder.start(handler);
+    ReliableConsumer consumer = fixture.builder.start(handler);
     try {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.pausesLanes(2);
-      Scene.turns(member, 1);
+      ConsumerFixture.turns(member, 1);
       for (int i = 0; i < 3_000; i++) {
         member.deliver(0, "bad" + i % 100, "bad", Map.of());
       }
@@ -178,25 +179,25 @@ class ConsumerIsolationTest {
   @Test
   void aLimitOfTheTransportIsNamedIfAKeyCausesIt() throws Exception {
     Duration hour = Duration.ofHours(1);
-    scene.builder.retry(Retry.attempts(3).backoff(hour, hour));
-    scene.fail("k0", new Postponed("later"));
+    fixture.builder.retry(Retry.attempts(3).backoff(hour, hour));
+    fixture.fail("k0", new Postponed("later"));
     ScriptedSubscription member = start();
     member.limit(1, "its batch is not settled");
     deliver(member, 1, "k", 1);
     Await.until(
         "the limit is named",
-        () -> scene.consumer().health().reason().contains("its batch is not settled"));
-    assertEquals(Status.DEGRADED, scene.consumer().health().status());
+        () -> fixture.consumer().health().reason().contains("its batch is not settled"));
+    assertEquals(Status.DEGRADED, fixture.consumer().health().status());
   }
 
   @Test
   void aLastingFailureToReadShowsInHealthUntilItIsOver() throws Exception {
-    scene.builder.stuckAfter(Duration.ofSeconds(2));
+    fixture.builder.stuckAfter(Duration.ofSeconds(2));
     ScriptedSubscription member = start();
     member.readFailure("no codec for lane 1");
     Await.until(
         "the failure is named",
-        () -> scene.consumer().health().reason().contains(": no codec for lane 1"));
+        () -> fixture.consumer().health().reason().contains(": no codec for lane 1"));
     member.readFailure(null);
     awaitHealth(Status.UP);
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,16 +29,16 @@ import org.junit.jupiter.api.Test;
 
 /** Lanes that come and go, subscriptions that break, numbers that are missing. */
 class ConsumerLanesTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void revokingWaitsForHandlersAndSettlesThemFirst() throws InterruptedException {
-    ScriptedSubscription member = scene.startWithOneBehind();
+    ScriptedSubscription member = fixture.startWithOneBehind();
     List<String> acceptedByThen = new CopyOnWriteArrayList<>();
     AtomicReference<Thread> polling = new AtomicReference<>();
     CompletableFuture<Void> revoked =
@@ -55,41 +55,41 @@ class ConsumerLanesTest {
           return thread != null && thread.getState() == Thread.State.TIMED_WAITING;
         });
     assertFalse(revoked.isDone());
-    scene.release("a1");
+    fixture.release("a1");
     revoked.join();
     assertEquals(List.of("a1"), acceptedByThen);
-    Scene.turns(member, 2);
-    assertEquals(List.of("a1"), scene.begun, "what had not begun stays for the next member");
+    ConsumerFixture.turns(member, 2);
+    assertEquals(List.of("a1"), fixture.begun, "what had not begun stays for the next member");
   }
 
   @Test
   void revokingWaitsNoLongerThanAllowed() throws InterruptedException {
-    scene.builder.leaveWithin(Duration.ofMillis(20));
-    scene.hold("a");
-    ScriptedSubscription member = scene.start();
+    fixture.builder.leaveWithin(Duration.ofMillis(20));
+    fixture.hold("a");
+    ScriptedSubscription member = fixture.start();
     member.deliver("a", "a");
-    scene.awaitBegun("a");
+    fixture.awaitBegun("a");
     member.inPoll(() -> member.listener().revoking(Set.of(0, 1))).join();
     member.ours(delivery -> false);
-    scene.release("a");
-    Scene.turns(member, 2);
+    fixture.release("a");
+    ConsumerFixture.turns(member, 2);
     assertEquals(List.of(), member.accepted());
   }
 
   @Test
   void revokingOneLaneWaitsForNoOther() throws InterruptedException {
-    scene.hold("a");
-    ScriptedSubscription member = scene.start();
+    fixture.hold("a");
+    ScriptedSubscription member = fixture.start();
     member.deliver(0, "a", "a", Map.of());
-    scene.awaitBegun("a");
+    fixture.awaitBegun("a");
     member.inPoll(() -> member.listener().revoking(Set.of(1))).join();
-    scene.release("a");
+    fixture.release("a");
     awaitAccepted(member, "a");
   }
 
   @Test
   void lostDropsWhatHasNotBegun() throws InterruptedException {
-    ScriptedSubscription member = scene.startWithOneBehind();
+    ScriptedSubscription member = fixture.startWithOneBehind();
     member
         .inPoll(
             () -> {
@@ -97,36 +97,36 @@ class ConsumerLanesTest {
               member.ours(delivery -> delivery.position().equals("2"));
             })
         .join();
-    scene.release("a1");
+    fixture.release("a1");
     member.inPoll(() -> member.listener().assigned(Set.of(0))).join();
     member.deliver("a", "a1 again");
     awaitAccepted(member, "a1 again");
-    assertEquals(List.of("a1", "a1 again"), scene.begun);
+    assertEquals(List.of("a1", "a1 again"), fixture.begun);
   }
 
   @Test
   void aBrokenSubscriptionIsLeftAndTheGroupJoinedAnew() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver("a", "a1");
     awaitAccepted(member, "a1");
     breaks(member, new TransportException(Verdict.UNKNOWN, "fenced"));
-    ScriptedSubscription next = scene.broker.nextSubscription();
+    ScriptedSubscription next = fixture.broker.nextSubscription();
     assertTrue(member.isClosed());
     next.deliver("a", "a2");
     awaitAccepted(next, "a2");
-    Scene.assertLeft(2, 0, 0, scene.consumer().close(Await.limit()));
+    ConsumerFixture.assertLeft(2, 0, 0, fixture.consumer().close(Await.limit()));
   }
 
   @Test
   void aSubscriptionThatBreaksWithNothingInMemoryLosesNoLanes() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     for (int i = 0; i < 3; i++) {
       breaks(member, new TransportException(Verdict.UNKNOWN, "fenced"));
-      member = scene.broker.nextSubscription();
+      member = fixture.broker.nextSubscription();
     }
     member.deliver("a", "a1");
     awaitAccepted(member, "a1");
-    assertEquals(Health.Status.UP, scene.consumer().health().status());
+    assertEquals(Health.Status.UP, fixture.consumer().health().status());
   }
 
   private static void breaks(ScriptedSubscription member, Throwable how) {
@@ -144,15 +144,15 @@ class ConsumerLanesTest {
   @Test
   void noErrorEndsThePollingForEver() throws InterruptedException {
     AtomicInteger joins = new AtomicInteger();
-    ScriptedSubscription member = scene.start();
-    scene.broker.subscribing(
+    ScriptedSubscription member = fixture.start();
+    fixture.broker.subscribing(
         () -> {
           if (joins.getAndIncrement() == 0) {
             throw new NoClassDefFoundError("missing");
           }
         });
     breaks(member, new NoClassDefFoundError("missing"));
-    ScriptedSubscription next = scene.broker.nextSubscription();
+    ScriptedSubscription next = fixture.broker.nextSubscription();
     next.deliver("a", "a1");
     awaitAccepted(next, "a1");
   }
@@ -160,35 +160,35 @@ class ConsumerLanesTest {
   /** The handler of the broken subscription is still at work when its message is redelivered. */
   @Test
   void aKeyHasOneHandlerAtATimeAlsoAcrossAJoiningAnew() throws InterruptedException {
-    scene.hold("a1");
-    ScriptedSubscription member = scene.start();
+    fixture.hold("a1");
+    ScriptedSubscription member = fixture.start();
     member.deliver("a", "a1");
-    scene.awaitBegun("a1");
+    fixture.awaitBegun("a1");
     breaks(member, new TransportException(Verdict.UNKNOWN, "fenced"));
-    ScriptedSubscription next = scene.broker.nextSubscription();
+    ScriptedSubscription next = fixture.broker.nextSubscription();
     next.deliver("a", "a1");
     next.deliver("b", "b1");
     awaitAccepted(next, "b1");
-    Scene.turns(next, 3);
-    assertEquals(1, scene.begun.stream().filter("a1"::equals).count());
-    scene.release("a1");
+    ConsumerFixture.turns(next, 3);
+    assertEquals(1, fixture.begun.stream().filter("a1"::equals).count());
+    fixture.release("a1");
     awaitAccepted(next, "b1", "a1");
   }
 
   @Test
   void aKeyHasOneHandlerAtATimeAlsoAcrossALaneLostAndWonBack() throws InterruptedException {
-    scene.hold("a1");
-    ScriptedSubscription member = scene.start();
+    fixture.hold("a1");
+    ScriptedSubscription member = fixture.start();
     member.deliver("a", "a1");
-    scene.awaitBegun("a1");
+    fixture.awaitBegun("a1");
     member.inPoll(() -> member.listener().lost(Set.of(0, 1))).join();
     member.ours(delivery -> !delivery.position().equals("0"));
     member.inPoll(() -> member.listener().assigned(Set.of(0, 1))).join();
     member.deliver("a", "a1");
     member.deliver("b", "b1");
     awaitAccepted(member, "b1");
-    assertEquals(1, scene.begun.stream().filter("a1"::equals).count());
-    scene.release("a1");
+    assertEquals(1, fixture.begun.stream().filter("a1"::equals).count());
+    fixture.release("a1");
     awaitAccepted(member, "b1", "a1");
   }
 
@@ -198,38 +198,38 @@ class ConsumerLanesTest {
       throws InterruptedException {
     ScriptedSubscription member = loseLaneOfTwo();
     awaitAccepted(member, "a1", "a2");
-    assertEquals(List.of("a1", "a2"), scene.begun);
+    assertEquals(List.of("a1", "a2"), fixture.begun);
   }
 
   @Test
   void aMessageThatOnlyWaitedWhenItsLaneWasLostIsAtItsFirstAttempt() throws InterruptedException {
     ScriptedSubscription member = loseLaneOfTwo();
     awaitAccepted(member, "a1", "a2");
-    assertEquals(List.of(1, 1), scene.seen.stream().map(Received::attempt).toList());
+    assertEquals(List.of(1, 1), fixture.seen.stream().map(Received::attempt).toList());
   }
 
   /** One message is at work and one waits behind it when their lane is lost, and comes back. */
   private ScriptedSubscription loseLaneOfTwo() throws InterruptedException {
-    ScriptedSubscription member = scene.startWithOneBehind();
+    ScriptedSubscription member = fixture.startWithOneBehind();
     member.ours(delivery -> delivery.attempt() == 2);
     member.inPoll(() -> member.listener().lost(Set.of(0, 1))).join();
     member.inPoll(() -> member.listener().assigned(Set.of(0, 1))).join();
     member.redeliver("a", "a1", 0);
     member.redeliver("a", "a2", 1);
     Await.until("both arrived again", () -> member.handedOut() == 4);
-    scene.release("a1");
+    fixture.release("a1");
     return member;
   }
 
   @Test
   void aGapIsNamedThroughTheWholeConsumer() throws InterruptedException {
     List<Gap> gaps = new CopyOnWriteArrayList<>();
-    scene.builder.onGap(
+    fixture.builder.onGap(
         gap -> {
           gaps.add(gap);
           throw new IllegalStateException("the listener fails");
         });
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver(0, "a", "1", stamp(1));
     member.deliver(0, "a", "2", stamp(2));
     member.deliver(0, "a", "3", stamp(3));
@@ -250,11 +250,11 @@ class ConsumerLanesTest {
   void whereMembersShareLanesUnwasInconclusiveIsTakenForMissing() throws InterruptedException {
     List<Gap> sharedGaps = new CopyOnWriteArrayList<>();
     List<Gap> gaps = new CopyOnWriteArrayList<>();
-    try (Scene shared = new Scene()) {
+    try (ConsumerFixture shared = new ConsumerFixture()) {
       shared.broker.shareLanes();
       shared.builder.onGap(sharedGaps::add);
-      scene.builder.onGap(gaps::add);
-      for (ScriptedSubscription member : List.of(shared.start(), scene.start())) {
+      fixture.builder.onGap(gaps::add);
+      for (ScriptedSubscription member : List.of(shared.start(), fixture.start())) {
         member.deliver(0, "a", "1", stamp(1));
         member.deliver(0, "a", "2", stamp(2));
         member.deliver(0, "a", "3", stamp(3));

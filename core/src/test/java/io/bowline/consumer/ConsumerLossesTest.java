@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -37,19 +37,19 @@ import org.junit.jupiter.api.Test;
 class ConsumerLossesTest {
   private static final Loss TRUNCATED = new Loss(0, Cause.TRUNCATION, 70, 50, "The log was cut");
 
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final GapStore store = new InMemoryGapStore();
   private final List<Gap> reported = new CopyOnWriteArrayList<>();
 
   ConsumerLossesTest() {
     Numbers.know(store);
-    scene.broker.lateness(Duration.ofMillis(20));
-    scene.builder.onGap(reported::add);
+    fixture.broker.lateness(Duration.ofMillis(20));
+    fixture.builder.onGap(reported::add);
   }
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private static void miss(ScriptedSubscription member, Loss loss) {
@@ -67,7 +67,7 @@ class ConsumerLossesTest {
 
   /** All calls of the listener have been made when it is closed. */
   private void assertReportedInAll(String... gaps) {
-    scene.consumer().close();
+    fixture.consumer().close();
     assertEquals(List.of(gaps), shown(reported));
   }
 
@@ -77,13 +77,13 @@ class ConsumerLossesTest {
     Instant start = Instant.now().minusSeconds(3_600);
     try (ReliableConsumer consumer =
         new ConsumerBuilder(
-                scene.broker.connected().telemetry(Telemetry.NONE.meters(meters)),
+                fixture.broker.connected().telemetry(Telemetry.NONE.meters(meters)),
                 "orders",
                 "billing")
             .onGap(reported::add)
             .gapStore(store)
             .start(message -> {})) {
-      miss(scene.broker.nextSubscription(), TRUNCATED);
+      miss(fixture.broker.nextSubscription(), TRUNCATED);
       awaitReported("TRUNCATION 1-50");
       assertEquals(List.of("TRUNCATION 1-50"), shown(consumer.gaps()));
       assertEquals(50, meters.get("bowline.consumer.gaps.open").gauge().value());
@@ -101,47 +101,47 @@ class ConsumerLossesTest {
 
   @Test
   void aLossIsReportedOnceAndAgainIfItGrows() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     miss(member, TRUNCATED);
     miss(member, TRUNCATED);
     awaitReported("TRUNCATION 1-50");
     miss(member, new Loss(0, Cause.TRUNCATION, 70, 60, "More was cut"));
-    assertEquals(List.of("TRUNCATION 1-60"), shown(scene.consumer().gaps()));
+    assertEquals(List.of("TRUNCATION 1-60"), shown(fixture.consumer().gaps()));
     assertReportedInAll("TRUNCATION 1-50", "TRUNCATION 1-60");
   }
 
   @Test
   void aLossOfUnknownSizeStaysOpenWithoutItsLaneUntilItIsDismissed() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     Loss deleted = new Loss(1, Cause.DELETION, 7, 0, "The queue was deleted");
     miss(member, deleted);
     member.inPoll(() -> member.listener().lost(Set.of(0, 1))).join();
-    Gap gap = scene.consumer().gaps().get(0);
-    assertEquals(Dismissal.DISMISSED, scene.consumer().dismiss(gap, "sent again").join());
-    assertEquals(Dismissal.NOT_OPEN, scene.consumer().dismiss(gap, "sent again").join());
+    Gap gap = fixture.consumer().gaps().get(0);
+    assertEquals(Dismissal.DISMISSED, fixture.consumer().dismiss(gap, "sent again").join());
+    assertEquals(Dismissal.NOT_OPEN, fixture.consumer().dismiss(gap, "sent again").join());
     miss(member, deleted);
-    assertEquals(List.of(), scene.consumer().gaps());
+    assertEquals(List.of(), fixture.consumer().gaps());
     assertReportedInAll("DELETION 0-0");
   }
 
   @Test
   void withAStoreTheNextMemberListsALossWithoutReportingItAgain() throws InterruptedException {
-    scene.builder.gapStore(store);
-    miss(scene.start(), TRUNCATED);
-    scene.consumer().close();
-    ScriptedSubscription next = scene.start();
-    Await.until("it is listed", () -> !scene.consumer().gaps().isEmpty());
+    fixture.builder.gapStore(store);
+    miss(fixture.start(), TRUNCATED);
+    fixture.consumer().close();
+    ScriptedSubscription next = fixture.start();
+    Await.until("it is listed", () -> !fixture.consumer().gaps().isEmpty());
     miss(next, TRUNCATED);
-    Gap gap = scene.consumer().gaps().get(0);
-    assertEquals(Dismissal.DISMISSED, scene.consumer().dismiss(gap, "sent again").join());
+    Gap gap = fixture.consumer().gaps().get(0);
+    assertEquals(Dismissal.DISMISSED, fixture.consumer().dismiss(gap, "sent again").join());
     assertEquals(List.of(), store.losses("orders", "billing"));
     assertReportedInAll("TRUNCATION 1-50");
   }
 
   @Test
   void savingALossTakesNoLaneFromItsOwner() throws InterruptedException {
-    scene.builder.gapStore(store);
-    ScriptedSubscription member = scene.start();
+    fixture.builder.gapStore(store);
+    ScriptedSubscription member = fixture.start();
     member.inPoll(() -> member.listener().revoking(Set.of(0))).join();
     GapStore.Claim owner = store.claim(new GapStore.GroupLane("orders", "billing", 0));
     miss(member, TRUNCATED);
@@ -152,7 +152,7 @@ class ConsumerLossesTest {
   @Test
   void aLossIsReportedWhileTheStoreFailsAndSavedLater() throws InterruptedException {
     AtomicBoolean away = new AtomicBoolean(true);
-    scene.builder.gapStore(
+    fixture.builder.gapStore(
         new GapStore() {
           @Override
           public Claim claim(GroupLane lane) {
@@ -172,29 +172,29 @@ class ConsumerLossesTest {
             return store.read(topic, group);
           }
         });
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     miss(member, TRUNCATED);
     awaitReported("TRUNCATION 1-50");
-    assertEquals(List.of("TRUNCATION 1-50"), shown(scene.consumer().gaps()));
+    assertEquals(List.of("TRUNCATION 1-50"), shown(fixture.consumer().gaps()));
     away.set(false);
-    scene.consumer().close();
+    fixture.consumer().close();
     assertEquals(List.of("TRUNCATION 1-50"), shown(store.losses("orders", "billing")));
   }
 
   @Test
   void aLossAtTheCloseReachesTheListenerThoughAllHandlersHang() throws InterruptedException {
-    scene.builder.concurrency(1);
-    ScriptedSubscription member = scene.startWithOneBehind();
+    fixture.builder.concurrency(1);
+    ScriptedSubscription member = fixture.startWithOneBehind();
     member.whileClosing(
         () -> member.listener().missed(new Loss(0, Cause.DELIVERY_LIMIT, 1, 2, "Too often")));
-    scene.consumer().close(Duration.ZERO);
+    fixture.consumer().close(Duration.ZERO);
     assertEquals(List.of("DELIVERY_LIMIT 1-2"), shown(reported));
   }
 
   @Test
   void aLossThatNumbersShowWholeIsReportedOnlyByThem() throws InterruptedException {
-    scene.builder.gapStore(store);
-    ScriptedSubscription member = scene.start();
+    fixture.builder.gapStore(store);
+    ScriptedSubscription member = fixture.start();
     Numbers.deliver(member, 1, 2, 3);
     awaitAccepted(member, "1", "2", "3");
     miss(member, new Loss(0, Cause.RETENTION, 3, 2, "Expired"));
@@ -206,8 +206,8 @@ class ConsumerLossesTest {
 
   @Test
   void aLossThatNumbersShowInPartIsReportedToo() throws InterruptedException {
-    scene.builder.gapStore(store);
-    ScriptedSubscription member = scene.start();
+    fixture.builder.gapStore(store);
+    ScriptedSubscription member = fixture.start();
     Numbers.deliver(member, 1, 2, 3);
     awaitAccepted(member, "1", "2", "3");
     miss(member, new Loss(0, Cause.RETENTION, 3, 9, "Expired"));
@@ -218,14 +218,14 @@ class ConsumerLossesTest {
 
   @Test
   void aLossThatAwaitsItsNumbersIsReportedWhenTheConsumerCloses() throws InterruptedException {
-    miss(scene.start(), new Loss(0, Cause.RETENTION, 3, 2, "Expired"));
+    miss(fixture.start(), new Loss(0, Cause.RETENTION, 3, 2, "Expired"));
     assertReportedInAll("RETENTION 1-2");
   }
 
   @Test
   void withAStoreALossInTheFirstBurstOfTheFirstProducerIsReported() throws InterruptedException {
-    scene.builder.gapStore(new InMemoryGapStore());
-    ScriptedSubscription member = scene.start();
+    fixture.builder.gapStore(new InMemoryGapStore());
+    ScriptedSubscription member = fixture.start();
     for (long number : new long[] {1, 2, 5, 6}) {
       // Only the last one was sent after any of them was confirmed.
       long open = number == 6 ? 0 : number - 1;
@@ -239,8 +239,8 @@ class ConsumerLossesTest {
 
   @Test
   void aCompactedTopicCausesNoAlarmAndLossesShowAgainOnceItIsNot() throws InterruptedException {
-    scene.builder.gapStore(store);
-    ScriptedSubscription member = scene.start();
+    fixture.builder.gapStore(store);
+    ScriptedSubscription member = fixture.start();
     member.compacts(true);
     int holes = 3_000; // more than a chain keeps of missing or void ranges
     Numbers.deliver(member, LongStream.rangeClosed(0, holes).map(at -> 1 + 2 * at).toArray());

@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Test;
 
 /** A handler that takes the messages of a key by a number of its own: the text of each. */
 class ConsumerOutOfTurnTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final List<Integer> done = new CopyOnWriteArrayList<>();
   private final AtomicInteger refused = new AtomicInteger();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private void inTurn(Received message) {
@@ -38,13 +38,13 @@ class ConsumerOutOfTurnTest {
   }
 
   private void handles(int... arrivals) throws InterruptedException {
-    try (ReliableConsumer consumer = scene.builder.start(this::inTurn)) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+    try (ReliableConsumer consumer = fixture.builder.start(this::inTurn)) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       for (int number : arrivals) {
         member.deliver("a", Integer.toString(number));
       }
       Await.until("all are accepted", () -> member.accepted().size() == arrivals.length);
-      assertEquals(0, scene.broker.sendsWaiting(), "nothing died");
+      assertEquals(0, fixture.broker.sendsWaiting(), "nothing died");
       assertEquals(Status.UP, consumer.health().status());
     }
     assertEquals(arrivals.length, done.size());
@@ -54,7 +54,7 @@ class ConsumerOutOfTurnTest {
   @Test
   void messagesOfAKeyTakeTheTurnsThatTheirHandlerSays() throws InterruptedException {
     MemoryAttempts store = new MemoryAttempts();
-    scene.builder.deadLetters("dead").attempts(store);
+    fixture.builder.deadLetters("dead").attempts(store);
     handles(3, 2, 5, 7, 6, 4, 1, 8);
     assertEquals(Map.of(), store.counts);
   }
@@ -62,15 +62,15 @@ class ConsumerOutOfTurnTest {
   /** Long waits would show: what is behind has its turn at once, also while all others wait. */
   @Test
   void theOneThatIsWaitedForIsNotKeptWaitingItself() throws InterruptedException {
-    scene.builder.retry(Retry.attempts(2).backoff(Duration.ofHours(1), Duration.ofHours(1)));
-    try (ReliableConsumer consumer = scene.builder.start(this::inTurn)) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+    fixture.builder.retry(Retry.attempts(2).backoff(Duration.ofHours(1), Duration.ofHours(1)));
+    try (ReliableConsumer consumer = fixture.builder.start(this::inTurn)) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "2");
       Await.until("it was too early", () -> refused.get() == 1);
-      Scene.turns(member, 3);
+      ConsumerFixture.turns(member, 3);
       member.deliver("a", "3");
       Await.until("both were too early", () -> refused.get() >= 2);
-      Scene.turns(member, 3);
+      ConsumerFixture.turns(member, 3);
       member.deliver("a", "1");
       Await.until("all are accepted", () -> member.accepted().size() == 3);
       assertEquals(Status.UP, consumer.health().status());
@@ -80,7 +80,7 @@ class ConsumerOutOfTurnTest {
 
   @Test
   void noCircuitOpensByIt() throws InterruptedException {
-    scene.builder.circuitBreaker(
+    fixture.builder.circuitBreaker(
         CircuitBreaker.after(2).backoff(Duration.ofHours(1), Duration.ofHours(1)));
     handles(5, 4, 3, 2, 1);
   }
@@ -88,13 +88,13 @@ class ConsumerOutOfTurnTest {
   @Test
   void otherKeysGoOn() throws InterruptedException {
     try (ReliableConsumer consumer =
-        scene.builder.start(
+        fixture.builder.start(
             message -> {
               if (message.text().startsWith("early")) {
                 throw new OutOfTurn("never");
               }
             })) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "early");
       member.deliver("b", "b");
       Await.until("b is accepted", () -> member.accepted().contains("b"));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -23,22 +23,22 @@ import org.junit.jupiter.api.Test;
 
 /** Keys whose messages follow a dead letter. */
 class ConsumerParkingTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private ScriptedSubscription startParking() throws InterruptedException {
-    scene.builder.deadLetters("dead").parkKey();
-    scene.fail("a1", new Unprocessable("no such bean"));
-    return scene.start();
+    fixture.builder.deadLetters("dead").parkKey();
+    fixture.fail("a1", new Unprocessable("no such bean"));
+    return fixture.start();
   }
 
   /** The copy is confirmed, and was this one. */
   private Sent confirmNext(String text) throws InterruptedException {
-    Sent copy = scene.broker.nextSend();
+    Sent copy = fixture.broker.nextSend();
     assertEquals(text, copy.text());
     copy.confirm();
     return copy;
@@ -54,8 +54,8 @@ class ConsumerParkingTest {
     awaitAccepted(member, "a1", "a2", "a3");
     member.deliver("b", "b1");
     awaitAccepted(member, "a1", "a2", "a3", "b1");
-    assertEquals(List.of("a1", "b1"), scene.begun);
-    assertEquals(Set.of("a"), scene.consumer().parkedKeys());
+    assertEquals(List.of("a1", "b1"), fixture.begun);
+    assertEquals(Set.of("a"), fixture.consumer().parkedKeys());
     var headers = second.message().headers();
     assertEquals(KeyParked.class.getName(), headers.get("bowline-dead-exception"));
     assertEquals("0", headers.get("bowline-dead-attempts"));
@@ -68,12 +68,12 @@ class ConsumerParkingTest {
     ScriptedSubscription member = startParking();
     List.of("a1", "a2", "a3").forEach(text -> member.deliver("a", text));
     confirmNext("a1");
-    scene.broker.nextSend().fail(Verdict.NOT_STORED);
-    Sent again = scene.broker.nextSend();
+    fixture.broker.nextSend().fail(Verdict.NOT_STORED);
+    Sent again = fixture.broker.nextSend();
     assertEquals("a2", again.text());
-    Scene.turns(member, 3);
+    ConsumerFixture.turns(member, 3);
     assertEquals(List.of("a1"), member.accepted());
-    assertEquals(0, scene.broker.sendsWaiting());
+    assertEquals(0, fixture.broker.sendsWaiting());
     again.confirm();
     confirmNext("a3");
     awaitAccepted(member, "a1", "a2", "a3");
@@ -86,12 +86,12 @@ class ConsumerParkingTest {
     confirmNext("a1");
     confirmNext("a2");
     awaitAccepted(member, "a1", "a2");
-    assertTrue(scene.consumer().unpark("a"));
-    assertFalse(scene.consumer().unpark("a"));
+    assertTrue(fixture.consumer().unpark("a"));
+    assertFalse(fixture.consumer().unpark("a"));
     member.deliver("a", "a3");
     awaitAccepted(member, "a1", "a2", "a3");
-    assertEquals(List.of("a1", "a3"), scene.begun);
-    assertEquals(Set.of(), scene.consumer().parkedKeys());
+    assertEquals(List.of("a1", "a3"), fixture.begun);
+    assertEquals(Set.of(), fixture.consumer().parkedKeys());
   }
 
   @Test
@@ -99,16 +99,16 @@ class ConsumerParkingTest {
     ScriptedSubscription member = startParking();
     List.of("a1", "a2").forEach(text -> member.deliver("a", text));
     confirmNext("a1");
-    Sent copy = scene.broker.nextSend();
-    assertTrue(scene.consumer().unpark("a"));
-    scene.broker.sending(
+    Sent copy = fixture.broker.nextSend();
+    assertTrue(fixture.consumer().unpark("a"));
+    fixture.broker.sending(
         sent -> {
           sent.fail(Verdict.REFUSED);
           return sent.answer();
         });
     copy.fail(Verdict.REFUSED);
     awaitAccepted(member, "a1", "a2");
-    assertEquals(List.of("a1", "a2"), scene.begun);
+    assertEquals(List.of("a1", "a2"), fixture.begun);
   }
 
   @Test
@@ -119,13 +119,13 @@ class ConsumerParkingTest {
     awaitAccepted(member, "a1");
     member.deliver(null, "a2");
     awaitAccepted(member, "a1", "a2");
-    assertEquals(Set.of(), scene.consumer().parkedKeys());
+    assertEquals(Set.of(), fixture.consumer().parkedKeys());
   }
 
   @Test
   void beyondTheBoundTheKeyIsHeldInPlaceUntilThereIsRoom() throws InterruptedException {
-    scene.builder.parkKey(1);
-    scene.fail("b1", new Unprocessable("1"), new Unprocessable("2"), new Unprocessable("3"));
+    fixture.builder.parkKey(1);
+    fixture.fail("b1", new Unprocessable("1"), new Unprocessable("2"), new Unprocessable("3"));
     ScriptedSubscription member = startParkingOnly();
     member.deliver("a", "a1");
     confirmNext("a1");
@@ -134,18 +134,18 @@ class ConsumerParkingTest {
     member.deliver("b", "b2");
     Await.until("it is held and tried on", () -> count("b1") == 4);
     awaitAccepted(member, "a1", "b1", "b2");
-    assertEquals(0, scene.broker.sendsWaiting());
-    assertEquals(Set.of("a"), scene.consumer().parkedKeys());
+    assertEquals(0, fixture.broker.sendsWaiting());
+    assertEquals(Set.of("a"), fixture.consumer().parkedKeys());
   }
 
   private ScriptedSubscription startParkingOnly() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    scene.fail("a1", new Unprocessable("no such bean"));
-    return scene.start();
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a1", new Unprocessable("no such bean"));
+    return fixture.start();
   }
 
   private long count(String text) {
-    return scene.begun.stream().filter(text::equals).count();
+    return fixture.begun.stream().filter(text::equals).count();
   }
 
   @Test
@@ -155,23 +155,23 @@ class ConsumerParkingTest {
     member.deliver("a", "a2");
     confirmNext("a1");
     awaitAccepted(member, "a1", "a2");
-    assertEquals(Set.of(), scene.consumer().parkedKeys());
-    assertFalse(scene.consumer().unpark("a"));
+    assertEquals(Set.of(), fixture.consumer().parkedKeys());
+    assertFalse(fixture.consumer().unpark("a"));
   }
 
   @Test
   void parkingWithoutDeadLettersIsRefused() {
-    scene.builder.parkKey();
-    IllegalStateException error = assertThrows(IllegalStateException.class, scene::start);
+    fixture.builder.parkKey();
+    IllegalStateException error = assertThrows(IllegalStateException.class, fixture::start);
     assertTrue(String.valueOf(error.getMessage()).contains("deadLetters(topic)"));
   }
 
   @Test
   void whatIsBehindThePoisonOfABatchFollowsItToo() throws InterruptedException {
     List<String> handled = new CopyOnWriteArrayList<>();
-    scene.builder.deadLetters("dead").parkKey().concurrency(1);
+    fixture.builder.deadLetters("dead").parkKey().concurrency(1);
     ReliableConsumer consumer =
-        scene.builder.startBatches(
+        fixture.builder.startBatches(
             10,
             messages -> {
               if (messages.stream().anyMatch(message -> message.text().equals("a2"))) {
@@ -180,7 +180,7 @@ class ConsumerParkingTest {
               messages.forEach(message -> handled.add(message.text()));
             });
     try (consumer) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       List.of("a1", "a2", "a3", "a4").forEach(text -> member.deliver("a", text));
       confirmNext("a2");
       confirmNext("a3");
@@ -206,6 +206,6 @@ class ConsumerParkingTest {
     member.deliver(0, "a", "a1", stamped);
     awaitAccepted(member, "a1", "a1");
     assertEquals(2, count("a1"));
-    assertEquals(Set.of("a"), scene.consumer().parkedKeys());
+    assertEquals(Set.of("a"), fixture.consumer().parkedKeys());
   }
 }

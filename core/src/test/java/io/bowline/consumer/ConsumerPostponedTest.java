@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Test;
 
 /** A handler that says "not now": here a message has up to three attempts. */
 class ConsumerPostponedTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private static Throwable[] postponed(int times) {
@@ -35,24 +35,24 @@ class ConsumerPostponedTest {
   @Test
   void whatIsPostponedIsKeptForAnyTimeAndSpendsNoAttempt() throws InterruptedException {
     MemoryAttempts store = new MemoryAttempts();
-    scene.builder.deadLetters("dead").attempts(store);
-    scene.fail("a1", postponed(20));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead").attempts(store);
+    fixture.fail("a1", postponed(20));
+    ScriptedSubscription member = fixture.start();
     member.deliver("a", "a1");
     member.deliver("a", "a2");
     awaitAccepted(member, "a1", "a2");
-    assertEquals(0, scene.broker.sendsWaiting(), "nothing died");
-    assertEquals(22, scene.begun.size());
-    assertEquals(1, scene.seen.get(20).attempt(), "nothing was held against it");
+    assertEquals(0, fixture.broker.sendsWaiting(), "nothing died");
+    assertEquals(22, fixture.begun.size());
+    assertEquals(1, fixture.seen.get(20).attempt(), "nothing was held against it");
     assertEquals(Map.of(), store.counts);
   }
 
   @Test
   void otherKeysGoOn() throws InterruptedException {
-    scene.fail("a1", postponed(100_000));
-    ScriptedSubscription member = scene.start();
+    fixture.fail("a1", postponed(100_000));
+    ScriptedSubscription member = fixture.start();
     member.deliver("a", "a1");
-    scene.awaitBegun("a1");
+    fixture.awaitBegun("a1");
     member.deliver("b", "b1");
     Await.until("b1 is accepted", () -> member.accepted().contains("b1"));
   }
@@ -62,7 +62,7 @@ class ConsumerPostponedTest {
     AtomicBoolean away = new AtomicBoolean(true);
     AtomicInteger calls = new AtomicInteger();
     ReliableConsumer consumer =
-        scene.builder.start(
+        fixture.builder.start(
             message -> {
               calls.incrementAndGet();
               if (away.get()) {
@@ -70,7 +70,7 @@ class ConsumerPostponedTest {
               }
             });
     try {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "a1");
       Await.until("it is reported", () -> consumer.health().status() == Status.DEGRADED);
       String why = consumer.health().reason();
@@ -91,7 +91,7 @@ class ConsumerPostponedTest {
     AtomicInteger calls = new AtomicInteger();
     List<Integer> sizes = Collections.synchronizedList(new ArrayList<>());
     ReliableConsumer consumer =
-        scene.builder.startBatches(
+        fixture.builder.startBatches(
             10,
             messages -> {
               sizes.add(messages.size());
@@ -100,7 +100,7 @@ class ConsumerPostponedTest {
               }
             });
     try {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "a1");
       awaitAccepted(member, "a1");
       for (int i = 2; i <= 6; i++) {
@@ -116,13 +116,13 @@ class ConsumerPostponedTest {
 
   @Test
   void theCircuitCountsIt() throws InterruptedException {
-    scene.builder.circuitBreaker(CircuitBreaker.after(2));
-    scene.fail("a1", postponed(2));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.circuitBreaker(CircuitBreaker.after(2));
+    fixture.fail("a1", postponed(2));
+    ScriptedSubscription member = fixture.start();
     member.deliver("a", "a1");
     Await.until(
         "it is open",
-        () -> scene.consumer().health().reason().contains("messages have been held back"));
+        () -> fixture.consumer().health().reason().contains("messages have been held back"));
     awaitAccepted(member, "a1");
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,14 +29,14 @@ import org.junit.jupiter.api.Test;
 class ConsumerShedTest {
   private static final BacklogPolicy POLICY = BacklogPolicy.above(100).below(10);
 
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final AtomicLong left = new AtomicLong(101);
   private final AtomicInteger questions = new AtomicInteger();
   private volatile boolean answers = true;
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private static boolean canWait(Received message) {
@@ -49,14 +49,14 @@ class ConsumerShedTest {
 
   private ScriptedSubscription start(Predicate<Received> choice) throws InterruptedException {
     prepare(choice);
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     awaitMoreLooks();
     return member;
   }
 
   private void prepare(Predicate<Received> choice) {
-    scene.broker.topic("parked", 1);
-    scene.broker.backlog(
+    fixture.broker.topic("parked", 1);
+    fixture.broker.backlog(
         () -> {
           questions.incrementAndGet();
           if (!answers) {
@@ -64,7 +64,7 @@ class ConsumerShedTest {
           }
           return Backlog.ofAll("orders", "billing", left.get(), Quality.AT_MOST);
         });
-    scene.builder.lagEvery(Duration.ofMillis(1)).shed(POLICY, choice, "parked");
+    fixture.builder.lagEvery(Duration.ofMillis(1)).shed(POLICY, choice, "parked");
   }
 
   private void awaitMoreLooks() {
@@ -76,7 +76,7 @@ class ConsumerShedTest {
   void whatCanWaitIsParkedUnhandledAndTheRestIsHandled() throws InterruptedException {
     ScriptedSubscription member = start();
     member.deliver("low-1", "w1");
-    Sent copy = scene.broker.nextSend();
+    Sent copy = fixture.broker.nextSend();
     assertEquals("parked", copy.message().topic());
     assertEquals("w1", copy.text());
     assertEquals("low-1", copy.message().key());
@@ -84,14 +84,14 @@ class ConsumerShedTest {
     awaitAccepted(member, "w1");
     member.deliver("high", "h1");
     awaitAccepted(member, "w1", "h1");
-    assertEquals(List.of("h1"), scene.begun);
+    assertEquals(List.of("h1"), fixture.begun);
   }
 
   @Test
   void theCopySaysWhyAndFromWhere() throws InterruptedException {
     ScriptedSubscription member = start();
     member.deliver(1, "low-1", "w1", Map.of("kind", "newsletter"));
-    Sent copy = scene.broker.nextSend();
+    Sent copy = fixture.broker.nextSend();
     var headers = copy.message().headers();
     assertEquals("newsletter", headers.get("kind"));
     assertEquals("shed: 101 messages (AT_MOST) were left", headers.get("bowline-dead-reason"));
@@ -111,13 +111,13 @@ class ConsumerShedTest {
     member.deliver("low-1", "w1");
     member.deliver("low-1", "w2");
     member.deliver("high", "h1");
-    Sent first = scene.broker.nextSend();
+    Sent first = fixture.broker.nextSend();
     awaitAccepted(member, "h1");
-    Scene.turns(member, 3);
+    ConsumerFixture.turns(member, 3);
     assertEquals(List.of("h1"), member.accepted());
-    assertEquals(0, scene.broker.sendsWaiting());
+    assertEquals(0, fixture.broker.sendsWaiting());
     first.confirm();
-    Sent second = scene.broker.nextSend();
+    Sent second = fixture.broker.nextSend();
     assertEquals("w2", second.text());
     second.confirm();
     awaitAccepted(member, "h1", "w1", "w2");
@@ -127,13 +127,13 @@ class ConsumerShedTest {
   void aCopyThatIsNotConfirmedLeavesTheOriginalToItsHandler() throws InterruptedException {
     ScriptedSubscription member = start();
     member.deliver("low-1", "w1");
-    scene.broker.nextSend().fail(Verdict.REFUSED);
-    scene.broker.nextSend().fail(Verdict.REFUSED); // without its stack summary
+    fixture.broker.nextSend().fail(Verdict.REFUSED);
+    fixture.broker.nextSend().fail(Verdict.REFUSED); // without its stack summary
     awaitAccepted(member, "w1");
-    assertEquals(List.of("w1"), scene.begun);
-    assertEquals(0, scene.broker.sendsWaiting());
+    assertEquals(List.of("w1"), fixture.begun);
+    assertEquals(0, fixture.broker.sendsWaiting());
     member.deliver("low-1", "w2");
-    scene.broker.nextSend().confirm();
+    fixture.broker.nextSend().confirm();
     awaitAccepted(member, "w1", "w2");
   }
 
@@ -146,13 +146,13 @@ class ConsumerShedTest {
     left.set(101);
     awaitMoreLooks();
     member.deliver("low-1", "w2");
-    scene.broker.nextSend().confirm();
+    fixture.broker.nextSend().confirm();
     awaitAccepted(member, "w1", "w2");
     left.set(10);
     awaitMoreLooks();
     member.deliver("low-1", "w3");
     awaitAccepted(member, "w1", "w2", "w3");
-    assertEquals(List.of("w1", "w3"), scene.begun);
+    assertEquals(List.of("w1", "w3"), fixture.begun);
   }
 
   @Test
@@ -162,21 +162,21 @@ class ConsumerShedTest {
     awaitMoreLooks();
     member.deliver("low-1", "w1");
     awaitAccepted(member, "w1");
-    assertEquals(List.of("w1"), scene.begun);
+    assertEquals(List.of("w1"), fixture.begun);
   }
 
   @Test
   void anEarlierOneOfItsKeyThatIsAtWorkIsWaitedFor() throws InterruptedException {
     ScriptedSubscription member = start(message -> message.text().equals("a2"));
-    scene.hold("a1");
+    fixture.hold("a1");
     List.of("a1", "a2", "a3").forEach(text -> member.deliver("a", text));
-    scene.awaitBegun("a1");
-    Scene.turns(member, 3);
-    assertEquals(0, scene.broker.sendsWaiting());
-    scene.release("a1");
-    Sent copy = scene.broker.nextSend();
+    fixture.awaitBegun("a1");
+    ConsumerFixture.turns(member, 3);
+    assertEquals(0, fixture.broker.sendsWaiting());
+    fixture.release("a1");
+    Sent copy = fixture.broker.nextSend();
     assertEquals("a2", copy.text());
-    assertEquals(List.of("a1"), scene.begun, "a3 waits for the copy of a2");
+    assertEquals(List.of("a1"), fixture.begun, "a3 waits for the copy of a2");
     copy.confirm();
     awaitAccepted(member, "a1", "a2", "a3");
   }
@@ -185,15 +185,15 @@ class ConsumerShedTest {
   void whatFailedBeforeIsTriedAgainAndNotShed() throws InterruptedException {
     left.set(0);
     ScriptedSubscription member = start();
-    scene.hold("w1");
-    scene.fail("w1", new IllegalStateException("once"));
+    fixture.hold("w1");
+    fixture.fail("w1", new IllegalStateException("once"));
     member.deliver("low-1", "w1");
-    scene.awaitBegun("w1");
+    fixture.awaitBegun("w1");
     left.set(101);
     awaitMoreLooks();
-    scene.release("w1");
+    fixture.release("w1");
     awaitAccepted(member, "w1");
-    assertEquals(List.of("w1", "w1"), scene.begun);
+    assertEquals(List.of("w1", "w1"), fixture.begun);
   }
 
   @Test
@@ -205,38 +205,38 @@ class ConsumerShedTest {
               asked.add(message.text());
               throw new IllegalStateException("cannot decide");
             });
-    scene.fail("w1", new IllegalStateException("once"));
+    fixture.fail("w1", new IllegalStateException("once"));
     member.deliver("low-1", "w1");
     awaitAccepted(member, "w1");
-    assertEquals(List.of("w1", "w1"), scene.begun);
+    assertEquals(List.of("w1", "w1"), fixture.begun);
     assertEquals(List.of("w1"), asked);
   }
 
   @Test
   void inAPauseNothingIsShed() throws InterruptedException {
     ScriptedSubscription member = start();
-    scene.hold("h1");
+    fixture.hold("h1");
     member.deliver("low-1", "h1");
-    scene.broker.nextSend().confirm();
+    fixture.broker.nextSend().confirm();
     awaitAccepted(member, "h1");
-    scene.hold("w0");
+    fixture.hold("w0");
     left.set(0);
     awaitMoreLooks();
     member.deliver("low-2", "w0");
     member.deliver("low-2", "w1");
-    scene.awaitBegun("w0");
-    scene.consumer().pause("the till is counted");
+    fixture.awaitBegun("w0");
+    fixture.consumer().pause("the till is counted");
     left.set(101);
     awaitMoreLooks();
-    scene.release("w0");
+    fixture.release("w0");
     awaitAccepted(member, "h1", "w0");
-    Scene.turns(member, 3);
-    assertEquals(0, scene.broker.sendsWaiting());
+    ConsumerFixture.turns(member, 3);
+    assertEquals(0, fixture.broker.sendsWaiting());
     left.set(0);
     awaitMoreLooks();
-    scene.consumer().resume();
+    fixture.consumer().resume();
     awaitAccepted(member, "h1", "w0", "w1");
-    assertEquals(List.of("w0", "w1"), scene.begun);
+    assertEquals(List.of("w0", "w1"), fixture.begun);
   }
 
   @Test
@@ -244,12 +244,12 @@ class ConsumerShedTest {
     List<String> handled = new CopyOnWriteArrayList<>();
     prepare(message -> message.text().startsWith("w"));
     ReliableConsumer consumer =
-        scene.builder.startBatches(
+        fixture.builder.startBatches(
             10, batch -> batch.forEach(message -> handled.add(message.text())));
     try {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       awaitMoreLooks();
-      scene.broker.sending(
+      fixture.broker.sending(
           sent -> {
             sent.confirm();
             return sent.answer();
@@ -259,8 +259,8 @@ class ConsumerShedTest {
       }
       awaitAccepted(member, "a1", "w1", "a2", "w2", "a3");
       assertEquals(List.of("a1", "a2", "a3"), handled);
-      assertEquals("w1", scene.broker.nextSend().text());
-      assertEquals("w2", scene.broker.nextSend().text());
+      assertEquals("w1", fixture.broker.nextSend().text());
+      assertEquals("w2", fixture.broker.nextSend().text());
     } finally {
       consumer.close();
     }
@@ -268,8 +268,8 @@ class ConsumerShedTest {
 
   @Test
   void aParkingTopicThatDoesNotExistIsReportedAtTheStart() {
-    scene.builder.shed(POLICY, ConsumerShedTest::canWait, "nowhere");
-    TransportException missing = assertThrows(TransportException.class, scene::start);
+    fixture.builder.shed(POLICY, ConsumerShedTest::canWait, "nowhere");
+    TransportException missing = assertThrows(TransportException.class, fixture::start);
     String said = String.valueOf(missing.getMessage());
     assertTrue(said.contains("parking topic nowhere"), said);
   }
@@ -278,6 +278,6 @@ class ConsumerShedTest {
   void theTopicItselfIsNoParkingTopic() {
     assertThrows(
         IllegalArgumentException.class,
-        () -> scene.builder.shed(POLICY, ConsumerShedTest::canWait, "orders"));
+        () -> fixture.builder.shed(POLICY, ConsumerShedTest::canWait, "orders"));
   }
 }

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 class ConsumerTurnsTest {
   private static final Duration LATENESS = Duration.ofMillis(100);
 
-  private final Scene one = new Scene();
-  private final Scene other = new Scene();
+  private final ConsumerFixture one = new ConsumerFixture();
+  private final ConsumerFixture other = new ConsumerFixture();
   private final InMemoryGapStore kept = new InMemoryGapStore();
   private final GapStore store = new Failing();
   private volatile boolean down;
@@ -66,11 +66,12 @@ class ConsumerTurnsTest {
     b = start(other, toldByOther);
   }
 
-  private ScriptedSubscription start(Scene scene, List<Gap> reported) throws InterruptedException {
-    scene.broker.shareLanesInTurns();
-    scene.broker.lateness(LATENESS);
-    scene.builder.gapStore(store).onGap(reported::add);
-    return scene.start();
+  private ScriptedSubscription start(ConsumerFixture fixture, List<Gap> reported)
+      throws InterruptedException {
+    fixture.broker.shareLanesInTurns();
+    fixture.broker.lateness(LATENESS);
+    fixture.builder.gapStore(store).onGap(reported::add);
+    return fixture.start();
   }
 
   @AfterEach
@@ -157,7 +158,7 @@ class ConsumerTurnsTest {
     Numbers.deliver(b, 5, 6);
     other.awaitBegun("6");
     Await.until("one ended 3", () -> one.atWork.get() == 0);
-    Scene.turns(a, 3);
+    ConsumerFixture.turns(a, 3);
     assertEquals(List.of("1", "2"), a.accepted(), "not its to acknowledge");
     other.release("6");
     Await.until("all are done", () -> b.accepted().size() == 4);

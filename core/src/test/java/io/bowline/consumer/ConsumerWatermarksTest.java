@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ConsumerWatermarksTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
   private final List<Gap> gaps = new CopyOnWriteArrayList<>();
   private final List<Silence> silences = new CopyOnWriteArrayList<>();
 
@@ -44,12 +44,12 @@ class ConsumerWatermarksTest {
   }
 
   ConsumerWatermarksTest() {
-    scene.builder.onGap(new Heard());
+    fixture.builder.onGap(new Heard());
   }
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private static void deliver(ScriptedSubscription member, long... numbers) {
@@ -68,18 +68,18 @@ class ConsumerWatermarksTest {
 
   @Test
   void noHandlerGetsAWatermarkAndItIsAcknowledged() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     mark(member, 1, 60_000);
     member.deliver(0, null, "", Map.of(Watermark.HEADER, "9;of a later version"));
     deliver(member, 1);
     Await.until("all are acknowledged", () -> member.accepted().size() == 3);
-    assertEquals(List.of("1"), scene.begun);
-    assertEquals(1, scene.consumer().close(Await.limit()).settled());
+    assertEquals(List.of("1"), fixture.begun);
+    assertEquals(1, fixture.consumer().close(Await.limit()).settled());
   }
 
   @Test
   void theLossOfTheLastMessagesIsReported() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     deliver(member, 1, 2, 3);
     mark(member, 6, 60_000);
     Await.until("the gap is reported", () -> !gaps.isEmpty());
@@ -89,16 +89,16 @@ class ConsumerWatermarksTest {
   @Test
   void whatAWatermarkPromisedIsStillMissedByTheNextMember() throws InterruptedException {
     InMemoryGapStore store = new InMemoryGapStore();
-    scene.builder.gapStore(store);
-    scene.broker.lateness(Duration.ofHours(1));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.gapStore(store);
+    fixture.broker.lateness(Duration.ofHours(1));
+    ScriptedSubscription member = fixture.start();
     deliver(member, 1, 2, 3);
     mark(member, 6, 60_000);
     Await.until("all are acknowledged", () -> member.accepted().size() == 4);
-    scene.consumer().close();
+    fixture.consumer().close();
     assertTrue(gaps.isEmpty(), "the grace is not over");
-    scene.broker.lateness(Duration.ofMillis(20));
-    ScriptedSubscription next = scene.start();
+    fixture.broker.lateness(Duration.ofMillis(20));
+    ScriptedSubscription next = fixture.start();
     deliver(next, 6);
     Await.until("the gap is reported", () -> !gaps.isEmpty());
     assertEquals("4-5", gaps.get(0).from() + "-" + gaps.get(0).to());
@@ -107,8 +107,8 @@ class ConsumerWatermarksTest {
   @Test
   void whatWatermarksSayIsWrittenDownForReports() throws InterruptedException {
     InMemorySentLog log = new InMemorySentLog();
-    scene.builder.sentLog(log);
-    ScriptedSubscription member = scene.start();
+    fixture.builder.sentLog(log);
+    ScriptedSubscription member = fixture.start();
     for (long promised : new long[] {5, 7}) {
       mark(member, promised + 1, 60_000);
       List<SentMark> expected =
@@ -121,7 +121,7 @@ class ConsumerWatermarksTest {
 
   @Test
   void aProducerThatFallsSilentIsReported() throws InterruptedException {
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     deliver(member, 1);
     mark(member, 2, 20);
     Await.until("the silence is reported", () -> !silences.isEmpty());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -28,11 +28,11 @@ import org.junit.jupiter.api.function.Executable;
 class ConsumerWindowTest {
   private static final Duration WEEK = Duration.ofDays(7);
 
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private interface Book extends Remembers {
@@ -77,16 +77,16 @@ class ConsumerWindowTest {
   @Test
   void aHandlerOfAnyKindThatForgetsTooSoonIsNotStarted() {
     AtomicInteger joined = new AtomicInteger();
-    scene.broker.subscribing(joined::incrementAndGet);
-    refuses(() -> scene.builder.start(new One()));
-    refuses(() -> scene.builder.startAsync(new Async()));
-    refuses(() -> scene.builder.startBatches(2, new Batches()));
+    fixture.broker.subscribing(joined::incrementAndGet);
+    refuses(() -> fixture.builder.start(new One()));
+    refuses(() -> fixture.builder.startAsync(new Async()));
+    refuses(() -> fixture.builder.startBatches(2, new Batches()));
     assertEquals(0, joined.get());
   }
 
   private void starts() throws InterruptedException {
-    try (ReliableConsumer consumer = scene.builder.start(new One())) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+    try (ReliableConsumer consumer = fixture.builder.start(new One())) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "a1");
       awaitAccepted(member, "a1");
       assertEquals("billing", consumer.group());
@@ -95,7 +95,7 @@ class ConsumerWindowTest {
 
   @Test
   void whatHoldsHereIsForTheUserToSay() throws InterruptedException {
-    scene.builder.redeliveredFor(Duration.ofDays(6));
+    fixture.builder.redeliveredFor(Duration.ofDays(6));
     starts();
   }
 
@@ -104,7 +104,7 @@ class ConsumerWindowTest {
    */
   @Test
   void aRetentionThatAnAuditReadCountsToo() {
-    Connected broker = scene.broker.connected();
+    Connected broker = fixture.broker.connected();
     broker.retentions().read(kept(Duration.ofDays(8)));
     ConsumerBuilder builder = new ConsumerBuilder(broker, "orders", "billing");
     builder.redeliveredFor(Duration.ofDays(6));
@@ -122,26 +122,27 @@ class ConsumerWindowTest {
 
   @Test
   void replaysCountWhereThereAreDeadLettersToReplay() throws InterruptedException {
-    scene.builder.redeliveredFor(Duration.ofDays(1)).replayedFor(Duration.ofDays(5));
-    scene.builder.deadLetters("dead");
+    fixture.builder.redeliveredFor(Duration.ofDays(1)).replayedFor(Duration.ofDays(5));
+    fixture.builder.deadLetters("dead");
     starts();
-    scene.builder.replayedFor(Duration.ofDays(6));
-    refuses(() -> scene.builder.start(new One()));
+    fixture.builder.replayedFor(Duration.ofDays(6));
+    refuses(() -> fixture.builder.start(new One()));
   }
 
   @Test
   void replaysOfWhatWasShedCountToo() {
     BacklogPolicy policy = BacklogPolicy.above(10);
-    scene.builder.redeliveredFor(Duration.ofDays(1)).replayedFor(Duration.ofDays(6));
-    scene.builder.shed(policy, message -> true, "dead");
-    refuses(() -> scene.builder.start(new One()));
+    fixture.builder.redeliveredFor(Duration.ofDays(1)).replayedFor(Duration.ofDays(6));
+    fixture.builder.shed(policy, message -> true, "dead");
+    refuses(() -> fixture.builder.start(new One()));
   }
 
   @Test
   void aTimeThatCannotBeIsRefused() {
-    assertThrows(IllegalArgumentException.class, () -> scene.builder.redeliveredFor(Duration.ZERO));
     assertThrows(
-        IllegalArgumentException.class, () -> scene.builder.replayedFor(Duration.ofNanos(-1)));
-    assertSame(scene.builder, scene.builder.replayedFor(Duration.ZERO));
+        IllegalArgumentException.class, () -> fixture.builder.redeliveredFor(Duration.ZERO));
+    assertThrows(
+        IllegalArgumentException.class, () -> fixture.builder.replayedFor(Duration.ofNanos(-1)));
+    assertSame(fixture.builder, fixture.builder.replayedFor(Duration.ZERO));
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -28,23 +28,23 @@ import org.slf4j.LoggerFactory;
 /** Dead letters that the broker does not take. */
 @Isolated("reads the log")
 class RefusedDeadLetterTest {
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void aRefusedCopyIsSentOnceMoreWithoutItsStack() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    scene.fail("a", new Unprocessable("no such bean"));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("no such bean"));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    Sent full = scene.broker.nextSend();
+    Sent full = fixture.broker.nextSend();
     assertTrue(full.message().headers().containsKey("bowline-dead-stack"));
     full.fail(Verdict.REFUSED);
-    Sent small = scene.broker.nextSend();
+    Sent small = fixture.broker.nextSend();
     assertFalse(small.message().headers().containsKey("bowline-dead-stack"));
     assertEquals("a", small.text());
     assertEquals(List.of(), member.accepted());
@@ -54,12 +54,12 @@ class RefusedDeadLetterTest {
 
   @Test
   void aCopyThatFailedOtherwiseIsSentAgainInFull() throws InterruptedException {
-    scene.builder.deadLetters("dead");
-    scene.fail("a", new Unprocessable("no such bean"));
-    ScriptedSubscription member = scene.start();
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("no such bean"));
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    scene.broker.nextSend().fail(Verdict.NOT_STORED);
-    Sent again = scene.broker.nextSend();
+    fixture.broker.nextSend().fail(Verdict.NOT_STORED);
+    Sent again = fixture.broker.nextSend();
     assertTrue(again.message().headers().containsKey("bowline-dead-stack"));
     again.confirm();
     awaitAccepted(member, "a");
@@ -72,11 +72,11 @@ class RefusedDeadLetterTest {
     reported.start();
     Logger log = (Logger) LoggerFactory.getLogger(FailureHandler.class);
     log.addAppender(reported);
-    scene.builder.deadLetters("dead");
-    scene.fail("a", new Unprocessable("no such bean"));
-    scene.broker.sending(
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("no such bean"));
+    fixture.broker.sending(
         sent -> CompletableFuture.failedFuture(TransportException.ofMessage("Too large.", null)));
-    scene.start().deliver("k", "a");
+    fixture.start().deliver("k", "a");
     Await.until("it is logged", () -> !reported.list.isEmpty());
     log.detachAppender(reported);
     String why = ThrowableProxyUtil.asString(reported.list.get(0).getThrowableProxy());
@@ -85,7 +85,7 @@ class RefusedDeadLetterTest {
   }
 
   private Health health() {
-    return scene.consumer().health();
+    return fixture.consumer().health();
   }
 
   /**
@@ -97,16 +97,16 @@ class RefusedDeadLetterTest {
     reported.start();
     Logger log = (Logger) LoggerFactory.getLogger(FailureHandler.class);
     log.addAppender(reported);
-    scene.builder.deadLetters("dead");
-    scene.fail("a", new Unprocessable("no such bean"));
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("no such bean"));
     AtomicInteger refusals = new AtomicInteger();
-    scene.broker.sending(
+    fixture.broker.sending(
         sent -> {
           refusals.incrementAndGet();
           sent.fail(Verdict.REFUSED);
           return sent.answer();
         });
-    ScriptedSubscription member = scene.start();
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     member.deliver("k", "b");
     member.deliver("other", "c");
@@ -114,7 +114,7 @@ class RefusedDeadLetterTest {
     Await.until("the other key went on", () -> member.accepted().equals(List.of("c")));
     Await.until("health names it", () -> health().reason().contains("dead letters of 1 message"));
     assertEquals(Health.Status.DEGRADED, health().status());
-    scene.broker.sending(
+    fixture.broker.sending(
         sent -> {
           sent.confirm();
           return sent.answer();
@@ -130,7 +130,7 @@ class RefusedDeadLetterTest {
     assertEquals(1, warnings.size(), warnings.toString());
     assertEquals(
         List.of("a", "b", "c"),
-        scene.begun.stream().sorted().toList(),
+        fixture.begun.stream().sorted().toList(),
         "no handler is called again for that");
   }
 }

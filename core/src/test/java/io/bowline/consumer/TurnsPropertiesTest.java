@@ -16,16 +16,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(Seed.class)
 final class TurnsPropertiesTest {
-  private static final int WORLDS = Boolean.getBoolean("bowline.long") ? 100_000 : 1_000;
+  private static final int RUNS = Boolean.getBoolean("bowline.long") ? 100_000 : 1_000;
   private static final int STEPS = 150;
 
   private static int play(boolean loses) {
     int losses = 0;
-    for (long seed : Seed.series(WORLDS)) {
-      TurnsWorld played = new TurnsWorld(new Random(seed), loses);
+    for (long seed : Seed.series(RUNS)) {
+      TurnsModel played = new TurnsModel(new Random(seed), loses);
       played.play(STEPS);
       assertEquals(
-          Set.of(), played.wrong(), () -> "-Dbowline.seed=" + seed + ": " + played.story());
+          Set.of(), played.wrong(), () -> "-Dbowline.seed=" + seed + ": " + played.trace());
       losses += played.losses();
     }
     return losses;
@@ -34,7 +34,7 @@ final class TurnsPropertiesTest {
   @Test
   void everyLossIsReportedAndNothingElse() {
     int losses = play(true);
-    assertTrue(losses > WORLDS / 4, "too few losses to show anything: " + losses);
+    assertTrue(losses > RUNS / 4, "too few losses to show anything: " + losses);
   }
 
   @Test

@@ -2,15 +2,15 @@
 package io.bowline.gap;
 
 import io.bowline.Seed;
-import io.bowline.gap.GapWorld.Kind;
+import io.bowline.gap.GapModel.Kind;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Chains and detector against a simple account of what was lost, through any order of sends, tries,
- * copies, losses, crashes and lanes that come and go. The worlds begin small, so that the first
- * that fails is short; its seed replays it.
+ * copies, losses, crashes and lanes that come and go. The runs begin small, so that the first that
+ * fails is short; its seed replays it.
  */
 @ExtendWith(Seed.class)
 final class GapPropertiesTest {
@@ -21,16 +21,16 @@ final class GapPropertiesTest {
     14_377_805_045_407L, // without a store: a late duplicate, and a late send that ended as UNKNOWN
   };
 
-  private static void worlds(Kind kind, int histories) {
+  private static void runs(Kind kind, int histories) {
     for (int size = 0; size < SIZES; size++) {
       int steps = 16 << (2 * size);
       for (long seed : Seed.series(histories / SIZES, FOUND)) {
-        GapWorld played = new GapWorld(new Random(seed), kind);
+        GapModel played = new GapModel(new Random(seed), kind);
         try {
           played.play(steps);
         } catch (RuntimeException | AssertionError broken) {
           throw new AssertionError(
-              "-Dbowline.seed=" + seed + ", steps " + steps + ", " + played.story(), broken);
+              "-Dbowline.seed=" + seed + ", steps " + steps + ", " + played.trace(), broken);
         }
       }
     }
@@ -42,21 +42,21 @@ final class GapPropertiesTest {
 
   @Test
   void everyLossThatALaterNumberPromisesIsReportedThroughCrashesAndHandOvers() {
-    worlds(new Kind(true, true, true), histories());
+    runs(new Kind(true, true, true), histories());
   }
 
   @Test
   void everyLossThatALaterNumberPromisesIsReportedInOneMember() {
-    worlds(new Kind(false, false, true), histories());
+    runs(new Kind(false, false, true), histories());
   }
 
   @Test
   void nothingIsReportedWithoutALossThroughCrashesAndHandOvers() {
-    worlds(new Kind(true, true, false), histories());
+    runs(new Kind(true, true, false), histories());
   }
 
   @Test
   void nothingIsReportedWithoutALossThoughNothingIsKept() {
-    worlds(new Kind(false, true, false), histories());
+    runs(new Kind(false, true, false), histories());
   }
 }

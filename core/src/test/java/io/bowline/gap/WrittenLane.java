@@ -20,7 +20,7 @@ final class WrittenLane {
   static final int LANE = 0;
 
   final List<Entry> log = new ArrayList<>();
-  final StringBuilder story = new StringBuilder();
+  final StringBuilder trace = new StringBuilder();
   private final List<Entry> delayed = new ArrayList<>();
   private final List<Producer> alive = new ArrayList<>();
   private final List<Producer> every = new ArrayList<>();
@@ -118,7 +118,7 @@ final class WrittenLane {
   }
 
   void note(String what, Object of) {
-    story.append(what).append(' ').append(of).append('\n');
+    trace.append(what).append(' ').append(of).append('\n');
   }
 
   List<Producer> producers() {

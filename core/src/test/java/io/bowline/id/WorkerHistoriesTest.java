@@ -49,7 +49,7 @@ class WorkerHistoriesTest {
   /** A process: its ids, and the clock of its machine. */
   private record Member(SetTime clock, LeasedWorker worker, SnowflakeIds ids) {}
 
-  private static final class World {
+  private static final class Model {
     final SplittableRandom random;
     final SetTime storeClock = new SetTime();
     final ModelLeases store = new ModelLeases(storeClock::millis);
@@ -61,7 +61,7 @@ class WorkerHistoriesTest {
     /** A worker id under one lease. */
     record Use(int worker, Member by, long floor) {}
 
-    World(long seed) {
+    Model(long seed) {
       random = new SplittableRandom(seed);
     }
 
@@ -159,13 +159,13 @@ class WorkerHistoriesTest {
   void noIdIsDrawnTwiceWhateverClocksAndProcessesDo() {
     long drawn = 0;
     for (long seed : Seed.series(HISTORIES)) {
-      World world = new World(seed);
+      Model model = new Model(seed);
       try {
-        world.run();
+        model.run();
       } catch (AssertionError twice) {
         throw new AssertionError("with -Dbowline.seed=" + seed, twice);
       }
-      drawn += world.ids;
+      drawn += model.ids;
     }
     assertTrue(drawn > HISTORIES * 20L, "only " + drawn + " ids were drawn");
   }

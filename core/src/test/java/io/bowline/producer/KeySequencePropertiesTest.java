@@ -61,33 +61,33 @@ class KeySequencePropertiesTest {
   }
 
   private final SplittableRandom random = new SplittableRandom(SEED);
-  private final List<String> story = new ArrayList<>();
+  private final List<String> trace = new ArrayList<>();
   private long drawn;
 
   private void play() {
-    story.clear();
+    trace.clear();
     drawn = 0;
     List<Writer> writers = List.of(new Writer(), new Writer());
     for (int step = 0; step < STEPS; step++) {
       int who = random.nextInt(10) < 8 ? 0 : 1;
       drawn++;
-      story.add(who + " draws " + drawn);
+      trace.add(who + " draws " + drawn);
       step(writers.get(who), random.nextInt(12));
     }
     for (Writer writer : writers) {
-      assertEquals(Set.of(), writer.reader.missing, () -> "seed " + SEED + ": " + story);
+      assertEquals(Set.of(), writer.reader.missing, () -> "seed " + SEED + ": " + trace);
     }
   }
 
   private void step(Writer writer, int chance) {
     switch (chance) {
-      case 0 -> story.add("and dies, or never hears of it");
+      case 0 -> trace.add("and dies, or never hears of it");
       case 1 -> {
-        story.add("and forgets the key");
+        trace.add("and forgets the key");
         writer.queue = new KeyQueue("k", 0, 0, RULES);
       }
       case 2 -> {
-        story.add("and it never has its turn");
+        trace.add("and it never has its turn");
         writer.queue.neverBegins(admitted(writer.queue));
       }
       default -> send(writer, chance);
@@ -112,10 +112,10 @@ class KeySequencePropertiesTest {
     assertEquals(drawn, number.sequence());
     queue.answered();
     if (chance == 3) {
-      story.add("and it is refused");
+      trace.add("and it is refused");
       queue.givenUp(send, Outcome.REJECTED);
     } else if (chance == 4 || chance == 5) {
-      story.add("and it ends unknown" + (chance == 5 ? ", stored" : ""));
+      trace.add("and it ends unknown" + (chance == 5 ? ", stored" : ""));
       queue.givenUp(send, Outcome.UNKNOWN);
       if (chance == 5) {
         writer.reader.arrived(number);

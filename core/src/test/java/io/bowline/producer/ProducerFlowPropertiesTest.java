@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
-import static io.bowline.producer.LinkScene.assertWithin;
-import static io.bowline.producer.LinkScene.confirmed;
+import static io.bowline.producer.SlowLinkFixture.assertWithin;
+import static io.bowline.producer.SlowLinkFixture.confirmed;
 import static java.time.Duration.ofMillis;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -37,39 +37,39 @@ class ProducerFlowPropertiesTest {
   }
 
   private static void run(Random random) {
-    LinkScene scene = new LinkScene();
+    SlowLinkFixture fixture = new SlowLinkFixture();
     Duration deadline = Duration.ofSeconds(30 + random.nextInt(60));
     Order order = random.nextBoolean() ? Order.STRICT : Order.PIPELINED;
-    scene.builder.deadline(deadline).order(order);
+    fixture.builder.deadline(deadline).order(order);
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     for (int phase = 0; phase < 6; phase++) {
-      changeFaults(scene, random);
+      changeFaults(fixture, random);
       int keys = 1 + random.nextInt(100);
       int first = sends.size();
-      sends.addAll(scene.send(random.nextInt(400), i -> message(first + i, keys, random)));
-      scene.machine.pass(ofMillis(random.nextInt(20_000)));
+      sends.addAll(fixture.send(random.nextInt(400), i -> message(first + i, keys, random)));
+      fixture.machine.pass(ofMillis(random.nextInt(20_000)));
     }
-    assertWithin(deadline.plusMillis(100), scene.finish(sends));
+    assertWithin(deadline.plusMillis(100), fixture.finish(sends));
     if (order == Order.STRICT) {
-      assertFirstEffectsInOrder(scene.stored, sends);
+      assertFirstEffectsInOrder(fixture.stored, sends);
     }
 
-    scene.silent = message -> false;
-    scene.failure = message -> null;
-    scene.bytesPerSecond = 1L << 30;
-    scene.machine.pass(Duration.ofMinutes(10));
-    assertEquals(0, scene.gauge("inflight.messages"));
-    var after = scene.send(1_000, i -> Message.to(i % 2 == 0 ? "one" : "orders").key("n" + i));
-    assertWithin(ofMillis(100), scene.finish(after));
+    fixture.silent = message -> false;
+    fixture.failure = message -> null;
+    fixture.bytesPerSecond = 1L << 30;
+    fixture.machine.pass(Duration.ofMinutes(10));
+    assertEquals(0, fixture.gauge("inflight.messages"));
+    var after = fixture.send(1_000, i -> Message.to(i % 2 == 0 ? "one" : "orders").key("n" + i));
+    assertWithin(ofMillis(100), fixture.finish(after));
     assertEquals(1_000, confirmed(after));
   }
 
-  private static void changeFaults(LinkScene scene, Random random) {
+  private static void changeFaults(SlowLinkFixture fixture, Random random) {
     int silentLanes = random.nextInt(3);
     int percent = List.of(0, 5, 50, 100).get(random.nextInt(4));
-    scene.bytesPerSecond = 1L << (13 + random.nextInt(12));
-    scene.silent = message -> message.lane() < silentLanes;
-    scene.failure =
+    fixture.bytesPerSecond = 1L << (13 + random.nextInt(12));
+    fixture.silent = message -> message.lane() < silentLanes;
+    fixture.failure =
         message ->
             random.nextInt(100) < percent
                 ? new TransportException(

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
-import static io.bowline.producer.LinkScene.assertWithin;
-import static io.bowline.producer.LinkScene.confirmed;
 import static io.bowline.producer.ProducerOutcomesTest.failureOf;
+import static io.bowline.producer.SlowLinkFixture.assertWithin;
+import static io.bowline.producer.SlowLinkFixture.confirmed;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -21,20 +21,20 @@ import org.junit.jupiter.api.Test;
 
 /** A topic or lane that gets no confirms delays no other. */
 class ProducerIsolationTest {
-  private final LinkScene scene = new LinkScene();
+  private final SlowLinkFixture fixture = new SlowLinkFixture();
 
   private void passesAtOnce(List<CompletableFuture<Receipt>> sends) {
-    assertWithin(ofMillis(100), scene.finish(sends));
+    assertWithin(ofMillis(100), fixture.finish(sends));
     assertEquals(sends.size(), confirmed(sends));
   }
 
   @Test
   void anOfflineTopicDelaysNoOther() {
-    scene.silent = message -> message.topic().equals("audit");
-    var offline = scene.send("audit", 10_001, 100);
+    fixture.silent = message -> message.topic().equals("audit");
+    var offline = fixture.send("audit", 10_001, 100);
     for (int i = 0; i < 8; i++) {
-      passesAtOnce(scene.send("orders", 300, 100));
-      scene.machine.pass(ofSeconds(10));
+      passesAtOnce(fixture.send("orders", 300, 100));
+      fixture.machine.pass(ofSeconds(10));
     }
     String said = String.valueOf(failureOf(offline.get(10_000)).getMessage());
     assertTrue(said.contains("topic audit") && said.contains("window of 10000 messages"), said);
@@ -43,35 +43,35 @@ class ProducerIsolationTest {
 
   @Test
   void largeMessagesForAnOfflineTopicDelayNoOther() {
-    scene.silent = message -> message.topic().equals("audit");
-    scene.send("audit", 100, 1 << 19);
-    passesAtOnce(scene.send("one", 300, 100));
+    fixture.silent = message -> message.topic().equals("audit");
+    fixture.send("audit", 100, 1 << 19);
+    passesAtOnce(fixture.send("one", 300, 100));
   }
 
   @Test
   void deadLanesDelayNoOtherOfTheirTopic() {
-    scene.finish(scene.send("orders", 9_000, 100)); // so that they die with high limits
-    scene.silent = message -> message.lane() < 5;
-    List<String> dead = LinkScene.keys(10_001, lane -> lane < 5);
-    List<String> healthy = LinkScene.keys(300, lane -> lane >= 5);
-    scene.send(dead.size(), i -> Message.to("orders").key(dead.get(i)));
+    fixture.finish(fixture.send("orders", 9_000, 100)); // so that they die with high limits
+    fixture.silent = message -> message.lane() < 5;
+    List<String> dead = SlowLinkFixture.keys(10_001, lane -> lane < 5);
+    List<String> healthy = SlowLinkFixture.keys(300, lane -> lane >= 5);
+    fixture.send(dead.size(), i -> Message.to("orders").key(dead.get(i)));
     for (int i = 0; i < 8; i++) {
-      passesAtOnce(scene.send(healthy.size(), k -> Message.to("orders").key(healthy.get(k))));
-      scene.machine.pass(ofSeconds(10));
+      passesAtOnce(fixture.send(healthy.size(), k -> Message.to("orders").key(healthy.get(k))));
+      fixture.machine.pass(ofSeconds(10));
     }
   }
 
   @Test
   void oneTopicCanUseNearlyAllOfTheWindow() {
-    var sends = scene.send("orders", 9_375, 100);
-    scene.finish(sends);
+    var sends = fixture.send("orders", 9_375, 100);
+    fixture.finish(sends);
     assertEquals(9_375, confirmed(sends));
   }
 
   @Test
   void aBatchContinuesForLanesThatHaveRoom() {
-    scene.silent = message -> message.topic().equals("one");
-    scene.builder.window(100, 1_000);
+    fixture.silent = message -> message.topic().equals("one");
+    fixture.builder.window(100, 1_000);
     Message offline = Message.to("one").key("k");
     List<Message> batch =
         List.of(
@@ -79,9 +79,9 @@ class ProducerIsolationTest {
             offline.body(new byte[150]),
             offline,
             Message.to("orders").key("k"));
-    var result = scene.producer().sendAll(batch);
-    assertEquals(2, scene.gauge("inflight.messages"), "the third would leave a hole in its key");
-    scene.machine.pass(ProducerBuilder.DEFAULT_DEADLINE);
+    var result = fixture.producer().sendAll(batch);
+    assertEquals(2, fixture.gauge("inflight.messages"), "the third would leave a hole in its key");
+    fixture.machine.pass(ProducerBuilder.DEFAULT_DEADLINE);
     assertEquals(
         List.of(Outcome.UNKNOWN, Outcome.REJECTED, Outcome.REJECTED, Outcome.CONFIRMED),
         result.join().results().stream().map(SendResult::outcome).toList());

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
-import static io.bowline.producer.LinkScene.assertWithin;
-import static io.bowline.producer.LinkScene.confirmed;
 import static io.bowline.producer.ProducerOutcomesTest.failureOf;
+import static io.bowline.producer.SlowLinkFixture.assertWithin;
+import static io.bowline.producer.SlowLinkFixture.confirmed;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -27,43 +27,43 @@ class ProducerPauseTest {
   private final TransportException nack =
       new TransportException(Verdict.UNKNOWN, "a queue is full");
 
-  private final LinkScene scene = new LinkScene();
+  private final SlowLinkFixture fixture = new SlowLinkFixture();
 
   private CompletableFuture<Receipt> send(String id) {
-    return scene.producer().send(Message.to("one").key(id).id(id));
+    return fixture.producer().send(Message.to("one").key(id).id(id));
   }
 
   private long attemptsOf(String id) {
-    return scene.attempts.stream().filter(message -> message.messageId().equals(id)).count();
+    return fixture.attempts.stream().filter(message -> message.messageId().equals(id)).count();
   }
 
   @Test
   void aLaneThatIsTurnedDownProbesWithOneMessageAndResumes() {
-    scene.failure = message -> nack;
-    var sends = scene.send("one", 1_000, 10);
-    scene.machine.pass(ofSeconds(10));
-    int before = scene.attempts.size();
+    fixture.failure = message -> nack;
+    var sends = fixture.send("one", 1_000, 10);
+    fixture.machine.pass(ofSeconds(10));
+    int before = fixture.attempts.size();
     assertTrue(before < 128 + 20, before + " attempts");
-    scene.machine.pass(ofSeconds(50));
-    int probes = scene.attempts.size() - before;
+    fixture.machine.pass(ofSeconds(50));
+    int probes = fixture.attempts.size() - before;
     assertTrue(probes >= 9 && probes <= 13, probes + " probes");
-    assertEquals(1, scene.gauge("paused.lanes"));
+    assertEquals(1, fixture.gauge("paused.lanes"));
 
-    scene.failure = message -> null;
-    assertWithin(ofSeconds(6), scene.finish(sends));
+    fixture.failure = message -> null;
+    assertWithin(ofSeconds(6), fixture.finish(sends));
     assertEquals(1_000, confirmed(sends));
-    assertEquals(0, scene.gauge("paused.lanes"));
+    assertEquals(0, fixture.gauge("paused.lanes"));
   }
 
   @Test
   void messagesTakeTurnsAsProbesSoThatEachHasFewCopies() {
-    scene.failure = message -> nack;
+    fixture.failure = message -> nack;
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     for (int i = 0; i < 15; i++) {
       sends.add(send("m" + i));
-      scene.machine.pass(ofMillis(200));
+      fixture.machine.pass(ofMillis(200));
     }
-    scene.finish(sends);
+    fixture.finish(sends);
     for (int i = 0; i < 15; i++) {
       assertTrue(attemptsOf("m" + i) <= 3, "attempts of m" + i + ": " + attemptsOf("m" + i));
     }
@@ -71,107 +71,107 @@ class ProducerPauseTest {
 
   @Test
   void aConfirmedProbeDoesNotReleaseAllMessagesAtOnce() {
-    scene.failure = message -> nack;
-    scene.send("one", 1_000, 10);
-    scene.machine.pass(ofSeconds(10));
-    int before = scene.attempts.size();
-    scene.failure = message -> scene.stored.isEmpty() ? null : nack;
-    scene.machine.pass(ofSeconds(6));
-    assertEquals(1, scene.stored.size());
-    assertTrue(scene.attempts.size() - before < 20);
+    fixture.failure = message -> nack;
+    fixture.send("one", 1_000, 10);
+    fixture.machine.pass(ofSeconds(10));
+    int before = fixture.attempts.size();
+    fixture.failure = message -> fixture.stored.isEmpty() ? null : nack;
+    fixture.machine.pass(ofSeconds(6));
+    assertEquals(1, fixture.stored.size());
+    assertTrue(fixture.attempts.size() - before < 20);
   }
 
   @Test
   void aMessageThatAlwaysFailsDelaysNoOther() {
-    scene.failure = message -> message.messageId().equals("bad") ? nack : null;
+    fixture.failure = message -> message.messageId().equals("bad") ? nack : null;
     var bad = send("bad");
     for (int i = 0; i < 4; i++) {
-      scene.machine.pass(ofSeconds(20));
-      var others = scene.send("one", 100, 10);
-      assertWithin(ofMillis(100), scene.finish(others));
+      fixture.machine.pass(ofSeconds(20));
+      var others = fixture.send("one", 100, 10);
+      assertWithin(ofMillis(100), fixture.finish(others));
       assertEquals(100, confirmed(others));
     }
-    scene.finish(List.of(bad));
+    fixture.finish(List.of(bad));
     assertEquals(Outcome.UNKNOWN, failureOf(bad).outcome());
   }
 
   @Test
   void aKeyThatAlwaysFailsEndsAtTheDeadlineWhileItsLaneGetsConfirms() {
-    scene.failure = message -> "bad".equals(message.key()) ? nack : null;
-    var bad = scene.send(10, i -> Message.to("one").key("bad"));
+    fixture.failure = message -> "bad".equals(message.key()) ? nack : null;
+    var bad = fixture.send(10, i -> Message.to("one").key("bad"));
     for (int second = 0; second < 120; second++) {
-      scene.send("one", 1, 10);
-      scene.machine.pass(ofSeconds(1));
+      fixture.send("one", 1, 10);
+      fixture.machine.pass(ofSeconds(1));
     }
     assertTrue(bad.stream().allMatch(CompletableFuture::isCompletedExceptionally));
   }
 
   @Test
   void refusedMessagesPauseNothing() {
-    scene.failure =
+    fixture.failure =
         message -> message.body().length > 10 ? TransportException.ofMessage("large", null) : null;
-    var large = scene.send("one", 50, 11);
-    var small = scene.send("one", 50, 10);
-    assertWithin(ofMillis(30), scene.finish(small));
+    var large = fixture.send("one", 50, 11);
+    var small = fixture.send("one", 50, 10);
+    assertWithin(ofMillis(30), fixture.finish(small));
     assertEquals(50, confirmed(small));
     assertTrue(large.stream().allMatch(send -> failureOf(send).isRefused()));
   }
 
   @Test
   void aRefusedProbeIsFollowedByTheNextAtOnce() {
-    scene.failure = message -> nack;
+    fixture.failure = message -> nack;
     var sends = List.of(send("a"), send("b"), send("c"));
-    scene.machine.pass(ofSeconds(20));
-    scene.failure = message -> TransportException.ofMessage("large", null);
-    scene.producer().retryNow();
-    assertWithin(ofMillis(50), scene.finish(sends));
+    fixture.machine.pass(ofSeconds(20));
+    fixture.failure = message -> TransportException.ofMessage("large", null);
+    fixture.producer().retryNow();
+    assertWithin(ofMillis(50), fixture.finish(sends));
   }
 
   @Test
   void aKeyKeepsItsOrderThroughAPause() {
-    scene.builder.order(Order.PIPELINED);
-    scene.finish(List.of(send("k")));
-    scene.stored.clear();
-    scene.failure = message -> nack;
-    var sends = scene.send(500, i -> Message.to("one").key("k").id("" + i));
-    scene.machine.pass(ofSeconds(30));
-    scene.failure = message -> null;
-    scene.finish(sends);
+    fixture.builder.order(Order.PIPELINED);
+    fixture.finish(List.of(send("k")));
+    fixture.stored.clear();
+    fixture.failure = message -> nack;
+    var sends = fixture.send(500, i -> Message.to("one").key("k").id("" + i));
+    fixture.machine.pass(ofSeconds(30));
+    fixture.failure = message -> null;
+    fixture.finish(sends);
     assertEquals(
         IntStream.range(0, 500).mapToObj(i -> "" + i).toList(),
-        scene.stored.stream().map(Outgoing::messageId).toList());
+        fixture.stored.stream().map(Outgoing::messageId).toList());
   }
 
   @Test
   void whatIsNeverTriedIsRejectedWithTheCauseOfThePause() {
-    scene.failure = message -> nack;
-    var sends = scene.send("one", 1_000, 10);
-    assertWithin(ProducerBuilder.DEFAULT_DEADLINE, scene.finish(sends));
+    fixture.failure = message -> nack;
+    var sends = fixture.send("one", 1_000, 10);
+    assertWithin(ProducerBuilder.DEFAULT_DEADLINE, fixture.finish(sends));
     SendException last = failureOf(sends.get(999));
     assertEquals(Outcome.REJECTED, last.outcome());
     assertFalse(last.isRefused());
     String said = String.valueOf(last.getMessage());
     assertTrue(said.contains("paused") && said.contains("(lane 0): a queue is full"), said);
 
-    scene.failure = message -> null;
-    scene.machine.pass(ofSeconds(5));
-    assertWithin(ofMillis(20), scene.finish(List.of(send("later"))));
+    fixture.failure = message -> null;
+    fixture.machine.pass(ofSeconds(5));
+    assertWithin(ofMillis(20), fixture.finish(List.of(send("later"))));
   }
 
   @Test
   void messagesWithoutAKeyAvoidAPausedLane() {
-    scene.failure = message -> message.lane() == 3 ? nack : null;
-    scene.send(160, i -> Message.to("orders"));
-    scene.machine.pass(ofSeconds(1));
-    var sends = scene.send(160, i -> Message.to("orders"));
-    assertWithin(ofMillis(50), scene.finish(sends));
+    fixture.failure = message -> message.lane() == 3 ? nack : null;
+    fixture.send(160, i -> Message.to("orders"));
+    fixture.machine.pass(ofSeconds(1));
+    var sends = fixture.send(160, i -> Message.to("orders"));
+    assertWithin(ofMillis(50), fixture.finish(sends));
     assertEquals(160, confirmed(sends));
   }
 
   @Test
   void withoutRetriesALaneDoesNotPause() {
-    scene.builder.retry(Retry.attempts(1));
-    scene.failure = message -> nack;
-    assertWithin(ofMillis(100), scene.finish(scene.send("one", 1_000, 10)));
+    fixture.builder.retry(Retry.attempts(1));
+    fixture.failure = message -> nack;
+    assertWithin(ofMillis(100), fixture.finish(fixture.send("one", 1_000, 10)));
   }
 }

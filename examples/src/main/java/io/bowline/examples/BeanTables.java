@@ -20,27 +20,28 @@ final class BeanTables {
 
   private static final String BEANS =
       "create table if not exists beans ("
-          + "story varchar(100) not null, user_name varchar(50) not null, beans integer not null,"
-          + " primary key (story, user_name))";
+          + "run_id varchar(100) not null, user_name varchar(50) not null, beans integer not null,"
+          + " primary key (run_id, user_name))";
   private static final String DEDUCTED =
-      "create table if not exists deducted (story varchar(100) not null,"
+      "create table if not exists deducted (run_id varchar(100) not null,"
           + " user_name varchar(50) not null, number integer not null, beans integer not null)";
   private static final String NOTE = "insert into deducted values (?, ?, ?, ?)";
   private static final String DEDUCT =
-      "update beans set beans = beans - ? where story = ? and user_name = ?";
-  private static final String ALL = "select user_name, number, beans from deducted where story = ?";
+      "update beans set beans = beans - ? where run_id = ? and user_name = ?";
+  private static final String ALL =
+      "select user_name, number, beans from deducted where run_id = ?";
   private static final String WRONG =
-      "select count(*) from beans b where b.story = ? and b.beans <> ? - coalesce("
+      "select count(*) from beans b where b.run_id = ? and b.beans <> ? - coalesce("
           + "(select sum(d.beans) from deducted d"
-          + " where d.story = b.story and d.user_name = b.user_name), 0)";
+          + " where d.run_id = b.run_id and d.user_name = b.user_name), 0)";
 
-  private final String story;
+  private final String runId;
 
   /**
-   * @param story separates the rows of this run from others
+   * @param runId separates the rows of this run from others
    */
-  BeanTables(String story) {
-    this.story = story;
+  BeanTables(String runId) {
+    this.runId = runId;
   }
 
   /** Creates the tables, also those of the inbox, and gives each user beans. */
@@ -58,7 +59,7 @@ final class BeanTables {
     try (PreparedStatement user =
         connection.prepareStatement("insert into beans values (?, ?, ?)")) {
       for (int i = 0; i < users; i++) {
-        user.setString(1, story);
+        user.setString(1, runId);
         user.setString(2, TradeService.user(i));
         user.setInt(3, BEANS_AT_FIRST);
         user.addBatch();
@@ -71,13 +72,13 @@ final class BeanTables {
   void deduct(Order order, Connection connection) throws SQLException {
     try (PreparedStatement note = connection.prepareStatement(NOTE);
         PreparedStatement deduct = connection.prepareStatement(DEDUCT)) {
-      note.setString(1, story);
+      note.setString(1, runId);
       note.setString(2, order.user());
       note.setInt(3, order.number());
       note.setInt(4, order.beans());
       note.executeUpdate();
       deduct.setInt(1, order.beans());
-      deduct.setString(2, story);
+      deduct.setString(2, runId);
       deduct.setString(3, order.user());
       if (deduct.executeUpdate() != 1) {
         throw new IllegalArgumentException("No user has the name " + order.user());
@@ -90,7 +91,7 @@ final class BeanTables {
     List<Order> orders = new ArrayList<>();
     try (Connection connection = database.getConnection();
         PreparedStatement select = connection.prepareStatement(ALL)) {
-      select.setString(1, story);
+      select.setString(1, runId);
       try (ResultSet row = select.executeQuery()) {
         while (row.next()) {
           orders.add(new Order(row.getString(1), row.getInt(2), row.getInt(3)));
@@ -104,7 +105,7 @@ final class BeanTables {
   int wrongBalances(DataSource database) throws SQLException {
     try (Connection connection = database.getConnection();
         PreparedStatement select = connection.prepareStatement(WRONG)) {
-      select.setString(1, story);
+      select.setString(1, runId);
       select.setInt(2, BEANS_AT_FIRST);
       try (ResultSet row = select.executeQuery()) {
         return row.next() ? row.getInt(1) : 0;

@@ -134,7 +134,7 @@ public final class FencedLock {
           return line;
         }
       }
-      throw new IOException("The holder ended before its story did");
+      throw new IOException("The holder ended before its demo did");
     }
 
     long hear(String word) throws IOException {

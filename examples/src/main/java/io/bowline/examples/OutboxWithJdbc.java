@@ -36,7 +36,7 @@ public final class OutboxWithJdbc {
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final PrintStream out = System.out;
-  private final String story = "trades." + Long.toString(System.nanoTime(), 36);
+  private final String topic = "trades." + Long.toString(System.nanoTime(), 36);
   private final String address;
   private final HikariDataSource database;
   private final Set<String> arrived = new ConcurrentSkipListSet<>();
@@ -60,11 +60,11 @@ public final class OutboxWithJdbc {
   /** Whether exactly the messages of the committed trades arrived. */
   boolean play() throws Exception {
     prepare();
-    JdbcOutbox outbox = JdbcOutbox.in(database, story).keySequences("trade-service");
+    JdbcOutbox outbox = JdbcOutbox.in(database, topic).keySequences("trade-service");
     try (Bowline bowline = Bowline.connect(address)) {
-      bowline.admin().ensure(TopicSpec.of(story).lanes(4).groups("beans"));
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(4).groups("beans"));
       try (ReliableConsumer beans =
-              bowline.consumer(story, "beans").start(message -> arrived.add(message.text()));
+              bowline.consumer(topic, "beans").start(message -> arrived.add(message.text()));
           OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("trade-service")).start()) {
         int failed = trade(outbox);
         Set<String> expected = trades();
@@ -86,7 +86,7 @@ public final class OutboxWithJdbc {
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(
-          "create table if not exists trade (story varchar(64) not null, trade varchar(64) not"
+          "create table if not exists trade (run_id varchar(64) not null, trade varchar(64) not"
               + " null)");
     }
   }
@@ -102,7 +102,7 @@ public final class OutboxWithJdbc {
         outbox.inTransaction(
             connection -> {
               insert(connection, trade);
-              return appended(outbox, connection, Message.to(story).key(user).text(trade), fails);
+              return appended(outbox, connection, Message.to(topic).key(user).text(trade), fails);
             });
       } catch (IllegalStateException rolledBack) {
         failed++;
@@ -113,7 +113,7 @@ public final class OutboxWithJdbc {
 
   private void insert(Connection connection, String trade) throws SQLException {
     try (PreparedStatement row = connection.prepareStatement("insert into trade values (?, ?)")) {
-      row.setString(1, story);
+      row.setString(1, topic);
       row.setString(2, trade);
       row.executeUpdate();
     }
@@ -133,8 +133,8 @@ public final class OutboxWithJdbc {
     Set<String> all = new TreeSet<>();
     try (Connection connection = database.getConnection();
         PreparedStatement select =
-            connection.prepareStatement("select trade from trade where story = ?")) {
-      select.setString(1, story);
+            connection.prepareStatement("select trade from trade where run_id = ?")) {
+      select.setString(1, topic);
       try (ResultSet row = select.executeQuery()) {
         while (row.next()) {
           all.add(row.getString(1));

@@ -11,17 +11,17 @@ import javax.sql.DataSource;
 /** The table of trades, in the same database as the outbox. */
 final class TradeTable {
   private static final String TRADES =
-      "create table if not exists trades (story varchar(100) not null,"
+      "create table if not exists trades (run_id varchar(100) not null,"
           + " user_name varchar(50) not null, number integer not null, beans integer not null)";
   private static final String INSERT = "insert into trades values (?, ?, ?, ?)";
 
-  private final String story;
+  private final String runId;
 
   /**
-   * @param story separates the rows of this run from others
+   * @param runId separates the rows of this run from others
    */
-  TradeTable(String story) {
-    this.story = story;
+  TradeTable(String runId) {
+    this.runId = runId;
   }
 
   /** Creates the table, and those of the outbox. */
@@ -35,7 +35,7 @@ final class TradeTable {
 
   void insert(Order order, Connection connection) throws SQLException {
     try (PreparedStatement row = connection.prepareStatement(INSERT)) {
-      row.setString(1, story);
+      row.setString(1, runId);
       row.setString(2, order.user());
       row.setInt(3, order.number());
       row.setInt(4, order.beans());

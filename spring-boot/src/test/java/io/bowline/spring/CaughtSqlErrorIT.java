@@ -213,15 +213,15 @@ final class CaughtSqlErrorIT {
     }
   }
 
-  private interface Story {
+  private interface Scenario {
     void with(Service service) throws Exception;
   }
 
-  private void run(Story story) {
+  private void run(Scenario scenario) {
     shop.run(
         context -> {
           try {
-            story.with(new Service(context));
+            scenario.with(new Service(context));
           } catch (Exception failure) {
             throw new AssertionError(failure);
           }

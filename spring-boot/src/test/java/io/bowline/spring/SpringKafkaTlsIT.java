@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.spring.ServiceConnectionsTest.SecuredKafka;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafka;
-import io.bowline.testkit.servers.LocalKafkaDoor;
+import io.bowline.testkit.servers.LocalKafkaListener;
 import io.bowline.testkit.tls.TestCertificates;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -51,8 +51,8 @@ final class SpringKafkaTlsIT {
     assertThat(log.all()).doesNotContain(CERTIFICATES.password(), "PRIVATE KEY");
   }
 
-  private static String servers(LocalKafkaDoor door) {
-    return "spring.kafka.bootstrap-servers=" + kafka.hostOf(door);
+  private static String servers(LocalKafkaListener listener) {
+    return "spring.kafka.bootstrap-servers=" + kafka.hostOf(listener);
   }
 
   private static String[] trusting() {
@@ -71,7 +71,7 @@ final class SpringKafkaTlsIT {
   void anAddressBesideBootsTlsSettingsSendsAndReceivesWithTls() {
     Billing billing =
         new Billing(BrokerAwayTest.Worker.class, SslAutoConfiguration.class)
-            .with("bowline.address=kafka://" + kafka.hostOf(LocalKafkaDoor.TLS), PATIENT)
+            .with("bowline.address=kafka://" + kafka.hostOf(LocalKafkaListener.TLS), PATIENT)
             .with(SSL, "spring.kafka.ssl.bundle=broker")
             .with(BootSettings.bundle());
     billing.run(
@@ -86,7 +86,7 @@ final class SpringKafkaTlsIT {
   void aBundleShowsItsCertificate() {
     connects(
         service
-            .withPropertyValues(servers(LocalKafkaDoor.MUTUAL_TLS), SSL)
+            .withPropertyValues(servers(LocalKafkaListener.MUTUAL_TLS), SSL)
             .withPropertyValues("spring.kafka.ssl.bundle=broker")
             .withPropertyValues(BootSettings.bundle()));
   }
@@ -94,7 +94,7 @@ final class SpringKafkaTlsIT {
   @Test
   @Tag("long")
   void aServiceConnectionShowsItsCertificate() {
-    List<String> hosts = List.of(kafka.hostOf(LocalKafkaDoor.MUTUAL_TLS));
+    List<String> hosts = List.of(kafka.hostOf(LocalKafkaListener.MUTUAL_TLS));
     connects(
         service.withBean(
             SecuredKafka.class, () -> new SecuredKafka(hosts, ServiceConnectionsTest.bundle())));
@@ -107,15 +107,15 @@ final class SpringKafkaTlsIT {
         service
             .withPropertyValues(trusting())
             .withPropertyValues(
-                servers(LocalKafkaDoor.SASL_TLS),
+                servers(LocalKafkaListener.SASL_TLS),
                 "spring.kafka.security.protocol=SASL_SSL",
                 "spring.kafka.properties.sasl.mechanism=PLAIN");
     String login =
         "spring.kafka.properties.sasl.jaas.config="
             + "org.apache.kafka.common.security.plain.PlainLoginModule required username=\""
-            + LocalKafkaDoor.PLAIN_USER
+            + LocalKafkaListener.PLAIN_USER
             + "\" password=\""
-            + LocalKafkaDoor.plainPassword();
+            + LocalKafkaListener.plainPassword();
     connects(sasl.withPropertyValues(login + "\";"));
     sasl.withPropertyValues(login + "-wrong\";")
         .run(
@@ -128,7 +128,7 @@ final class SpringKafkaTlsIT {
   void anUntrustedCertificateEndsTheStart() {
     service
         .withPropertyValues(trusting())
-        .withPropertyValues(servers(LocalKafkaDoor.UNTRUSTED), SSL)
+        .withPropertyValues(servers(LocalKafkaListener.UNTRUSTED), SSL)
         .run(context -> assertThat(context).getFailure().hasStackTraceContaining("SSL handshake"));
   }
 }

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class CaughtFailuresIT {
   private final TestDatabases kind;
   private final Place place;
-  private final InboxStage stage;
+  private final InboxFixture fixture;
   private final Received message;
   private final String name = "caught_" + UUID.randomUUID().toString().replace('-', '_');
   private final AtomicInteger calls = new AtomicInteger();
@@ -62,15 +62,15 @@ final class CaughtFailuresIT {
   CaughtFailuresIT(TestDatabases kind, Place place) throws SQLException {
     this.kind = kind;
     this.place = place;
-    stage = new InboxStage(kind.pooled());
-    stage.sql("create table " + name + " (id integer primary key, n integer)");
-    stage.sql("insert into " + name + " values (1, 0), (2, 0)");
-    message = place == Place.GUARD ? numbered() : stage.message("m");
+    fixture = new InboxFixture(kind.pooled());
+    fixture.sql("create table " + name + " (id integer primary key, n integer)");
+    fixture.sql("insert into " + name + " values (1, 0), (2, 0)");
+    message = place == Place.GUARD ? numbered() : fixture.message("m");
   }
 
   private Received numbered() {
     Stamp stamp = new Stamp("m", "trade", 1, new KeyNumber(1, 0, 0, true));
-    Origin origin = new Origin(stage.topic, 0, "0", stage.topic + "/0/0");
+    Origin origin = new Origin(fixture.topic, 0, "0", fixture.topic + "/0/0");
     Map<String, String> headers = Map.of(StampCodec.HEADER, StampCodec.write(stamp));
     return Received.of(origin, "user-7", headers, "m".getBytes(UTF_8));
   }
@@ -80,7 +80,7 @@ final class CaughtFailuresIT {
     after(
         connection -> {
           code.in(connection);
-          stage.pay("user-8", connection);
+          fixture.pay("user-8", connection);
         });
   }
 
@@ -89,22 +89,22 @@ final class CaughtFailuresIT {
     InboxHandler handler =
         (received, connection) -> {
           calls.incrementAndGet();
-          stage.deduct(received, connection);
+          fixture.deduct(received, connection);
           code.in(connection);
         };
     switch (place) {
       case INBOX, BATCH -> inInbox(handler);
       case GUARD, GUARD_WITHOUT_NUMBER ->
-          JdbcVersionGuard.in(stage.database, "billing")
+          JdbcVersionGuard.in(fixture.database, "billing")
               .passUnnumbered()
               .open()
               .handler(handler)
               .handle(message);
       case OUTBOX -> {
-        JdbcOutbox outbox = JdbcOutbox.in(stage.database, name);
+        JdbcOutbox outbox = JdbcOutbox.in(fixture.database, name);
         outbox.inTransaction(
             connection -> {
-              String id = outbox.append(connection, Message.to(stage.topic).text("100"));
+              String id = outbox.append(connection, Message.to(fixture.topic).text("100"));
               handler.handle(message, connection);
               return id;
             });
@@ -113,22 +113,22 @@ final class CaughtFailuresIT {
   }
 
   private void inInbox(InboxHandler handler) throws Exception {
-    try (JdbcInbox inbox = JdbcInbox.in(stage.database, "billing").purgeByHand().open()) {
+    try (JdbcInbox inbox = JdbcInbox.in(fixture.database, "billing").purgeByHand().open()) {
       if (place == Place.INBOX) {
         inbox.handler(handler).handle(message);
       } else {
         inbox
             .batchHandler((all, connection) -> handler.handle(all.get(0), connection))
-            .handle(List.of(message, stage.message("other")));
+            .handle(List.of(message, fixture.message("other")));
       }
     }
   }
 
   private void assertAppliedOnce() throws SQLException {
-    assertEquals(1, stage.effects("m"), "the effect before the failure");
-    assertEquals(1, stage.paid("user-8"), "the effect after the failure");
+    assertEquals(1, fixture.effects("m"), "the effect before the failure");
+    assertEquals(1, fixture.paid("user-8"), "the effect after the failure");
     if (place == Place.OUTBOX) {
-      assertEquals(1, JdbcOutbox.in(stage.database, name).pending().rows());
+      assertEquals(1, JdbcOutbox.in(fixture.database, name).pending().rows());
     }
   }
 
@@ -136,8 +136,8 @@ final class CaughtFailuresIT {
   private void assertRefused(Code code) throws Exception {
     String said = assertThrows(SQLException.class, () -> after(code)).toString();
     assertTrue(said.contains("savepoint") && said.contains("on conflict"), said);
-    assertEquals(0, stage.effects("m"));
-    assertEquals(0, stage.paid("user-8"));
+    assertEquals(0, fixture.effects("m"));
+    assertEquals(0, fixture.paid("user-8"));
     between(connection -> {});
     assertAppliedOnce();
   }
@@ -187,7 +187,7 @@ final class CaughtFailuresIT {
     between(
         connection -> {
           Savepoint before = connection.setSavepoint();
-          stage.pay("user-8", connection);
+          fixture.pay("user-8", connection);
           catchDuplicateKey(unwrapped(connection));
           connection.rollback(before);
           execute(connection, "savepoint later");
@@ -212,8 +212,8 @@ final class CaughtFailuresIT {
   @Test
   void workThatHasChangedNothingYetIsCheckedToo() throws Exception {
     if (place == Place.OUTBOX) {
-      JdbcOutbox outbox = JdbcOutbox.in(stage.database, name);
-      Message one = Message.to(stage.topic).text("100");
+      JdbcOutbox outbox = JdbcOutbox.in(fixture.database, name);
+      Message one = Message.to(fixture.topic).text("100");
       OutboxWork<String> rollingBack =
           connection -> {
             Connection own = unwrapped(connection);
@@ -228,7 +228,7 @@ final class CaughtFailuresIT {
   }
 
   private Deadlock deadlock() throws SQLException {
-    return new Deadlock(kind, stage.database, name);
+    return new Deadlock(kind, fixture.database, name);
   }
 
   /** Runs the code in the first call only. */
@@ -267,7 +267,7 @@ final class CaughtFailuresIT {
     try {
       between(once(losing));
     } catch (SQLException notRepeated) {
-      assertEquals(0, stage.paid("user-8"), notRepeated::toString);
+      assertEquals(0, fixture.paid("user-8"), notRepeated::toString);
       between(connection -> {});
     }
     assertAppliedOnce();
@@ -294,12 +294,12 @@ final class CaughtFailuresIT {
     if (place != Place.OUTBOX) {
       return;
     }
-    JdbcOutbox outbox = JdbcOutbox.in(stage.database, name);
-    Message one = Message.to(stage.topic).text("100");
+    JdbcOutbox outbox = JdbcOutbox.in(fixture.database, name);
+    Message one = Message.to(fixture.topic).text("100");
     try (Deadlock deadlock = deadlock();
         Connection own =
             kind == TestDatabases.H2
-                ? stage.database.getConnection()
+                ? fixture.database.getConnection()
                 : kind.source().getConnection()) { // a session that never used a savepoint
       own.setAutoCommit(false);
       String id = outbox.append(own, one);
@@ -312,7 +312,7 @@ final class CaughtFailuresIT {
 
   private void catchLockTimeout(Connection connection) throws SQLException {
     String lock = "select n from " + name + " where id = 1 for update";
-    try (Connection other = stage.database.getConnection()) {
+    try (Connection other = fixture.database.getConnection()) {
       other.setAutoCommit(false);
       execute(other, lock);
       assertThrows(SQLException.class, () -> execute(connection, lock + " nowait"));
@@ -346,7 +346,7 @@ final class CaughtFailuresIT {
   @Test
   void aFenceIsPassedAgainAfterACaughtDeadlock() throws Exception {
     JdbcFence fence = JdbcFence.of(name);
-    try (LeasedLocks locks = LeasedLocks.in(JdbcLockLeases.in(stage.database, name));
+    try (LeasedLocks locks = LeasedLocks.in(JdbcLockLeases.in(fixture.database, name));
         HeldLock lock = locks.take("user-7", Patience.limit()).orElseThrow();
         Deadlock deadlock = deadlock()) {
       between(
@@ -357,7 +357,7 @@ final class CaughtFailuresIT {
     }
     assertAppliedOnce();
     assertEquals(
-        1, stage.count("select count(*) from bowline_fence where name like '" + name + "%'"));
+        1, fixture.count("select count(*) from bowline_fence where name like '" + name + "%'"));
   }
 
   @Test
@@ -383,7 +383,7 @@ final class CaughtFailuresIT {
           Connection own = unwrapped(connection);
           catchDuplicateKey(own);
           own.rollback();
-          stage.pay("user-8", connection);
+          fixture.pay("user-8", connection);
         });
   }
 
@@ -393,7 +393,7 @@ final class CaughtFailuresIT {
     if (kind == TestDatabases.MARIADB
         && place != Place.OUTBOX
         && place != Place.GUARD_WITHOUT_NUMBER) {
-      stage.sql("create procedure " + name + "() rollback");
+      fixture.sql("create procedure " + name + "() rollback");
       assertRefused(connection -> execute(connection, "call " + name + "()"));
     }
   }
@@ -402,7 +402,7 @@ final class CaughtFailuresIT {
   @Test
   void whatFollowsAProcedureThatCommitsIsCommittedToo() throws Exception {
     if (kind == TestDatabases.MARIADB) {
-      stage.sql("create procedure " + name + "() commit");
+      fixture.sql("create procedure " + name + "() commit");
       between(connection -> execute(connection, "call " + name + "()"));
       assertAppliedOnce();
     }

@@ -33,15 +33,15 @@ final class DerivedIdsIT {
   private static final long HOUR = 3_600_000;
 
   private final String group = "billing-" + UUID.randomUUID();
-  private final InboxStage stage;
+  private final InboxFixture fixture;
   private final JdbcInbox inbox;
   private final Handler handler;
   private final List<String> applied = new CopyOnWriteArrayList<>();
   private final long now = System.currentTimeMillis();
 
   DerivedIdsIT(TestDatabases kind) throws SQLException {
-    stage = new InboxStage(kind.pooled());
-    inbox = JdbcInbox.in(stage.database, group).purgeByHand().open();
+    fixture = new InboxFixture(kind.pooled());
+    inbox = JdbcInbox.in(fixture.database, group).purgeByHand().open();
     handler = inbox.handler((message, connection) -> applied.add(message.id()));
   }
 
@@ -57,29 +57,29 @@ final class DerivedIdsIT {
   private void deliverTwice(List<String> ids) throws Exception {
     for (int round = 0; round < 2; round++) {
       for (String id : ids) {
-        handler.handle(stage.message(id));
+        handler.handle(fixture.message(id));
       }
     }
   }
 
   private int update(String sql, Object... values) throws SQLException {
-    try (Connection connection = stage.database.getConnection()) {
+    try (Connection connection = fixture.database.getConnection()) {
       return new Transaction(connection, dialect(connection)).update(sql, values);
     }
   }
 
   private Dialect dialect(Connection connection) throws SQLException {
-    return new Transactions(stage.database, InboxRows.TABLE).kind(connection).dialect();
+    return new Transactions(fixture.database, InboxRows.TABLE).kind(connection).dialect();
   }
 
   /** Inserts the row of the released versions; whether they would call the handler. */
   private boolean releasedInboxTakes(String id, long doneAt) throws SQLException {
-    byte[] key = RowKey.of(stage.topic, group, id);
+    byte[] key = RowKey.of(fixture.topic, group, id);
     if (update("update bowline_inbox set done_at = done_at + 1 where message_key = ?", key) > 0) {
       return false;
     }
     String insert = "insert into bowline_inbox values (?, ?, ?, ?, ?, ?)";
-    return update(insert, key, RowKey.of(group), stage.topic, group, id, doneAt) == 1;
+    return update(insert, key, RowKey.of(group), fixture.topic, group, id, doneAt) == 1;
   }
 
   @Test
@@ -97,7 +97,7 @@ final class DerivedIdsIT {
   void aBatchOfOneBaseLosesOnlyItsDuplicates() throws Exception {
     List<String> ids = List.of(derived("a", 0, 1), derived("a", 0, 2), derived("a", 0, 3));
     List<Received> batch =
-        IntStream.of(0, 1, 0, 2, 1).mapToObj(at -> stage.message(ids.get(at))).toList();
+        IntStream.of(0, 1, 0, 2, 1).mapToObj(at -> fixture.message(ids.get(at))).toList();
     for (int round = 0; round < 2; round++) {
       inbox
           .batchHandler((fresh, connection) -> fresh.forEach(one -> applied.add(one.id())))
@@ -113,7 +113,7 @@ final class DerivedIdsIT {
     for (String id : ids) {
       Callable<String> delivery =
           () -> {
-            inbox.handler(stage::deduct).handle(stage.message(id));
+            inbox.handler(fixture::deduct).handle(fixture.message(id));
             return id;
           };
       deliveries.addAll(List.of(delivery, delivery));
@@ -121,7 +121,7 @@ final class DerivedIdsIT {
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {
       for (Future<String> delivered : threads.invokeAll(deliveries)) {
-        assertEquals(1, stage.effects(delivered.get()));
+        assertEquals(1, fixture.effects(delivered.get()));
       }
     } finally {
       threads.shutdown();
@@ -134,7 +134,7 @@ final class DerivedIdsIT {
     deliverTwice(ids);
     update(
         "update bowline_inbox set done_at = 1 where topic = ? and message_id = ?",
-        stage.topic,
+        fixture.topic,
         ids.get(0));
     assertEquals(1, inbox.purge());
     deliverTwice(ids.subList(1, 2));
@@ -166,8 +166,8 @@ final class DerivedIdsIT {
   private void releasedDedupeStoreRecords(String id, int done, long until) throws SQLException {
     update(
         "insert into bowline_dedupe values (?, ?, ?, ?, ?, ?, ?)",
-        RowKey.of(stage.topic, group, id),
-        stage.topic,
+        RowKey.of(fixture.topic, group, id),
+        fixture.topic,
         group,
         id,
         UUID.randomUUID() + "/60000",
@@ -176,7 +176,7 @@ final class DerivedIdsIT {
   }
 
   private Answer claim(String id) {
-    return JdbcDedupeStore.in(stage.database).claim(new DedupeKey(stage.topic, group, id));
+    return JdbcDedupeStore.in(fixture.database).claim(new DedupeKey(fixture.topic, group, id));
   }
 
   @Test

@@ -24,22 +24,23 @@ final class IdleKeysIT {
   private static final Duration SOON = Duration.ofMillis(20);
 
   private final String source = "shop-" + UUID.randomUUID();
-  private final InboxStage stage;
+  private final InboxFixture fixture;
   private final JdbcOutbox outbox;
 
   IdleKeysIT(TestDatabases kind) throws SQLException {
-    stage = new InboxStage(kind.pooled());
-    outbox = JdbcOutbox.in(stage.database, source).keySequences(source);
+    fixture = new InboxFixture(kind.pooled());
+    outbox = JdbcOutbox.in(fixture.database, source).keySequences(source);
   }
 
   private long next(String of, String topic, String key) {
-    return JdbcKeySequences.in(stage.database)
+    return JdbcKeySequences.in(fixture.database)
         .next(of, List.of(new SequenceKey(topic, key)), Patience.limit())
         .get(0);
   }
 
   private int rows() throws SQLException {
-    return stage.count("select count(*) from bowline_key_sequence where source = '" + source + "'");
+    return fixture.count(
+        "select count(*) from bowline_key_sequence where source = '" + source + "'");
   }
 
   @Test
@@ -48,7 +49,7 @@ final class IdleKeysIT {
       String prefix = "order-" + part + "-";
       List<SequenceKey> keys =
           IntStream.range(0, 400).mapToObj(n -> new SequenceKey("orders", prefix + n)).toList();
-      JdbcKeySequences.in(stage.database).next(source, keys, Patience.limit());
+      JdbcKeySequences.in(fixture.database).next(source, keys, Patience.limit());
     }
     List<SequenceKey> kept =
         List.of(
@@ -57,7 +58,7 @@ final class IdleKeysIT {
             new SequenceKey("orders", "parked"));
     kept.forEach(one -> next(source, one.topic(), one.key()));
     next("other-" + source, "orders", "order-0-0");
-    assertTrue(OutboxKeys.in(stage.database, source).park("orders", "parked", "a test"));
+    assertTrue(OutboxKeys.in(fixture.database, source).park("orders", "parked", "a test"));
     JdbcOutbox forgetting =
         outbox.forgetKeys("orders", SOON).forgetKeys("recent", Duration.ofDays(1));
     Listening relay = forgetting.listen(() -> {});
@@ -72,7 +73,7 @@ final class IdleKeysIT {
   @Test
   void forgettingNeedsSequencesAndATime() {
     assertThrows(IllegalArgumentException.class, () -> outbox.forgetKeys("orders", Duration.ZERO));
-    JdbcOutbox plain = JdbcOutbox.in(stage.database, source);
+    JdbcOutbox plain = JdbcOutbox.in(fixture.database, source);
     assertThrows(IllegalStateException.class, () -> plain.forgetKeys("orders", SOON));
   }
 }

@@ -44,7 +44,7 @@ final class JdbcInboxFaultsIT {
 
   private final TestDatabases kind;
   private final BrokerServer server;
-  private final InboxStage stage;
+  private final InboxFixture fixture;
   private final AtomicInteger calls = new AtomicInteger();
   private final CyclicBarrier both = new CyclicBarrier(2);
   private ExecutorService threads;
@@ -52,7 +52,7 @@ final class JdbcInboxFaultsIT {
   JdbcInboxFaultsIT(TestDatabases kind) throws SQLException {
     this.kind = kind;
     server = kind.server();
-    stage = new InboxStage(kind.source());
+    fixture = new InboxFixture(kind.source());
   }
 
   @BeforeEach
@@ -85,13 +85,13 @@ final class JdbcInboxFaultsIT {
 
   private void deduct(Received message, Connection connection) throws SQLException {
     calls.incrementAndGet();
-    stage.deduct(message, connection);
+    fixture.deduct(message, connection);
   }
 
   private void assertOnce() throws SQLException {
-    assertEquals(1, stage.effects("m"));
-    assertEquals(1, stage.paid("user-7"));
-    assertEquals(1, stage.remembered());
+    assertEquals(1, fixture.effects("m"));
+    assertEquals(1, fixture.paid("user-7"));
+    assertEquals(1, fixture.remembered());
   }
 
   /** The server commits, and nobody hears of it. */
@@ -115,7 +115,7 @@ final class JdbcInboxFaultsIT {
                 proxy.awaitDropped(before + 1, Patience.limit());
                 return proxy.cutAfterRequests();
               });
-      handler.handle(stage.message("m"));
+      handler.handle(fixture.message("m"));
       assertEquals(1, cut.get());
     }
     assertEquals(1, calls.get(), "its row reported that it was committed");
@@ -135,7 +135,7 @@ final class JdbcInboxFaultsIT {
                   assertEquals(1, proxy.cutAll());
                 }
               });
-      handler.handle(stage.message("m"));
+      handler.handle(fixture.message("m"));
     }
     assertEquals(2, calls.get());
     assertOnce();
@@ -161,10 +161,10 @@ final class JdbcInboxFaultsIT {
                   proxy.freezePresent();
                 }
               });
-      Postponed error = assertThrows(Postponed.class, () -> handler.handle(stage.message("m")));
+      Postponed error = assertThrows(Postponed.class, () -> handler.handle(fixture.message("m")));
       assertInstanceOf(SQLException.class, error.getCause());
       assertEquals(1, calls.get());
-      assertEquals(0, stage.effects("m"));
+      assertEquals(0, fixture.effects("m"));
       assertEquals(1, proxy.cutFrozen());
       Patience.until("the server has noticed", TestDatabases.holds(() -> handled(handler)));
     }
@@ -173,7 +173,7 @@ final class JdbcInboxFaultsIT {
 
   private boolean handled(Handler handler) throws Exception {
     try {
-      handler.handle(stage.message("m"));
+      handler.handle(fixture.message("m"));
       return true;
     } catch (Postponed notYet) {
       return false;
@@ -189,9 +189,9 @@ final class JdbcInboxFaultsIT {
       other.get();
     }
     assertTrue(calls.get() > 2, "nobody lost");
-    assertEquals(2, stage.paid("user-7"));
-    assertEquals(2, stage.paid("user-8"));
-    assertEquals(2, stage.remembered());
+    assertEquals(2, fixture.paid("user-7"));
+    assertEquals(2, fixture.paid("user-8"));
+    assertEquals(2, fixture.remembered());
   }
 
   private boolean cross(JdbcInbox inbox, String id, String first, String second) throws Exception {
@@ -200,13 +200,13 @@ final class JdbcInboxFaultsIT {
         .handler(
             (message, connection) -> {
               calls.incrementAndGet();
-              stage.pay(first, connection);
+              fixture.pay(first, connection);
               if (!again.getAndSet(true)) {
                 both.await(Patience.limit().toSeconds(), TimeUnit.SECONDS);
               }
-              stage.pay(second, connection);
+              fixture.pay(second, connection);
             })
-        .handle(stage.message(id));
+        .handle(fixture.message(id));
     return true;
   }
 
@@ -229,12 +229,12 @@ final class JdbcInboxFaultsIT {
                 deduct(message, connection);
                 inside.countDown();
                 assertTrue(proceed.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
-                stage.pay("user-8", connection);
+                fixture.pay("user-8", connection);
               });
       Future<?> first =
           threads.submit(
               () -> {
-                paused.handle(stage.message("m"));
+                paused.handle(fixture.message("m"));
                 return true;
               });
       assertTrue(inside.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
@@ -243,7 +243,7 @@ final class JdbcInboxFaultsIT {
       proceed.countDown();
       first.get();
     }
-    assertEquals(0, stage.paid("user-8"));
+    assertEquals(0, fixture.paid("user-8"));
     assertOnce();
   }
 
@@ -261,11 +261,11 @@ final class JdbcInboxFaultsIT {
                 outlastTimeout(connection);
               });
       SQLException error =
-          assertThrows(SQLTimeoutException.class, () -> slow.handle(stage.message("m")));
+          assertThrows(SQLTimeoutException.class, () -> slow.handle(fixture.message("m")));
       assertTrue(error.toString().contains("timeout of 2000 ms"), error::toString);
     }
     assertEquals(1, calls.get());
-    assertEquals(0, stage.effects("m"));
+    assertEquals(0, fixture.effects("m"));
   }
 
   /** PostgreSQL ends an idle transaction; MariaDB keeps the locks of a statement that was left. */
@@ -278,7 +278,7 @@ final class JdbcInboxFaultsIT {
       ResultSet pid = statement.executeQuery("select pg_backend_pid()");
       assertTrue(pid.next());
       String session = "select count(*) from pg_stat_activity where pid = " + pid.getInt(1);
-      Patience.until("the server ends it", TestDatabases.holds(() -> stage.count(session) == 0));
+      Patience.until("the server ends it", TestDatabases.holds(() -> fixture.count(session) == 0));
     }
   }
 }

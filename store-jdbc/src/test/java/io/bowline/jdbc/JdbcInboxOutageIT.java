@@ -42,13 +42,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class JdbcInboxOutageIT {
   private final TestDatabases kind;
   private final BrokerServer server;
-  private final InboxStage stage;
+  private final InboxFixture fixture;
   private final AtomicInteger calls = new AtomicInteger();
 
   JdbcInboxOutageIT(TestDatabases kind) throws SQLException {
     this.kind = kind;
     server = kind.server();
-    stage = new InboxStage(kind.source());
+    fixture = new InboxFixture(kind.source());
   }
 
   private String option(String option) {
@@ -57,23 +57,23 @@ final class JdbcInboxOutageIT {
 
   private void deduct(Received message, Connection connection) throws SQLException {
     calls.incrementAndGet();
-    stage.deduct(message, connection);
+    fixture.deduct(message, connection);
   }
 
   @Test
   void aDatabaseThatIsFullOrSaysSoInTheHandlerPostpones() throws Exception {
-    try (JdbcInbox inbox = inbox(stage.database)) {
+    try (JdbcInbox inbox = inbox(fixture.database)) {
       Handler handler =
           inbox.handler(
               (message, connection) -> {
                 deduct(message, connection);
                 fill(connection);
               });
-      Postponed error = assertThrows(Postponed.class, () -> handler.handle(stage.message("m")));
+      Postponed error = assertThrows(Postponed.class, () -> handler.handle(fixture.message("m")));
       assertInstanceOf(SQLException.class, error.getCause());
     }
-    assertEquals(0, stage.effects("m"));
-    assertEquals(0, stage.remembered());
+    assertEquals(0, fixture.effects("m"));
+    assertEquals(0, fixture.remembered());
   }
 
   /** PostgreSQL says so itself, though its disk is not full; MariaDB's table is. */
@@ -106,9 +106,9 @@ final class JdbcInboxOutageIT {
             source.lead(new UrlDataSource(server.address()));
           });
     }
-    assertEquals(1, stage.effects("m"));
-    assertEquals(1, stage.paid("user-7"));
-    assertEquals(1, stage.remembered());
+    assertEquals(1, fixture.effects("m"));
+    assertEquals(1, fixture.paid("user-7"));
+    assertEquals(1, fixture.remembered());
   }
 
   @Test
@@ -117,7 +117,7 @@ final class JdbcInboxOutageIT {
     try (SmallDisk disk = SmallDisk.mounted();
         BrokerServer own = server();
         HikariDataSource pool = TestDatabases.pool(own)) {
-      InboxStage there = new InboxStage(pool);
+      InboxFixture there = new InboxFixture(pool);
       there.sql(notes(disk, there));
       try (JdbcInbox inbox = inbox(pool)) {
         staysUntilRepaired(
@@ -134,7 +134,7 @@ final class JdbcInboxOutageIT {
   }
 
   /** MariaDB 10.11 may die of a full disk: so it is started again. */
-  private void room(SmallDisk disk, BrokerServer own, InboxStage there) throws Exception {
+  private void room(SmallDisk disk, BrokerServer own, InboxFixture there) throws Exception {
     if (kind == TestDatabases.MARIADB) {
       own.kill();
       disk.grow();
@@ -151,7 +151,7 @@ final class JdbcInboxOutageIT {
   }
 
   /** Makes a table on the small disk. */
-  private String notes(SmallDisk disk, InboxStage there) throws Exception {
+  private String notes(SmallDisk disk, InboxFixture there) throws Exception {
     if (kind == TestDatabases.POSTGRESQL) {
       there.sql("create tablespace small location '" + disk.folder("postgres") + "'");
       return "create table notes (n bytea) tablespace small";
@@ -183,21 +183,21 @@ final class JdbcInboxOutageIT {
   private void staysUntilRepaired(Handler handler, Repair repair) throws Exception {
     String name = "inbox-" + UUID.randomUUID();
     try (Bowline bowline = Bowline.connect("memory://" + name)) {
-      bowline.admin().ensure(TopicSpec.of(stage.topic).groups("billing"));
+      bowline.admin().ensure(TopicSpec.of(fixture.topic).groups("billing"));
       bowline.admin().ensure(TopicSpec.of("dead"));
       ReliableConsumer consumer =
           bowline
-              .consumer(stage.topic, "billing")
+              .consumer(fixture.topic, "billing")
               .retry(Retry.attempts(2).backoff(Duration.ofMillis(1), Duration.ofMillis(20)))
               .deadLetters("dead")
               .start(handler);
-      bowline.producer("trade").open().send(Message.to(stage.topic).id("m").text("1")).join();
+      bowline.producer("trade").open().send(Message.to(fixture.topic).id("m").text("1")).join();
       Patience.until("it is reported", () -> consumer.health().status() == Status.DEGRADED);
-      assertEquals(1, InMemoryBroker.named(name).unaccepted(stage.topic, "billing"));
+      assertEquals(1, InMemoryBroker.named(name).unaccepted(fixture.topic, "billing"));
       repair.run();
       Patience.until(
           "it is handled",
-          () -> InMemoryBroker.named(name).unaccepted(stage.topic, "billing") == 0);
+          () -> InMemoryBroker.named(name).unaccepted(fixture.topic, "billing") == 0);
       Patience.until("all is well", () -> consumer.health().status() == Status.UP);
     }
   }

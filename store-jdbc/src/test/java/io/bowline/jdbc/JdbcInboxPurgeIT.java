@@ -33,14 +33,14 @@ final class JdbcInboxPurgeIT {
   private static final long PURGE_INTERVAL_MILLIS = 50;
   private static final long OLD = Duration.ofDays(16).toMillis();
 
-  private final InboxStage stage;
+  private final InboxFixture fixture;
   private final String group;
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
   JdbcInboxPurgeIT(TestDatabases kind) throws SQLException {
-    stage = new InboxStage(kind.pooled());
-    stage.indexEffects();
-    group = "of-" + stage.topic;
+    fixture = new InboxFixture(kind.pooled());
+    fixture.indexEffects();
+    group = "of-" + fixture.topic;
   }
 
   @AfterEach
@@ -49,7 +49,7 @@ final class JdbcInboxPurgeIT {
   }
 
   private JdbcInbox inbox() {
-    return JdbcInbox.in(stage.database, group).purgeByHand().open();
+    return JdbcInbox.in(fixture.database, group).purgeByHand().open();
   }
 
   private static List<String> ids() {
@@ -65,9 +65,9 @@ final class JdbcInboxPurgeIT {
     List<String> shuffled = new ArrayList<>(ids);
     Collections.shuffle(shuffled, new Random(seed));
     try (JdbcInbox inbox = inbox()) {
-      Handler handler = inbox.handler(stage::deduct);
+      Handler handler = inbox.handler(fixture::deduct);
       for (String id : shuffled) {
-        handler.handle(stage.message(id));
+        handler.handle(fixture.message(id));
       }
     }
   }
@@ -76,11 +76,11 @@ final class JdbcInboxPurgeIT {
   @Test
   void whatComesAgainWhileItIsPurgedTakesEffectAgainOnlyIfItWasOldAndThenOnce() throws Exception {
     deliver(ids(), SEED);
-    stage.sql(
+    fixture.sql(
         "update bowline_inbox set done_at = done_at - "
             + OLD
             + " where message_id like 'old%' and topic = '"
-            + stage.topic
+            + fixture.topic
             + "'");
     List<Future<?>> members = new ArrayList<>();
     for (int member = 0; member < MEMBERS; member++) {
@@ -105,11 +105,11 @@ final class JdbcInboxPurgeIT {
     }
     assertEquals(OF_EACH_AGE, purged, "seed " + SEED);
     for (String id : ids()) {
-      int effects = stage.effects(id);
+      int effects = fixture.effects(id);
       boolean may = effects == 1 || (id.startsWith("old") && effects == 2);
       assertTrue(may, () -> id + " took effect " + effects + " times, seed " + SEED);
     }
-    int again = stage.paid("user-7") - 2 * OF_EACH_AGE;
-    assertEquals(OF_EACH_AGE + again, stage.remembered(), "seed " + SEED);
+    int again = fixture.paid("user-7") - 2 * OF_EACH_AGE;
+    assertEquals(OF_EACH_AGE + again, fixture.remembered(), "seed " + SEED);
   }
 }

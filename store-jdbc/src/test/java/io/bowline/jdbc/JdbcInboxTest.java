@@ -32,13 +32,13 @@ import org.junit.jupiter.api.Test;
 
 /** An inbox in H2, beyond what {@code InboxConformance} asks. */
 final class JdbcInboxTest {
-  private InboxStage stage;
+  private InboxFixture fixture;
   private JdbcInbox inbox;
 
   @BeforeEach
   void open() throws SQLException {
-    stage = new InboxStage(TestDatabases.h2());
-    inbox = JdbcInbox.in(stage.database, "billing").open();
+    fixture = new InboxFixture(TestDatabases.h2());
+    inbox = JdbcInbox.in(fixture.database, "billing").open();
   }
 
   @AfterEach
@@ -49,7 +49,7 @@ final class JdbcInboxTest {
   private List<Received> messages(String... ids) {
     List<Received> all = new ArrayList<>();
     for (String id : ids) {
-      all.add(stage.message(id));
+      all.add(fixture.message(id));
     }
     return all;
   }
@@ -62,14 +62,14 @@ final class JdbcInboxTest {
             (messages, connection) -> {
               seen.add(messages.stream().map(Received::id).toList());
               for (Received message : messages) {
-                stage.deduct(message, connection);
+                fixture.deduct(message, connection);
               }
             });
     handler.handle(messages("b", "a"));
     handler.handle(messages("c", "b", "d", "a"));
     handler.handle(messages("c", "d"));
     assertEquals(List.of(List.of("b", "a"), List.of("c", "d")), seen);
-    assertEquals(4, stage.paid("user-7"));
+    assertEquals(4, fixture.paid("user-7"));
     assertEquals(4, inbox.duplicates());
   }
 
@@ -88,25 +88,25 @@ final class JdbcInboxTest {
         inbox.batchHandler(
             (messages, connection) -> {
               for (Received message : messages) {
-                stage.deduct(message, connection);
+                fixture.deduct(message, connection);
               }
               throw new IllegalStateException("a test");
             });
     assertThrows(IllegalStateException.class, () -> handler.handle(messages("a", "b")));
-    assertEquals(0, stage.paid("user-7"));
-    assertEquals(0, stage.remembered());
+    assertEquals(0, fixture.paid("user-7"));
+    assertEquals(0, fixture.remembered());
   }
 
   @Test
   void aMissingTablePostponesAndSaysWhatToRun() throws SQLException {
-    stage.sql("drop table bowline_inbox");
-    Postponed error = assertThrows(Postponed.class, () -> deducting().handle(stage.message("m")));
+    fixture.sql("drop table bowline_inbox");
+    Postponed error = assertThrows(Postponed.class, () -> deducting().handle(fixture.message("m")));
     String said = String.valueOf(error.getMessage());
     assertTrue(said.contains("bowline/schema-h2.sql"), said);
   }
 
   private Handler deducting() {
-    return inbox.handler(stage::deduct);
+    return inbox.handler(fixture::deduct);
   }
 
   @Test
@@ -116,7 +116,7 @@ final class JdbcInboxTest {
         JdbcInbox.in(new UrlDataSource("jdbc:h2:tcp://127.0.0.1:1/x;PASSWORD=secret"), "g")
             .open()) {
       Handler handler = away.handler((message, connection) -> calls.incrementAndGet());
-      Postponed error = assertThrows(Postponed.class, () -> handler.handle(stage.message("m")));
+      Postponed error = assertThrows(Postponed.class, () -> handler.handle(fixture.message("m")));
       assertInstanceOf(SQLException.class, error.getCause());
       assertEquals(0, calls.get());
       String said = String.valueOf(error.getMessage());
@@ -131,25 +131,25 @@ final class JdbcInboxTest {
     Handler handler =
         inbox.handler(
             (message, connection) -> {
-              stage.deduct(message, connection);
+              fixture.deduct(message, connection);
               if (calls.incrementAndGet() == 1) {
                 lose(connection);
               }
-              stage.pay("user-8", connection);
+              fixture.pay("user-8", connection);
             });
-    handler.handle(stage.message("m"));
+    handler.handle(fixture.message("m"));
     assertEquals(2, calls.get(), "it was done again from the start");
-    assertEquals(1, stage.effects("m"));
-    assertEquals(1, stage.paid("user-8"));
+    assertEquals(1, fixture.effects("m"));
+    assertEquals(1, fixture.paid("user-8"));
   }
 
   /** Waits for a row that another connection holds, until the database ends the wait. */
   private void lose(Connection connection) throws SQLException {
-    try (Connection other = stage.database.getConnection()) {
+    try (Connection other = fixture.database.getConnection()) {
       other.setAutoCommit(false);
-      stage.pay("user-8", other);
+      fixture.pay("user-8", other);
       try {
-        stage.pay("user-8", connection);
+        fixture.pay("user-8", connection);
       } catch (SQLException ignored) {
         assertEquals(SqlFailure.LOST, SqlFailure.of(Dialects.H2, ignored));
       }
@@ -162,35 +162,35 @@ final class JdbcInboxTest {
     inbox
         .handler(
             (message, connection) -> {
-              stage.pay("user-8", connection);
+              fixture.pay("user-8", connection);
               Savepoint before = connection.setSavepoint();
-              stage.deduct(message, connection);
+              fixture.deduct(message, connection);
               connection.rollback(before);
             })
-        .handle(stage.message("m"));
-    assertEquals(0, stage.effects("m"));
-    assertEquals(1, stage.paid("user-8"));
-    assertEquals(1, stage.remembered());
+        .handle(fixture.message("m"));
+    assertEquals(0, fixture.effects("m"));
+    assertEquals(1, fixture.paid("user-8"));
+    assertEquals(1, fixture.remembered());
   }
 
   @Test
   void aPurgeDeletesWhatIsOlderThanItRemembersOfItsGroupAlone() throws Exception {
-    JdbcInbox shipping = JdbcInbox.in(stage.database, "shipping").purgeByHand().open();
+    JdbcInbox shipping = JdbcInbox.in(fixture.database, "shipping").purgeByHand().open();
     int old = InboxPurge.ROWS_AT_ONCE + 5;
     BatchHandler many = inbox.batchHandler((messages, connection) -> {});
     many.handle(messages(ids(old)));
-    shipping.handler((message, connection) -> {}).handle(stage.message("m"));
+    shipping.handler((message, connection) -> {}).handle(fixture.message("m"));
     age(15 * 24 + 1);
-    deducting().handle(stage.message("new"));
+    deducting().handle(fixture.message("new"));
     assertEquals(0, shipping.purge());
     assertEquals(old, inbox.purge());
-    assertEquals(2, stage.remembered());
+    assertEquals(2, fixture.remembered());
     assertEquals(0, inbox.purge());
   }
 
   /** Of group billing. */
   private void age(int hours) throws SQLException {
-    stage.sql(
+    fixture.sql(
         "update bowline_inbox set done_at = done_at - "
             + (hours * 3_600_000L + 1)
             + " where group_name = 'billing'");
@@ -206,11 +206,11 @@ final class JdbcInboxTest {
 
   @Test
   void whatIsYoungerIsKept() throws Exception {
-    deducting().handle(stage.message("m"));
+    deducting().handle(fixture.message("m"));
     age(15 * 24);
     assertEquals(0, inbox.purge());
-    deducting().handle(stage.message("m"));
-    assertEquals(1, stage.effects("m"));
+    deducting().handle(fixture.message("m"));
+    assertEquals(1, fixture.effects("m"));
   }
 
   /** So no watermark of one producer's numbers could answer for it. */
@@ -220,29 +220,29 @@ final class JdbcInboxTest {
     deducting().handle(numbered("trade", 1, 9));
     deducting().handle(numbered("trade", 2, 1));
     deducting().handle(numbered("billing.replay", 3, 1));
-    assertEquals(1, stage.effects("m"));
-    assertEquals(1, stage.remembered());
+    assertEquals(1, fixture.effects("m"));
+    assertEquals(1, fixture.remembered());
     assertEquals(3, inbox.duplicates());
   }
 
   private Received numbered(String source, long epoch, long sequence) {
     LaneNumber lane = new LaneNumber(0, sequence, 0, List.of(), 1, LaneNumber.NOT_KNOWN);
     Stamp stamp = new Stamp("m", source, epoch, null, lane, Stamp.NO_DIGEST);
-    Origin origin = new Origin(stage.topic, 0, "0", stage.topic + "/0/0");
+    Origin origin = new Origin(fixture.topic, 0, "0", fixture.topic + "/0/0");
     Map<String, String> headers = Map.of(StampCodec.HEADER, StampCodec.write(stamp));
     return Received.of(origin, "user-7", headers, new byte[0]);
   }
 
   @Test
   void itPurgesInTheBackgroundUntilItIsClosed() throws Exception {
-    deducting().handle(stage.message("m"));
+    deducting().handle(fixture.message("m"));
     String thread = "bowline-inbox-purge-of-a-test";
     JdbcInbox purging =
-        JdbcInbox.in(stage.database, "of-a-test").purgeEvery(Duration.ofMillis(5)).open();
+        JdbcInbox.in(fixture.database, "of-a-test").purgeEvery(Duration.ofMillis(5)).open();
     assertTrue(threads().contains(thread), () -> threads().toString());
-    purging.handler((message, connection) -> {}).handle(stage.message("m"));
-    stage.sql("update bowline_inbox set done_at = 0 where group_name = 'of-a-test'");
-    Patience.until("the row is purged", TestDatabases.holds(() -> stage.remembered() == 1));
+    purging.handler((message, connection) -> {}).handle(fixture.message("m"));
+    fixture.sql("update bowline_inbox set done_at = 0 where group_name = 'of-a-test'");
+    Patience.until("the row is purged", TestDatabases.holds(() -> fixture.remembered() == 1));
     purging.close();
     Patience.until("the thread has ended", () -> !threads().contains(thread));
   }
@@ -256,7 +256,7 @@ final class JdbcInboxTest {
   @Test
   void aConsumerKnowsHowLongItRemembers() {
     JdbcInbox week =
-        JdbcInbox.in(stage.database, "g").remembers(Duration.ofDays(7)).purgeByHand().open();
+        JdbcInbox.in(fixture.database, "g").remembers(Duration.ofDays(7)).purgeByHand().open();
     for (Object handler : List.of(week.handler((m, c) -> {}), week.batchHandler((m, c) -> {}))) {
       Remembers memory = assertInstanceOf(Remembers.class, handler);
       assertEquals(Duration.ofDays(7), memory.remembers());
@@ -266,8 +266,8 @@ final class JdbcInboxTest {
 
   @Test
   void whatIsNoSettingIsRefused() {
-    assertThrows(IllegalArgumentException.class, () -> JdbcInbox.in(stage.database, " "));
-    JdbcInboxBuilder builder = JdbcInbox.in(stage.database, "g");
+    assertThrows(IllegalArgumentException.class, () -> JdbcInbox.in(fixture.database, " "));
+    JdbcInboxBuilder builder = JdbcInbox.in(fixture.database, "g");
     for (Duration none : List.of(Duration.ZERO, Duration.ofSeconds(-1))) {
       assertThrows(IllegalArgumentException.class, () -> builder.remembers(none));
       assertThrows(IllegalArgumentException.class, () -> builder.timeout(none));

@@ -40,12 +40,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class JdbcVersionGuardIT {
   private static final long SEED = Seed.value();
 
-  private final VersionStage stage;
+  private final VersionFixture fixture;
   private final AtomicInteger calls = new AtomicInteger();
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
   JdbcVersionGuardIT(TestDatabases kind) throws SQLException {
-    stage = new VersionStage(kind.pooled());
+    fixture = new VersionFixture(kind.pooled());
   }
 
   @AfterEach
@@ -54,27 +54,27 @@ final class JdbcVersionGuardIT {
   }
 
   private JdbcVersionGuard guard() {
-    return JdbcVersionGuard.in(stage.database, "billing").open();
+    return JdbcVersionGuard.in(fixture.database, "billing").open();
   }
 
   private void apply(Received message, Connection connection) throws SQLException {
     calls.incrementAndGet();
-    stage.apply(message, connection);
+    fixture.apply(message, connection);
   }
 
   @Test
   void eachNumberTakesEffectOnceAndInItsTurn() throws Exception {
-    JdbcVersionGuard guard = JdbcVersionGuard.in(stage.database, "of-" + stage.topic).open();
+    JdbcVersionGuard guard = JdbcVersionGuard.in(fixture.database, "of-" + fixture.topic).open();
     Handler handler = guard.handler(this::apply);
-    assertThrows(OutOfTurn.class, () -> handler.handle(stage.message("a", 3)));
-    handler.handle(stage.message("a", 1));
-    handler.handle(stage.message("a", 1));
-    assertThrows(OutOfTurn.class, () -> handler.handle(stage.message("a", 3)));
-    handler.handle(stage.message("a", 2));
-    handler.handle(stage.message("a", 3));
-    handler.handle(stage.message("a", 2));
-    handler.handle(stage.message("a", 4));
-    assertEquals("1 2 3 4 ", stage.reported("a"));
+    assertThrows(OutOfTurn.class, () -> handler.handle(fixture.message("a", 3)));
+    handler.handle(fixture.message("a", 1));
+    handler.handle(fixture.message("a", 1));
+    assertThrows(OutOfTurn.class, () -> handler.handle(fixture.message("a", 3)));
+    handler.handle(fixture.message("a", 2));
+    handler.handle(fixture.message("a", 3));
+    handler.handle(fixture.message("a", 2));
+    handler.handle(fixture.message("a", 4));
+    assertEquals("1 2 3 4 ", fixture.reported("a"));
     assertEquals(4, calls.get());
     assertEquals(2, guard.duplicates());
     assertEquals(List.of(), guard.waiting(10));
@@ -91,7 +91,7 @@ final class JdbcVersionGuardIT {
                         () -> {
                           assertTrue(begin.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
                           Handler handler = guard().handler(this::apply);
-                          VersionVictim.deliver(handler, stage, new Random(SEED + member));
+                          VersionVictim.deliver(handler, fixture, new Random(SEED + member));
                           return true;
                         }))
             .toList();
@@ -100,7 +100,8 @@ final class JdbcVersionGuardIT {
       member.get();
     }
     for (String key : List.of("a", "b", "c")) {
-      assertEquals(VersionStage.upTo(VersionVictim.MESSAGES), stage.reported(key), "seed " + SEED);
+      assertEquals(
+          VersionFixture.upTo(VersionVictim.MESSAGES), fixture.reported(key), "seed " + SEED);
     }
   }
 
@@ -110,28 +111,28 @@ final class JdbcVersionGuardIT {
     Handler failing =
         guard.handler(
             (message, connection) -> {
-              stage.apply(message, connection);
+              fixture.apply(message, connection);
               throw new IllegalStateException("a test");
             });
     for (long number : new long[] {1, 1}) {
-      Received message = stage.message("a", number);
+      Received message = fixture.message("a", number);
       assertThrows(IllegalStateException.class, () -> failing.handle(message));
-      assertThrows(OutOfTurn.class, () -> failing.handle(stage.message("a", number + 1)));
+      assertThrows(OutOfTurn.class, () -> failing.handle(fixture.message("a", number + 1)));
     }
-    assertEquals("", stage.reported("a"));
-    guard.handler(stage::apply).handle(stage.message("a", 1));
-    assertEquals("1 ", stage.reported("a"));
+    assertEquals("", fixture.reported("a"));
+    guard.handler(fixture::apply).handle(fixture.message("a", 1));
+    assertEquals("1 ", fixture.reported("a"));
   }
 
   @Test
   void aCommitWhoseAnswerIsLostIsNotDoneAgain() throws Exception {
-    FickleSource fickle = new FickleSource(stage.database);
+    FickleSource fickle = new FickleSource(fixture.database);
     Handler handler = JdbcVersionGuard.in(fickle.source(), "billing").open().handler(this::apply);
     for (int number = 1; number <= 3; number++) {
       fickle.losesAnswer = true;
-      handler.handle(stage.message("a", number));
+      handler.handle(fixture.message("a", number));
     }
-    assertEquals("1 2 3 ", stage.reported("a"));
+    assertEquals("1 2 3 ", fixture.reported("a"));
     assertEquals(3, calls.get());
   }
 
@@ -139,15 +140,15 @@ final class JdbcVersionGuardIT {
   void aTransactionThatLosesIsDoneAgainNumberAndEffect() throws Exception {
     CyclicBarrier both = new CyclicBarrier(2);
     Handler handler = guard().handler((message, connection) -> cross(message, connection, both));
-    Future<?> one = threads.submit(() -> handled(handler, stage.message("a", 1)));
-    Future<?> other = threads.submit(() -> handled(handler, stage.message("b", 1)));
+    Future<?> one = threads.submit(() -> handled(handler, fixture.message("a", 1)));
+    Future<?> other = threads.submit(() -> handled(handler, fixture.message("b", 1)));
     one.get();
     other.get();
     assertTrue(calls.get() > 2, "nobody lost");
-    assertEquals(2 * "x ".length(), stage.reported("a").length());
-    assertEquals(2 * "x ".length(), stage.reported("b").length());
-    handler.handle(stage.message("a", 1));
-    assertEquals(2 * "x ".length(), stage.reported("a").length());
+    assertEquals(2 * "x ".length(), fixture.reported("a").length());
+    assertEquals(2 * "x ".length(), fixture.reported("b").length());
+    handler.handle(fixture.message("a", 1));
+    assertEquals(2 * "x ".length(), fixture.reported("a").length());
   }
 
   private static boolean handled(Handler handler, Received message) throws Exception {
@@ -159,36 +160,36 @@ final class JdbcVersionGuardIT {
   private void cross(Received message, Connection connection, CyclicBarrier both) throws Exception {
     String own = message.key().orElseThrow();
     boolean first = calls.incrementAndGet() <= 2;
-    stage.note(connection, own, "x");
+    fixture.note(connection, own, "x");
     if (first) {
       both.await(Patience.limit().toSeconds(), TimeUnit.SECONDS);
     }
-    stage.note(connection, own.equals("a") ? "b" : "a", "x");
+    fixture.note(connection, own.equals("a") ? "b" : "a", "x");
   }
 
   @Test
   void aMissingNumberIsReportedAfterTheWaitListedAndSkippedByHand() throws Exception {
     JdbcVersionGuard guard =
-        JdbcVersionGuard.in(stage.database, "of-" + stage.topic).waits(Duration.ZERO).open();
+        JdbcVersionGuard.in(fixture.database, "of-" + fixture.topic).waits(Duration.ZERO).open();
     Handler handler = guard.handler(this::apply);
-    handler.handle(stage.message("a", 1));
+    handler.handle(fixture.message("a", 1));
     VersionMissing error =
-        assertThrows(VersionMissing.class, () -> handler.handle(stage.message("a", 4)));
+        assertThrows(VersionMissing.class, () -> handler.handle(fixture.message("a", 4)));
     assertTrue(String.valueOf(error.getMessage()).contains("number 4 of key a"), error::getMessage);
-    assertThrows(VersionMissing.class, () -> handler.handle(stage.message("a", 5)));
+    assertThrows(VersionMissing.class, () -> handler.handle(fixture.message("a", 5)));
     WaitingKey waiting = guard.waiting(10).get(0);
     assertEquals(1, guard.waiting(10).size());
     assertEquals(
-        List.of("a", "trade", stage.topic),
+        List.of("a", "trade", fixture.topic),
         List.of(waiting.key(), waiting.source(), waiting.topic()));
     assertEquals(List.of(1L, 4L, 5L), List.of(waiting.last(), waiting.lowest(), waiting.highest()));
     assertTrue(guard.skip(waiting, waiting.lowest() - 1));
     assertEquals(false, guard.skip(waiting, waiting.lowest() - 1));
-    handler.handle(stage.message("a", 4));
-    handler.handle(stage.message("a", 5));
-    assertEquals("1 4 5 ", stage.reported("a"));
+    handler.handle(fixture.message("a", 4));
+    handler.handle(fixture.message("a", 5));
+    assertEquals("1 4 5 ", fixture.reported("a"));
     Unprocessable late =
-        assertThrows(Unprocessable.class, () -> handler.handle(stage.message("a", 3)));
+        assertThrows(Unprocessable.class, () -> handler.handle(fixture.message("a", 3)));
     assertTrue(String.valueOf(late.getMessage()).contains("comes late"), late::getMessage);
     assertEquals(List.of(), guard.waiting(10));
   }
@@ -196,35 +197,35 @@ final class JdbcVersionGuardIT {
   @Test
   void holesThatAreAcceptedArePassedOver() throws Exception {
     JdbcVersionGuard guard =
-        JdbcVersionGuard.in(stage.database, "billing").waits(Duration.ZERO).acceptHoles().open();
+        JdbcVersionGuard.in(fixture.database, "billing").waits(Duration.ZERO).acceptHoles().open();
     Handler handler = guard.handler(this::apply);
-    handler.handle(stage.message("a", 2));
-    handler.handle(stage.message("a", 3));
-    handler.handle(stage.message("a", 7));
-    handler.handle(stage.message("a", 7));
-    assertEquals("2 3 7 ", stage.reported("a"));
+    handler.handle(fixture.message("a", 2));
+    handler.handle(fixture.message("a", 3));
+    handler.handle(fixture.message("a", 7));
+    handler.handle(fixture.message("a", 7));
+    assertEquals("2 3 7 ", fixture.reported("a"));
     assertEquals(2, guard.pastHoles());
-    assertThrows(Unprocessable.class, () -> handler.handle(stage.message("a", 1)));
+    assertThrows(Unprocessable.class, () -> handler.handle(fixture.message("a", 1)));
   }
 
   @Test
   void eachProducerHasItsNumbersUnlessTheyAreDrawnFromAStore() throws Exception {
     KeyNumber first = new KeyNumber(1, 0, true);
     Handler each = guard().handler(this::apply);
-    each.handle(stage.message("a", 5, first));
-    each.handle(stage.message("a", 6, first));
-    each.handle(stage.message("a", 5, new KeyNumber(2, 0, false)));
-    assertEquals("1 1 2 ", stage.reported("a"));
+    each.handle(fixture.message("a", 5, first));
+    each.handle(fixture.message("a", 6, first));
+    each.handle(fixture.message("a", 5, new KeyNumber(2, 0, false)));
+    assertEquals("1 1 2 ", fixture.reported("a"));
     Handler drawn =
-        JdbcVersionGuard.in(stage.database, "other").throughEpochs().open().handler(this::apply);
-    drawn.handle(stage.message("b", 5, first));
+        JdbcVersionGuard.in(fixture.database, "other").throughEpochs().open().handler(this::apply);
+    drawn.handle(fixture.message("b", 5, first));
     assertThrows(
-        OutOfTurn.class, () -> drawn.handle(stage.message("b", 6, new KeyNumber(3, 0, true))));
-    drawn.handle(stage.message("b", 5, new KeyNumber(2, 0, false)));
-    drawn.handle(stage.message("b", 6, new KeyNumber(3, 0, true)));
-    assertEquals("1 2 3 ", stage.reported("b"));
+        OutOfTurn.class, () -> drawn.handle(fixture.message("b", 6, new KeyNumber(3, 0, true))));
+    drawn.handle(fixture.message("b", 5, new KeyNumber(2, 0, false)));
+    drawn.handle(fixture.message("b", 6, new KeyNumber(3, 0, true)));
+    assertEquals("1 2 3 ", fixture.reported("b"));
     Unprocessable back =
-        assertThrows(Unprocessable.class, () -> drawn.handle(stage.message("b", 7, first)));
+        assertThrows(Unprocessable.class, () -> drawn.handle(fixture.message("b", 7, first)));
     assertTrue(String.valueOf(back.getMessage()).contains("keySequences"), back::getMessage);
   }
 
@@ -232,12 +233,15 @@ final class JdbcVersionGuardIT {
   void whatALaterRelayOfAnOutboxSendsAgainHasNoSecondEffect() throws Exception {
     KeyNumber first = new KeyNumber(1, 0, true);
     Handler handler =
-        JdbcVersionGuard.in(stage.database, "relayed").throughOutbox().open().handler(this::apply);
-    Received sent = stage.message("a", 5, first);
+        JdbcVersionGuard.in(fixture.database, "relayed")
+            .throughOutbox()
+            .open()
+            .handler(this::apply);
+    Received sent = fixture.message("a", 5, first);
     handler.handle(sent);
     String again = StampCodec.write(new Stamp(sent.id(), "trade", 6, first));
-    handler.handle(stage.received("a", Map.of(StampCodec.HEADER, again), 1));
-    handler.handle(stage.message("a", 6, new KeyNumber(2, 0, true)));
-    assertEquals("1 2 ", stage.reported("a"));
+    handler.handle(fixture.received("a", Map.of(StampCodec.HEADER, again), 1));
+    handler.handle(fixture.message("a", 6, new KeyNumber(2, 0, true)));
+    assertEquals("1 2 ", fixture.reported("a"));
   }
 }

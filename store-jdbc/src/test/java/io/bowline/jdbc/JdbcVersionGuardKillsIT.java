@@ -44,22 +44,23 @@ final class JdbcVersionGuardKillsIT {
   void eachNumberTakesEffectOnceAndInOrderWhateverTheMomentsOfTheKills(@TempDir Path folder)
       throws Exception {
     Random random = new Random(SEED);
-    VersionStage stage = new VersionStage(database);
+    VersionFixture fixture = new VersionFixture(database);
     Path log = folder.resolve("log");
-    int all = KEYS.size() * VersionStage.upTo(VersionVictim.MESSAGES).length();
+    int all = KEYS.size() * VersionFixture.upTo(VersionVictim.MESSAGES).length();
     for (int kill = 0; kill < KILLS; kill++) {
-      int until = Math.min(all, applied(stage) + 1 + random.nextInt(Math.max(1, all / KILLS)));
-      Process victim = VersionVictim.start(server.address(), stage, random.nextLong(), log);
+      int until = Math.min(all, applied(fixture) + 1 + random.nextInt(Math.max(1, all / KILLS)));
+      Process victim = VersionVictim.start(server.address(), fixture, random.nextLong(), log);
       Patience.until(
           "it is as far as that",
-          TestDatabases.holds(() -> applied(stage) >= until || !victim.isAlive()));
+          TestDatabases.holds(() -> applied(fixture) >= until || !victim.isAlive()));
       victim.destroyForcibly(); // SIGKILL
       victim.onExit().join();
     }
-    Process last = VersionVictim.start(server.address(), stage, random.nextLong(), log);
+    Process last = VersionVictim.start(server.address(), fixture, random.nextLong(), log);
     assertEquals(0, last.waitFor(), () -> text(log));
     for (String key : KEYS) {
-      assertEquals(VersionStage.upTo(VersionVictim.MESSAGES), stage.reported(key), "seed " + SEED);
+      assertEquals(
+          VersionFixture.upTo(VersionVictim.MESSAGES), fixture.reported(key), "seed " + SEED);
     }
   }
 
@@ -72,10 +73,10 @@ final class JdbcVersionGuardKillsIT {
   }
 
   /** How much took effect, in characters. */
-  private static int applied(VersionStage stage) throws SQLException {
+  private static int applied(VersionFixture fixture) throws SQLException {
     int applied = 0;
     for (String key : KEYS) {
-      applied += stage.reported(key).length();
+      applied += fixture.reported(key).length();
     }
     return applied;
   }

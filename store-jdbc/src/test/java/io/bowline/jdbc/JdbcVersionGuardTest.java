@@ -56,15 +56,15 @@ final class JdbcVersionGuardTest {
   private static final int MESSAGES = 40;
 
   private final String broker = "versions-" + UUID.randomUUID();
-  private VersionStage stage;
+  private VersionFixture fixture;
 
   @BeforeEach
   void open() throws SQLException {
-    stage = new VersionStage(TestDatabases.h2());
+    fixture = new VersionFixture(TestDatabases.h2());
   }
 
   private JdbcVersionGuardBuilder guard() {
-    return JdbcVersionGuard.in(stage.database, "billing");
+    return JdbcVersionGuard.in(fixture.database, "billing");
   }
 
   /** Of the keys a, b and c in one lane, some twice, each up to eight places from its own. */
@@ -73,10 +73,10 @@ final class JdbcVersionGuardTest {
     List<Outgoing> all = new ArrayList<>();
     for (int number = 1; number <= MESSAGES; number++) {
       for (String key : List.of("a", "b", "c")) {
-        String stamp = VersionStage.stamp(key, 1, new KeyNumber(number, 0, false));
+        String stamp = VersionFixture.stamp(key, 1, new KeyNumber(number, 0, false));
         byte[] body = Integer.toString(number).getBytes(UTF_8);
         Map<String, String> headers = Map.of(StampCodec.HEADER, stamp);
-        Outgoing message = new Outgoing(key + number, stage.topic, 0, key, headers, body);
+        Outgoing message = new Outgoing(key + number, fixture.topic, 0, key, headers, body);
         all.add(message);
         if (random.nextInt(4) == 0) {
           all.add(message);
@@ -96,20 +96,20 @@ final class JdbcVersionGuardTest {
         Transport transport =
             new MemoryTransportProvider()
                 .open(TransportConfig.of(BrokerAddress.parse("memory://" + broker)))) {
-      bowline.admin().ensure(TopicSpec.of(stage.topic).lanes(1).groups("billing"));
+      bowline.admin().ensure(TopicSpec.of(fixture.topic).lanes(1).groups("billing"));
       bowline.admin().ensure(TopicSpec.of("dead"));
-      ReliableConsumer consumer = member(bowline, guard(), stage::apply);
+      ReliableConsumer consumer = member(bowline, guard(), fixture::apply);
       for (Outgoing message : stream) {
         transport.send(message).join();
       }
       Patience.until(
           "all are acknowledged",
-          () -> InMemoryBroker.named(broker).unaccepted(stage.topic, "billing") == 0);
+          () -> InMemoryBroker.named(broker).unaccepted(fixture.topic, "billing") == 0);
       assertEquals(List.of(), InMemoryBroker.named(broker).stored("dead"));
       consumer.close();
     }
     for (String key : List.of("a", "b", "c")) {
-      assertEquals(VersionStage.upTo(MESSAGES), stage.reported(key), "seed " + SEED);
+      assertEquals(VersionFixture.upTo(MESSAGES), fixture.reported(key), "seed " + SEED);
     }
   }
 
@@ -118,18 +118,18 @@ final class JdbcVersionGuardTest {
   void whatDiedAndWhatWaitedForItInVainTakeEffectInOrderByAReplay() throws Exception {
     InMemoryBroker memory = InMemoryBroker.named(broker);
     try (Bowline bowline = Bowline.connect("memory://" + broker)) {
-      bowline.admin().ensure(TopicSpec.of(stage.topic).lanes(1).groups("billing"));
+      bowline.admin().ensure(TopicSpec.of(fixture.topic).lanes(1).groups("billing"));
       bowline.admin().ensure(TopicSpec.of("dead").groups(ReplayBuilder.reader("billing")));
       ReliableConsumer unable =
           member(bowline, guard().waits(Duration.ofMillis(20)), this::allButTheSecond);
       ReliableProducer producer = bowline.producer("trade").open();
       for (int number = 1; number <= 4; number++) {
-        producer.send(Message.to(stage.topic).key("a").text("" + number)).join();
+        producer.send(Message.to(fixture.topic).key("a").text("" + number)).join();
       }
       Patience.until("three died", () -> memory.stored("dead").size() == 3);
-      assertEquals("1 ", stage.reported("a"));
+      assertEquals("1 ", fixture.reported("a"));
       unable.close();
-      ReliableConsumer fixed = member(bowline, guard(), stage::apply);
+      ReliableConsumer fixed = member(bowline, guard(), fixture::apply);
       ReplayReport report =
           bowline
               .replay("dead", "billing")
@@ -138,11 +138,11 @@ final class JdbcVersionGuardTest {
               .run(Patience.limit());
       assertEquals(3, report.replayed(), report::toString);
       Patience.until(
-          "all took effect", TestDatabases.holds(() -> stage.reported("a").equals("1 2 3 4 ")));
-      Patience.until("all is done", () -> memory.unaccepted(stage.topic, "billing") == 0);
+          "all took effect", TestDatabases.holds(() -> fixture.reported("a").equals("1 2 3 4 ")));
+      Patience.until("all is done", () -> memory.unaccepted(fixture.topic, "billing") == 0);
       fixed.close();
     }
-    assertEquals(VersionStage.upTo(4), stage.reported("a"));
+    assertEquals(VersionFixture.upTo(4), fixture.reported("a"));
   }
 
   /** Arrivals must neither put off the retry of those that wait, nor pass them. */
@@ -154,12 +154,12 @@ final class JdbcVersionGuardTest {
     Set<String> tried = ConcurrentHashMap.newKeySet();
     int sent = 0;
     try (Bowline bowline = Bowline.connect("memory://" + broker)) {
-      bowline.admin().ensure(TopicSpec.of(stage.topic).lanes(1).groups("billing"));
+      bowline.admin().ensure(TopicSpec.of(fixture.topic).lanes(1).groups("billing"));
       bowline.admin().ensure(TopicSpec.of("dead"));
       ReliableProducer producer = bowline.producer("trade").open();
       ReliableConsumer consumer =
           bowline
-              .consumer(stage.topic, "billing")
+              .consumer(fixture.topic, "billing")
               .retry(Retry.attempts(2).backoff(Duration.ofMillis(500), Duration.ofMillis(500)))
               .deadLetters("dead")
               .start(
@@ -169,12 +169,12 @@ final class JdbcVersionGuardTest {
                   });
       while (guard.pastHoles() == 0 && sent < 500) {
         String text = Integer.toString(++sent);
-        producer.send(Message.to(stage.topic).key("a").text(text)).join();
+        producer.send(Message.to(fixture.topic).key("a").text(text)).join();
         Patience.until(text + " is tried", () -> tried.contains(text));
       }
-      Patience.until("all is done", () -> memory.unaccepted(stage.topic, "billing") == 0);
+      Patience.until("all is done", () -> memory.unaccepted(fixture.topic, "billing") == 0);
       consumer.close();
-      assertEquals(VersionStage.upTo(sent).replace("1 2 3 ", "1 3 "), stage.reported("a"));
+      assertEquals(VersionFixture.upTo(sent).replace("1 2 3 ", "1 3 "), fixture.reported("a"));
       assertEquals(1, memory.stored("dead").size());
     }
   }
@@ -184,19 +184,19 @@ final class JdbcVersionGuardTest {
     InMemoryBroker memory = InMemoryBroker.named(broker);
     JdbcVersionGuard guard = guard().open();
     try (Bowline bowline = Bowline.connect("memory://" + broker)) {
-      bowline.admin().ensure(TopicSpec.of(stage.topic).lanes(1).groups("billing"));
+      bowline.admin().ensure(TopicSpec.of(fixture.topic).lanes(1).groups("billing"));
       bowline.admin().ensure(TopicSpec.of("dead").groups(ReplayBuilder.reader("billing")));
       ReliableConsumer unable =
           member(bowline, guard().waits(Duration.ZERO), this::allButTheSecond);
       ReliableProducer producer = bowline.producer("trade").open();
       for (int number = 1; number <= 3; number++) {
-        producer.send(Message.to(stage.topic).key("a").text("" + number)).join();
+        producer.send(Message.to(fixture.topic).key("a").text("" + number)).join();
       }
       Patience.until("two died", () -> memory.stored("dead").size() == 2);
-      Patience.until("all is done", () -> memory.unaccepted(stage.topic, "billing") == 0);
+      Patience.until("all is done", () -> memory.unaccepted(fixture.topic, "billing") == 0);
       unable.close();
       assertTrue(guard.skip(guard.waiting(1).get(0), 3));
-      ReliableConsumer fixed = member(bowline, guard(), stage::apply);
+      ReliableConsumer fixed = member(bowline, guard(), fixture::apply);
       bowline.replay("dead", "billing").all().quiet(Duration.ofSeconds(2)).run(Patience.limit());
       Patience.until("both are refused", () -> memory.stored("dead").size() >= 4);
       bowline
@@ -205,7 +205,7 @@ final class JdbcVersionGuardTest {
           .quiet(Duration.ofSeconds(2))
           .run(Patience.limit());
       Patience.until(
-          "both took effect", TestDatabases.holds(() -> stage.reported("a").equals("1 2 3 ")));
+          "both took effect", TestDatabases.holds(() -> fixture.reported("a").equals("1 2 3 ")));
       fixed.close();
     }
   }
@@ -214,13 +214,13 @@ final class JdbcVersionGuardTest {
     if (message.text().equals("2")) {
       throw new Unprocessable("a test");
     }
-    stage.apply(message, connection);
+    fixture.apply(message, connection);
   }
 
   private ReliableConsumer member(
       Bowline bowline, JdbcVersionGuardBuilder guard, InboxHandler work) {
     return bowline
-        .consumer(stage.topic, "billing")
+        .consumer(fixture.topic, "billing")
         .retry(Retry.attempts(2).backoff(Duration.ofMillis(5), Duration.ofMillis(50)))
         .deadLetters("dead")
         .start(guard.open().handler(work));
@@ -228,55 +228,55 @@ final class JdbcVersionGuardTest {
 
   @Test
   void aReplayGoesByTheNumberOfItsFirstSender() throws Exception {
-    Handler handler = guard().open().handler(stage::apply);
-    String of = VersionStage.stamp("a", 1, new KeyNumber(2, 0, false));
+    Handler handler = guard().open().handler(fixture::apply);
+    String of = VersionFixture.stamp("a", 1, new KeyNumber(2, 0, false));
     String own = StampCodec.write(new Stamp("a2e1", "replay", 9, new KeyNumber(1, 0, true)));
     Map<String, String> headers =
         Map.of(
             StampCodec.HEADER, own,
             DeadLetterHeaders.REPLAYS, "1",
             DeadLetterHeaders.REPLAYED_STAMP, of);
-    assertThrows(OutOfTurn.class, () -> handler.handle(stage.received("a", headers, 2)));
-    handler.handle(stage.message("a", 1));
-    handler.handle(stage.received("a", headers, 2));
-    handler.handle(stage.message("a", 2));
-    assertEquals("1 2 ", stage.reported("a"));
+    assertThrows(OutOfTurn.class, () -> handler.handle(fixture.received("a", headers, 2)));
+    handler.handle(fixture.message("a", 1));
+    handler.handle(fixture.received("a", headers, 2));
+    handler.handle(fixture.message("a", 2));
+    assertEquals("1 2 ", fixture.reported("a"));
     Map<String, String> unknown = Map.of(StampCodec.HEADER, own, DeadLetterHeaders.REPLAYS, "1");
-    assertThrows(Unprocessable.class, () -> handler.handle(stage.received("a", unknown, 3)));
+    assertThrows(Unprocessable.class, () -> handler.handle(fixture.received("a", unknown, 3)));
   }
 
   @Test
   void whatHasNoNumberIsRefusedUnlessItMayPass() throws Exception {
-    Handler strict = guard().open().handler(stage::apply);
+    Handler strict = guard().open().handler(fixture::apply);
     Unprocessable error =
-        assertThrows(Unprocessable.class, () -> strict.handle(stage.received("a", Map.of(), 1)));
+        assertThrows(Unprocessable.class, () -> strict.handle(fixture.received("a", Map.of(), 1)));
     assertTrue(String.valueOf(error.getMessage()).contains("passUnnumbered"), error::getMessage);
-    assertEquals("", stage.reported("a"));
-    Handler open = guard().passUnnumbered().open().handler(stage::apply);
-    open.handle(stage.received("a", Map.of(), 1));
-    open.handle(stage.received("a", Map.of(), 1));
-    open.handle(stage.message("a", 1));
-    assertEquals("1 1 1 ", stage.reported("a"));
+    assertEquals("", fixture.reported("a"));
+    Handler open = guard().passUnnumbered().open().handler(fixture::apply);
+    open.handle(fixture.received("a", Map.of(), 1));
+    open.handle(fixture.received("a", Map.of(), 1));
+    open.handle(fixture.message("a", 1));
+    assertEquals("1 1 1 ", fixture.reported("a"));
   }
 
   @Test
   void aKeyMayBeginAnywhereIfThatIsChosen() throws Exception {
-    Handler handler = guard().beginAnywhere().open().handler(stage::apply);
-    handler.handle(stage.message("a", 7));
-    handler.handle(stage.message("a", 8));
-    assertThrows(OutOfTurn.class, () -> handler.handle(stage.message("a", 10)));
-    assertEquals("7 8 ", stage.reported("a"));
+    Handler handler = guard().beginAnywhere().open().handler(fixture::apply);
+    handler.handle(fixture.message("a", 7));
+    handler.handle(fixture.message("a", 8));
+    assertThrows(OutOfTurn.class, () -> handler.handle(fixture.message("a", 10)));
+    assertEquals("7 8 ", fixture.reported("a"));
   }
 
   @Test
   void withoutADatabaseTheMessageIsPostponed() throws SQLException {
-    FickleSource fickle = new FickleSource(stage.database);
-    Handler handler = JdbcVersionGuard.in(fickle.source(), "g").open().handler(stage::apply);
+    FickleSource fickle = new FickleSource(fixture.database);
+    Handler handler = JdbcVersionGuard.in(fickle.source(), "g").open().handler(fixture::apply);
     fickle.away = true;
-    assertThrows(Postponed.class, () -> handler.handle(stage.message("a", 1)));
+    assertThrows(Postponed.class, () -> handler.handle(fixture.message("a", 1)));
     fickle.away = false;
-    stage.sql("drop table bowline_version");
-    Postponed error = assertThrows(Postponed.class, () -> handler.handle(stage.message("a", 1)));
+    fixture.sql("drop table bowline_version");
+    Postponed error = assertThrows(Postponed.class, () -> handler.handle(fixture.message("a", 1)));
     String said = String.valueOf(error.getMessage());
     assertTrue(said.startsWith("The version guard in table bowline_version"), said);
     assertTrue(said.contains("bowline/schema-h2.sql"), said);
@@ -286,24 +286,25 @@ final class JdbcVersionGuardTest {
   /** An account that was set up for a released version has no right to delete. */
   @Test
   void aPurgeThatFailsStopsNoMessage() throws Exception {
-    guard().open().handler(stage::apply).handle(stage.message("a", 1));
-    stage.sql("update bowline_version set waits_since = -1 where waits_since < 0");
-    stage.sql("create user service password ''");
-    stage.sql("grant select, insert, update on bowline_version, " + stage.table + " to service");
+    guard().open().handler(fixture::apply).handle(fixture.message("a", 1));
+    fixture.sql("update bowline_version set waits_since = -1 where waits_since < 0");
+    fixture.sql("create user service password ''");
+    fixture.sql(
+        "grant select, insert, update on bowline_version, " + fixture.table + " to service");
     JdbcDataSource account = new JdbcDataSource();
-    account.setURL(stage.database.unwrap(JdbcDataSource.class).getURL().replaceAll(";.*", ""));
+    account.setURL(fixture.database.unwrap(JdbcDataSource.class).getURL().replaceAll(";.*", ""));
     account.setUser("service");
     JdbcVersionGuard.in(account, "billing")
         .open()
-        .handler(stage::apply)
-        .handle(stage.message("a", 2));
-    assertEquals("1 2 ", stage.reported("a"));
-    assertEquals("1", stage.text("select count(*) from bowline_version where waits_since = -1"));
+        .handler(fixture::apply)
+        .handle(fixture.message("a", 2));
+    assertEquals("1 2 ", fixture.reported("a"));
+    assertEquals("1", fixture.text("select count(*) from bowline_version where waits_since = -1"));
   }
 
   @Test
   void whatIsNoSettingIsRefused() {
-    assertThrows(IllegalArgumentException.class, () -> JdbcVersionGuard.in(stage.database, " "));
+    assertThrows(IllegalArgumentException.class, () -> JdbcVersionGuard.in(fixture.database, " "));
     JdbcVersionGuardBuilder builder = guard();
     assertThrows(IllegalArgumentException.class, () -> builder.waits(Duration.ofMillis(-1)));
     assertThrows(IllegalArgumentException.class, () -> builder.timeout(Duration.ZERO));

@@ -137,7 +137,7 @@ final class LockWaitIT {
   @Test
   void anInboxNamesTheMessageForWhichItWaited() throws Exception {
     assumeTrue(kind != TestDatabases.H2, "its own lock timeout is shorter");
-    Received message = new InboxStage(database).message("m");
+    Received message = new InboxFixture(database).message("m");
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").purgeByHand().open()) {
       Handler second = inbox.handler((same, connection) -> {});
       inbox

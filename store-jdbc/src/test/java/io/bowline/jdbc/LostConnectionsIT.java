@@ -27,13 +27,13 @@ import org.junit.jupiter.params.provider.EnumSource;
     names = {"POSTGRESQL", "MARIADB"})
 final class LostConnectionsIT {
   private final TestDatabases kind;
-  private final InboxStage stage;
+  private final InboxFixture fixture;
   private final AtomicInteger calls = new AtomicInteger();
   private final String name = "lost-" + UUID.randomUUID();
 
   LostConnectionsIT(TestDatabases kind) throws SQLException {
     this.kind = kind;
-    stage = new InboxStage(kind.pooled());
+    fixture = new InboxFixture(kind.pooled());
   }
 
   private interface Session {
@@ -69,13 +69,13 @@ final class LostConnectionsIT {
     JdbcOutbox outbox = JdbcOutbox.in(kind.source(), name);
     outbox.inTransaction(
         connection -> {
-          stage.pay("user-7", connection);
+          fixture.pay("user-7", connection);
           if (calls.incrementAndGet() == 1) {
             end(sql -> Dialect.execute(connection, sql));
           }
-          return outbox.append(connection, Message.to(stage.topic).text("100"));
+          return outbox.append(connection, Message.to(fixture.topic).text("100"));
         });
-    assertEquals(1, stage.paid("user-7"));
+    assertEquals(1, fixture.paid("user-7"));
     assertEquals(1, outbox.pending().rows());
   }
 
@@ -85,7 +85,7 @@ final class LostConnectionsIT {
     FickleSource database = new FickleSource(kind.source());
     database.losesAnswer = true;
     JdbcOutbox outbox = JdbcOutbox.in(database.source(), name);
-    OutboxWork<String> work = c -> outbox.append(c, Message.to(stage.topic).text("100"));
+    OutboxWork<String> work = c -> outbox.append(c, Message.to(fixture.topic).text("100"));
     assertThrows(SQLException.class, () -> outbox.inTransaction(work));
     assertEquals(1, outbox.pending().rows());
   }

@@ -32,13 +32,13 @@ final class OutboxRestoreIT {
   private final String name = "restored-" + UUID.randomUUID();
   private final InMemoryBroker broker = InMemoryBroker.named(name);
   private final Bowline bowline = Bowline.connect(broker.address());
-  private final VersionStage stage;
+  private final VersionFixture fixture;
   private final JdbcOutbox outbox;
 
   OutboxRestoreIT(TestDatabases kind) throws SQLException {
-    stage = new VersionStage(kind.pooled());
-    outbox = JdbcOutbox.in(stage.database, name);
-    bowline.admin().ensure(TopicSpec.of(stage.topic).lanes(1).groups(name));
+    fixture = new VersionFixture(kind.pooled());
+    outbox = JdbcOutbox.in(fixture.database, name);
+    bowline.admin().ensure(TopicSpec.of(fixture.topic).lanes(1).groups(name));
     bowline.admin().ensure(TopicSpec.of("dead").groups(ReplayBuilder.reader(name)));
   }
 
@@ -48,7 +48,7 @@ final class OutboxRestoreIT {
   }
 
   private Message message(String key, String id) {
-    return Message.to(stage.topic).key(key).id(id).text(id.replace('\0', ' '));
+    return Message.to(fixture.topic).key(key).id(id).text(id.replace('\0', ' '));
   }
 
   private void append(JdbcOutbox to, String... ids) throws Exception {
@@ -67,8 +67,8 @@ final class OutboxRestoreIT {
 
   /** Gives the id of the only row to another message; other tests share the table's counter. */
   private void replaceRowBy(Message message) throws Exception {
-    String id = stage.text("select id from bowline_outbox where outbox = '" + name + "'");
-    try (Connection connection = stage.database.getConnection()) {
+    String id = fixture.text("select id from bowline_outbox where outbox = '" + name + "'");
+    try (Connection connection = fixture.database.getConnection()) {
       new Transaction(connection, Dialects.of(connection.getMetaData()))
           .update(
               "update bowline_outbox set line_key = ?, message_id = ?, message = ? where id = "
@@ -85,15 +85,15 @@ final class OutboxRestoreIT {
     broker.cutAfterStoring(Integer.MAX_VALUE);
     append(keeping, "old");
     try (OutboxRelay relay = OutboxRelay.of(keeping, bowline.producer(name)).start()) {
-      Patience.until("it is in flight", () -> !stored(stage.topic).isEmpty());
+      Patience.until("it is in flight", () -> !stored(fixture.topic).isEmpty());
       replaceRowBy(message("a", "OLD")); // equal in MariaDB's collation
       broker.cutAfterStoring(0);
       relay.retryNow();
       awaitEmpty();
     }
-    assertEquals(List.of("old", "OLD"), stored(stage.topic));
+    assertEquals(List.of("old", "OLD"), stored(fixture.topic));
     String kept = "select count(*) from bowline_outbox_sent where outbox = '" + name + "'";
-    assertEquals("1", stage.text(kept));
+    assertEquals("1", fixture.text(kept));
   }
 
   @Test
@@ -101,7 +101,7 @@ final class OutboxRestoreIT {
     append(outbox, "x".repeat(300), "a\0b");
     try (OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer(name)).start()) {
       awaitEmpty();
-      assertEquals(2, stored(stage.topic).size(), relay.health()::toString);
+      assertEquals(2, stored(fixture.topic).size(), relay.health()::toString);
     }
   }
 
@@ -121,22 +121,22 @@ final class OutboxRestoreIT {
   @Test
   void messagesUnderUsedNumbersAreSentAndDeadLetteredAndCanBeApplied() throws Exception {
     JdbcOutbox numbered = outbox.keySequences(name);
-    JdbcVersionGuard guard = JdbcVersionGuard.in(stage.database, name).throughOutbox().open();
+    JdbcVersionGuard guard = JdbcVersionGuard.in(fixture.database, name).throughOutbox().open();
     try (OutboxRelay relay = OutboxRelay.of(numbered, bowline.producer(name)).start();
         ReliableConsumer consumer =
             bowline
-                .consumer(stage.topic, name)
+                .consumer(fixture.topic, name)
                 .deadLetters("dead")
-                .start(guard.handler(stage::apply))) {
+                .start(guard.handler(fixture::apply))) {
       append(numbered, "old1", "old2", "old3");
       awaitEmpty();
-      stage.sql("update bowline_key_sequence set last_number = 1 where source = '" + name + "'");
+      fixture.sql("update bowline_key_sequence set last_number = 1 where source = '" + name + "'");
       append(numbered, "new2", "new3", "new4");
       awaitEmpty();
       awaitHandled();
       assertEquals(
           "old1 old2 old3 new4 ",
-          stage.reported("a"),
+          fixture.reported("a"),
           () -> relay.health() + " " + consumer.health());
       assertEquals(List.of("new2", "new3"), stored("dead"));
 
@@ -148,11 +148,11 @@ final class OutboxRestoreIT {
           .quiet(Duration.ofSeconds(2))
           .run(Patience.limit());
       awaitHandled();
-      assertEquals("old1 old2 old3 new4 new3 ", stage.reported("a"));
+      assertEquals("old1 old2 old3 new4 new3 ", fixture.reported("a"));
     }
   }
 
   private void awaitHandled() throws Exception {
-    Patience.until("all are acknowledged", () -> broker.unaccepted(stage.topic, name) == 0);
+    Patience.until("all are acknowledged", () -> broker.unaccepted(fixture.topic, name) == 0);
   }
 }

@@ -94,15 +94,15 @@ final class ReplacedServerIT {
   @Test
   void anInboxWorksAgainToo() throws Exception {
     database.readOnly = false;
-    InboxStage stage = new InboxStage(kind.source());
-    Received message = stage.message("m1");
+    InboxFixture fixture = new InboxFixture(kind.source());
+    Received message = fixture.message("m1");
     AtomicInteger calls = new AtomicInteger();
     try (JdbcInbox inbox = JdbcInbox.in(pool, "billing").open()) {
       var handler =
           inbox.handler(
               (received, connection) -> {
                 calls.incrementAndGet();
-                stage.deduct(received, connection);
+                fixture.deduct(received, connection);
               });
       Patience.until(
           "the message takes effect",
@@ -115,7 +115,7 @@ final class ReplacedServerIT {
             }
           });
     }
-    assertEquals(1, stage.effects("m1"));
+    assertEquals(1, fixture.effects("m1"));
     assertTrue(calls.get() >= 1);
   }
 

@@ -29,15 +29,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class VersionReuseIT {
   private static final long EPOCH = 5;
 
-  private final VersionStage stage;
+  private final VersionFixture fixture;
   private final String group = "reuse-" + UUID.randomUUID();
 
   VersionReuseIT(TestDatabases kind) throws SQLException {
-    stage = new VersionStage(kind.pooled());
+    fixture = new VersionFixture(kind.pooled());
   }
 
   private JdbcVersionGuardBuilder guard() {
-    return JdbcVersionGuard.in(stage.database, group);
+    return JdbcVersionGuard.in(fixture.database, group);
   }
 
   /** A guard of each mode, by the key that it is tested with. */
@@ -51,7 +51,7 @@ final class VersionReuseIT {
 
   private Received message(String key, String id, long number, long epoch, long body) {
     Stamp stamp = new Stamp(id, "trade", epoch, new KeyNumber(number, 0, false));
-    return stage.received(key, Map.of(StampCodec.HEADER, StampCodec.write(stamp)), body);
+    return fixture.received(key, Map.of(StampCodec.HEADER, StampCodec.write(stamp)), body);
   }
 
   private static String refusal(Handler handler, Received message) {
@@ -64,7 +64,7 @@ final class VersionReuseIT {
     for (var mode : modes().entrySet()) {
       String key = mode.getKey();
       JdbcVersionGuard guard = mode.getValue().open();
-      Handler handler = guard.handler(stage::apply);
+      Handler handler = guard.handler(fixture::apply);
       for (int number = 1; number <= 3; number++) {
         handler.handle(message(key, "old" + number, number));
       }
@@ -74,7 +74,7 @@ final class VersionReuseIT {
         handler.handle(message(key, "old" + number, number));
       }
       handler.handle(message(key, "new4", 4));
-      assertEquals("1 2 3 4 ", stage.reported(key));
+      assertEquals("1 2 3 4 ", fixture.reported(key));
       assertEquals(
           List.of(3L, 3L, 0L),
           List.of(guard.refused(), guard.duplicates(), guard.assumedDuplicates()));
@@ -84,7 +84,7 @@ final class VersionReuseIT {
   @Test
   void anAdmittedMessageTakesEffectOnce() throws Exception {
     JdbcVersionGuard guard = guard().throughOutbox().open();
-    Handler handler = guard.handler(stage::apply);
+    Handler handler = guard.handler(fixture::apply);
     handler.handle(message("a", "old1", 1));
     handler.handle(message("a", "old2", 2));
     Received reused = message("a", "new1", 1, EPOCH, 77);
@@ -102,71 +102,71 @@ final class VersionReuseIT {
     handler.handle(reused);
     refusal(handler, message("a", "new2", 2));
     handler.handle(message("a", "old3", 3));
-    assertEquals("1 2 77 3 ", stage.reported("a"));
+    assertEquals("1 2 77 3 ", fixture.reported("a"));
   }
 
   @Test
   void aMessageWhoseNumberWasSkippedCanBeAdmitted() throws Exception {
     JdbcVersionGuard guard = guard().beginAnywhere().open();
-    Handler handler = guard.handler(stage::apply);
+    Handler handler = guard.handler(fixture::apply);
     handler.handle(message("a", "m2", 2));
     assertTrue(refusal(handler, message("a", "m1", 1)).contains("comes late"));
     assertTrue(guard.admit("m1"));
     handler.handle(message("a", "m1", 1));
     handler.handle(message("a", "m1", 1));
-    assertEquals("2 1 ", stage.reported("a"));
+    assertEquals("2 1 ", fixture.reported("a"));
   }
 
   /** As after an UNKNOWN send, or after an outbox has unparked a message that was sent. */
   @Test
   void aMessageThatIsSentAgainUnderAnotherNumberHasNoSecondEffect() throws Exception {
-    Handler handler = guard().open().handler(stage::apply);
+    Handler handler = guard().open().handler(fixture::apply);
     handler.handle(message("a", "m", 1));
     handler.handle(message("a", "m", 2, EPOCH, 1));
     handler.handle(message("a", "m", 1, EPOCH + 1, 1));
     handler.handle(message("a", "next", 3));
-    assertEquals("1 3 ", stage.reported("a"));
+    assertEquals("1 3 ", fixture.reported("a"));
   }
 
   @Test
   void anIdThatIsUsedForAnotherKeyOrBodyIsAnotherMessage() throws Exception {
-    Handler handler = guard().open().handler(stage::apply);
+    Handler handler = guard().open().handler(fixture::apply);
     handler.handle(message("a", "order-7", 1));
     handler.handle(message("a", "order-7", 2));
     handler.handle(message("b", "order-7", 1));
-    assertEquals(List.of("1 2 ", "1 "), List.of(stage.reported("a"), stage.reported("b")));
+    assertEquals(List.of("1 2 ", "1 "), List.of(fixture.reported("a"), fixture.reported("b")));
   }
 
   /** As from a stream processor that splits a record and keeps its headers. */
   @Test
   void recordsWithOneStampAreNotTakenForDuplicates() throws Exception {
     JdbcVersionGuard guard = guard().open();
-    Handler handler = guard.handler(stage::apply);
+    Handler handler = guard.handler(fixture::apply);
     Map<String, String> copied = Map.of(StampCodec.HEADER, "1;i=m;s=trade;e=5;k=1;l=0;n=1;d=1");
-    Received second = stage.received("a", copied, 2);
-    handler.handle(stage.received("a", copied, 1));
+    Received second = fixture.received("a", copied, 2);
+    handler.handle(fixture.received("a", copied, 1));
     refusal(handler, second);
     assertTrue(guard.admit(second.id()));
     handler.handle(second);
-    handler.handle(stage.received("a", copied, 1));
-    handler.handle(stage.received("a", copied, 2));
-    assertEquals("1 2 ", stage.reported("a"));
+    handler.handle(fixture.received("a", copied, 1));
+    handler.handle(fixture.received("a", copied, 2));
+    assertEquals("1 2 ", fixture.reported("a"));
   }
 
   @Test
   void oldProofsAreDeletedAndALateDuplicateIsRefused() throws Exception {
-    Handler first = guard().open().handler(stage::apply);
+    Handler first = guard().open().handler(fixture::apply);
     first.handle(message("a", "m1", 1));
     refusal(first, message("a", "other", 1));
     age(Duration.ofDays(2));
     first.handle(message("a", "m2", 2));
     age(Duration.ofDays(14));
-    Handler later = guard().open().handler(stage::apply);
+    Handler later = guard().open().handler(fixture::apply);
     later.handle(message("a", "m3", 3));
-    assertEquals("2", stage.text("select count(*) from " + ofGroup() + " and waits_since < 0"));
+    assertEquals("2", fixture.text("select count(*) from " + ofGroup() + " and waits_since < 0"));
     later.handle(message("a", "m2", 2));
     assertTrue(refusal(later, message("a", "m1", 1)).contains("more than 15 d ago"));
-    assertEquals("1 2 3 ", stage.reported("a"));
+    assertEquals("1 2 3 ", fixture.reported("a"));
   }
 
   private String ofGroup() {
@@ -174,7 +174,7 @@ final class VersionReuseIT {
   }
 
   private void age(Duration by) throws SQLException {
-    stage.sql(
+    fixture.sql(
         "update bowline_version set waits_since = waits_since + %d where group_name = '%s'"
                 .formatted(by.toMillis(), group)
             + " and waits_since < 0");
@@ -183,9 +183,9 @@ final class VersionReuseIT {
   /** Changes the row of a key as a guard of commit 144c076c does, an hour ago. */
   private void appliedByRelease(JdbcVersionGuardBuilder mode, String key, long number)
       throws SQLException {
-    KeyOfSource of = new KeyOfSource(stage.topic, "trade", EPOCH, key);
+    KeyOfSource of = new KeyOfSource(fixture.topic, "trade", EPOCH, key);
     byte[] row = mode.rule().row(of, group);
-    new Transactions(stage.database)
+    new Transactions(fixture.database)
         .run(
             "a test",
             transaction -> {
@@ -204,7 +204,7 @@ final class VersionReuseIT {
     for (var mode : modes().entrySet()) {
       String key = mode.getKey();
       JdbcVersionGuard guard = mode.getValue().open();
-      Handler handler = guard.handler(stage::apply);
+      Handler handler = guard.handler(fixture::apply);
       appliedByRelease(mode.getValue(), key, 2);
       handler.handle(message(key, "m1", 1));
       handler.handle(message(key, "m3", 3));
@@ -216,7 +216,7 @@ final class VersionReuseIT {
       }
       refusal(handler, message(key, "new3", 3));
       refusal(handler, message(key, "new5", 5));
-      assertEquals("3 5 ", stage.reported(key));
+      assertEquals("3 5 ", fixture.reported(key));
       assertEquals(List.of(7L, 5L), List.of(guard.duplicates(), guard.assumedDuplicates()));
     }
   }
@@ -224,7 +224,7 @@ final class VersionReuseIT {
   @Test
   void aMessageThatIsYoungerThanTheNumberOfAReleasedVersionIsRefused() throws Exception {
     JdbcVersionGuardBuilder mode = guard().throughOutbox();
-    Handler handler = mode.open().handler(stage::apply);
+    Handler handler = mode.open().handler(fixture::apply);
     appliedByRelease(mode, "a", 2);
     handler.handle(message("a", "m3", 3));
     refusal(handler, message("a", UuidV7Ids.system().next(Duration.ofMinutes(1)), 1));
@@ -233,21 +233,21 @@ final class VersionReuseIT {
     long muchLater = (now + Duration.ofDays(16).toMillis()) << 20;
     refusal(handler, message("a", "new2", 2, muchLater, 2));
     refusal(handler, message("a", "new2", 2)); // a refusal stands
-    assertEquals("3 ", stage.reported("a"));
+    assertEquals("3 ", fixture.reported("a"));
   }
 
   @Test
   void aKeyWhoseRowWasDeletedBeginsAgainWithoutASecondEffect() throws Exception {
     JdbcVersionGuardBuilder mode = guard().throughEpochs();
-    Handler handler = mode.open().handler(stage::apply);
+    Handler handler = mode.open().handler(fixture::apply);
     appliedByRelease(mode, "a", 1);
     handler.handle(message("a", "m2", 2));
-    byte[] row = mode.rule().row(new KeyOfSource(stage.topic, "trade", EPOCH, "a"), group);
-    new Transactions(stage.database)
+    byte[] row = mode.rule().row(new KeyOfSource(fixture.topic, "trade", EPOCH, "a"), group);
+    new Transactions(fixture.database)
         .run("a test", t -> t.update("delete from bowline_version where version_key = ?", row));
     handler.handle(message("a", "again1", 1));
     handler.handle(message("a", "m2", 2));
     refusal(handler, message("a", "other1", 1));
-    assertEquals("2 1 ", stage.reported("a"));
+    assertEquals("2 1 ", fixture.reported("a"));
   }
 }

@@ -28,7 +28,7 @@ final class VersionRulePropertiesTest {
   private final SplittableRandom random = new SplittableRandom(SEED);
 
   /** One stream, and what became of its messages. */
-  private final class World {
+  private final class Model {
     final VersionRule rule;
     final List<KeyNumber> sent = new ArrayList<>();
     final TreeSet<Long> voided = new TreeSet<>();
@@ -37,7 +37,7 @@ final class VersionRulePropertiesTest {
     VersionState state = VersionState.NEW;
     long now = 1;
 
-    World(boolean acceptsHoles) {
+    Model(boolean acceptsHoles) {
       rule = new VersionRule(VersionRule.Epochs.APART, false, WAITS, acceptsHoles);
     }
 
@@ -123,17 +123,17 @@ final class VersionRulePropertiesTest {
   }
 
   /** In any order, each of them once and again, until nothing changes. */
-  private void deliverAll(World world) {
-    List<KeyNumber> open = new ArrayList<>(world.sent);
+  private void deliverAll(Model model) {
+    List<KeyNumber> open = new ArrayList<>(model.sent);
     for (int turn = 0; turn < 100 * LENGTH && !open.isEmpty(); turn++) {
-      world.now += random.nextLong(3);
+      model.now += random.nextLong(3);
       KeyNumber number = open.get(random.nextInt(Math.min(open.size(), 6)));
-      boolean settled = world.deliver(number);
+      boolean settled = model.deliver(number);
       if (settled) {
         open.remove(number);
       }
       if (random.nextInt(4) == 0) {
-        world.deliver(world.sent.get(random.nextInt(world.sent.size())));
+        model.deliver(model.sent.get(random.nextInt(model.sent.size())));
       }
     }
   }
@@ -141,12 +141,12 @@ final class VersionRulePropertiesTest {
   @Test
   void withoutLossesAllTakeEffectOnceAndInOrder() {
     for (int stream = 0; stream < STREAMS; stream++) {
-      World world = new World(false);
-      world.send(false);
-      deliverAll(world);
-      for (KeyNumber number : world.sent) {
-        boolean may = world.voided.contains(number.sequence());
-        assertTrue(may || world.applied.contains(number.sequence()), world::reported);
+      Model model = new Model(false);
+      model.send(false);
+      deliverAll(model);
+      for (KeyNumber number : model.sent) {
+        boolean may = model.voided.contains(number.sequence());
+        assertTrue(may || model.applied.contains(number.sequence()), model::reported);
       }
     }
   }
@@ -154,33 +154,33 @@ final class VersionRulePropertiesTest {
   @Test
   void whereNumbersAreLostNothingBehindThemTakesEffect() {
     for (int stream = 0; stream < STREAMS; stream++) {
-      World world = new World(false);
-      world.send(true);
-      deliverAll(world);
-      long end = world.lost.stream().filter(n -> !world.voided.contains(n)).findFirst().orElse(99L);
-      assertTrue(world.applied.stream().allMatch(n -> n < end), world::reported);
+      Model model = new Model(false);
+      model.send(true);
+      deliverAll(model);
+      long end = model.lost.stream().filter(n -> !model.voided.contains(n)).findFirst().orElse(99L);
+      assertTrue(model.applied.stream().allMatch(n -> n < end), model::reported);
     }
   }
 
   @Test
   void whereHolesAreAcceptedAllThatCameTakeEffectOrAreReportedAsLate() {
     for (int stream = 0; stream < STREAMS; stream++) {
-      World world = new World(true);
-      world.send(true);
-      deliverAll(world);
-      long now = world.now;
+      Model model = new Model(true);
+      model.send(true);
+      deliverAll(model);
+      long now = model.now;
       for (int round = 0; round < 3 * LENGTH; round++) {
-        world.now += WAITS;
-        world.sent.forEach(number -> world.deliver(number));
+        model.now += WAITS;
+        model.sent.forEach(number -> model.deliver(number));
       }
-      assertTrue(world.now > now);
-      TreeSet<Long> applied = new TreeSet<>(world.applied);
-      assertEquals(applied.size(), world.applied.size(), world::reported);
-      KeyNumber highest = world.sent.get(world.sent.size() - 1);
-      assertTrue(applied.contains(highest.sequence()), world::reported);
-      for (KeyNumber number : world.sent) {
-        boolean late = world.state.without().has(number.sequence());
-        assertTrue(late != applied.contains(number.sequence()), world::reported);
+      assertTrue(model.now > now);
+      TreeSet<Long> applied = new TreeSet<>(model.applied);
+      assertEquals(applied.size(), model.applied.size(), model::reported);
+      KeyNumber highest = model.sent.get(model.sent.size() - 1);
+      assertTrue(applied.contains(highest.sequence()), model::reported);
+      for (KeyNumber number : model.sent) {
+        boolean late = model.state.without().has(number.sequence());
+        assertTrue(late != applied.contains(number.sequence()), model::reported);
       }
     }
   }

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * A process to which all messages of a stage come, twice and in no order, and which ends once all
+ * A process to which all messages of a fixture come, twice and in no order, and which ends once all
  * took effect; or is killed before.
  */
 final class VersionVictim {
@@ -28,9 +28,9 @@ final class VersionVictim {
 
   private VersionVictim() {}
 
-  static Process start(String database, VersionStage stage, long seed, Path log)
+  static Process start(String database, VersionFixture fixture, long seed, Path log)
       throws IOException {
-    String[] arguments = {database, stage.topic, stage.table, Long.toString(seed)};
+    String[] arguments = {database, fixture.topic, fixture.table, Long.toString(seed)};
     return new ProcessBuilder(
             JavaCommand.of(VersionVictim.class, arguments).maxHeap("192m").toList())
         .redirectErrorStream(true)
@@ -40,19 +40,19 @@ final class VersionVictim {
 
   public static void main(String[] arguments) throws Exception {
     try (HikariDataSource database = TestDatabases.pool(arguments[0], 2)) {
-      VersionStage stage = new VersionStage(database, arguments[1], arguments[2]);
-      Handler handler = JdbcVersionGuard.in(database, "billing").open().handler(stage::apply);
-      deliver(handler, stage, new Random(Long.parseLong(arguments[3])));
+      VersionFixture fixture = new VersionFixture(database, arguments[1], arguments[2]);
+      Handler handler = JdbcVersionGuard.in(database, "billing").open().handler(fixture::apply);
+      deliver(handler, fixture, new Random(Long.parseLong(arguments[3])));
     }
   }
 
   /** Each message twice; what is out of turn is redelivered. */
-  static void deliver(Handler handler, VersionStage stage, Random random) throws Exception {
+  static void deliver(Handler handler, VersionFixture fixture, Random random) throws Exception {
     List<Received> all = new ArrayList<>();
     for (String key : List.of("a", "b", "c")) {
       for (int number = 1; number <= MESSAGES; number++) {
-        all.add(stage.message(key, number));
-        all.add(stage.message(key, number));
+        all.add(fixture.message(key, number));
+        all.add(fixture.message(key, number));
       }
     }
     Collections.shuffle(all, random);

@@ -113,7 +113,7 @@ final class RedisGapStoreIT extends GapStoreConformance {
     Claim before = first.claim(lane);
     forget();
     Claim after = second.claim(lane);
-    assertEquals(before.number(), after.number(), "the scene: the same number twice");
+    assertEquals(before.number(), after.number(), "the setup: the same number twice");
     assertFalse(first.save(before, List.of(chain(7))));
     assertTrue(second.save(after, List.of(chain(8))));
   }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import io.bowline.transport.Transport;
@@ -23,12 +23,12 @@ import org.junit.jupiter.api.Test;
 /** Tests the backlog that the broker reports for a group. */
 abstract class BacklogConformance extends SharingConformance {
   private Backlog left(Place place) {
-    return scene().transport().admin().backlog(place.topic(), place.group());
+    return env().transport().admin().backlog(place.topic(), place.group());
   }
 
   /** Waits until the backlog has this size, since a broker may count with a delay. */
   private void awaitLeft(Place place, long messages) {
-    scene()
+    env()
         .await(
             messages + " to be left", () -> left(place).messages() == messages, () -> left(place));
   }
@@ -41,10 +41,10 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void whatNobodyReadIsLeft() {
-    Place place = scene().place(3);
+    Place place = env().place(3);
     assertEquals(0, left(place).messages());
-    scene().store(place, 0, "a", "b", "c");
-    scene().store(place, 2, "d");
+    env().store(place, 0, "a", "b", "c");
+    env().store(place, 2, "d");
     awaitLeft(place, 4);
     assertLanes(Map.of(0, 3L, 1, 0L, 2, 1L), left(place));
     assertEquals(place.topic(), left(place).topic());
@@ -53,21 +53,21 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void whatIsAcceptedIsLeftNoMore() {
-    Place place = scene().place(2);
-    scene().store(place, 0, "a", "b");
-    scene().store(place, 1, "c");
+    Place place = env().place(2);
+    env().store(place, 0, "a", "b");
+    env().store(place, 1, "c");
     awaitLeft(place, 3);
-    scene().awaitTexts(scene().worker(place), "a", "b", "c");
+    env().awaitTexts(env().worker(place), "a", "b", "c");
     awaitLeft(place, 0);
     assertLanes(Map.of(0, 0L, 1, 0L), left(place));
   }
 
   @Test
   final void whatAMemberHoldsIsCountedOrSaidToBeLeftOut() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a", "b", "c");
-    Member holder = scene().holder(place);
-    scene().awaitTexts(holder, "a", "b", "c");
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b", "c");
+    Member holder = env().holder(place);
+    env().awaitTexts(holder, "a", "b", "c");
     Backlog held = left(place);
     boolean whole = held.quality() == Quality.EXACT || held.quality() == Quality.AT_MOST;
     assertTrue(held.messages() <= 3 && (!whole || held.messages() == 3), held::toString);
@@ -77,31 +77,31 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void eachGroupHasABacklogOfItsOwn() {
-    Place place = scene().place(1, 2);
-    scene().store(place, 0, "a", "b");
-    scene().awaitTexts(scene().worker(place), "a", "b");
+    Place place = env().place(1, 2);
+    env().store(place, 0, "a", "b");
+    env().awaitTexts(env().worker(place), "a", "b");
     awaitLeft(place, 0);
     awaitLeft(place.of(place.groups().get(1)), 2);
   }
 
   @Test
   final void askingTakesNothingAway() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a", "b");
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b");
     awaitLeft(place, 2);
     awaitLeft(place, 2);
-    scene().awaitTexts(scene().worker(place), "a", "b");
+    env().awaitTexts(env().worker(place), "a", "b");
   }
 
   @Test
   final void theAgeOfTheOldestIsTrueOrNotTold() {
-    Place place = scene().place(1);
+    Place place = env().place(1);
     long sent = System.nanoTime();
-    scene().store(place, 0, "a");
+    env().store(place, 0, "a");
     long stored = System.nanoTime();
     awaitLeft(place, 1);
     long old = soon().dividedBy(2).toNanos();
-    scene().await("it to grow old", () -> System.nanoTime() - stored > old, () -> "a young one");
+    env().await("it to grow old", () -> System.nanoTime() - stored > old, () -> "a young one");
     long asked = System.nanoTime();
     OptionalLong age = left(place).age().stream().mapToLong(Duration::toNanos).findFirst();
     if (age.isPresent()) {
@@ -109,14 +109,14 @@ abstract class BacklogConformance extends SharingConformance {
       assertTrue(age.getAsLong() >= asked - stored - slack, "younger than it is: " + age);
       assertTrue(age.getAsLong() <= System.nanoTime() - sent + slack, "older than it is: " + age);
     }
-    scene().awaitTexts(scene().worker(place), "a");
+    env().awaitTexts(env().worker(place), "a");
     awaitLeft(place, 0);
     assertTrue(left(place).age().isEmpty(), "nothing has no age");
   }
 
   @Test
   final void aMissingTopicHasNoBacklogAndIsNotMade() {
-    Place nowhere = new Place(Scene.name(), List.of("nobody"));
+    Place nowhere = new Place(Environment.name(), List.of("nobody"));
     for (int time = 0; time < 2; time++) {
       TransportException refused = assertThrows(TransportException.class, () -> left(nowhere));
       assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
@@ -126,8 +126,8 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void aGroupThatIsNotThereIsRefusedOrHasAll() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a", "b");
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b");
     Place stranger = place.of(place.topic() + "-stranger");
     for (int time = 0; time < 2; time++) {
       try {
@@ -142,15 +142,15 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void aBrokerThatHangsIsNotWaitedForLong() {
-    BreakableBroker broker = scene().breaksTheBroker();
-    Place place = scene().place(1);
+    BreakableBroker broker = env().breaksTheBroker();
+    Place place = env().place(1);
     TransportConfig hasty = fixture().config().connectTimeout(soon()).confirmTimeout(soon());
-    Transport transport = scene().answered("a connection", () -> scene().connect(hasty));
+    Transport transport = env().answered("a connection", () -> env().connect(hasty));
     Supplier<Backlog> question = () -> transport.admin().backlog(place.topic(), place.group());
-    assertEquals(0, scene().answered("a backlog", question).messages());
+    assertEquals(0, env().answered("a backlog", question).messages());
     broker.pause();
     TransportException failure =
-        scene()
+        env()
             .returned(
                 "Asking a paused broker",
                 broker::heal,

@@ -17,13 +17,13 @@ final class ChildMember implements OtherMember {
   }
 
   /** Starts a member, and returns when it has subscribed. */
-  static ChildMember start(MemberOrders orders) {
+  static ChildMember start(MemberSettings settings) {
     List<String> received = new CopyOnWriteArrayList<>();
     List<String> settled = new CopyOnWriteArrayList<>();
     ChildJvm jvm =
         ChildJvm.start(
             MemberProcess.class,
-            orders,
+            settings,
             line ->
                 begins(line, MemberProcess.GOT, received)
                     || begins(line, MemberProcess.SETTLED, settled));

@@ -5,22 +5,23 @@ import java.time.Duration;
 
 /** The parent's side of a {@link ServiceProcess}. */
 final class ChildService {
-  private final ServiceOrders orders;
+  private final ServiceSettings settings;
   private final ChildJvm jvm;
 
-  private ChildService(ServiceOrders orders, ChildJvm jvm) {
-    this.orders = orders;
+  private ChildService(ServiceSettings settings, ChildJvm jvm) {
+    this.settings = settings;
     this.jvm = jvm;
   }
 
   /** Starts a service, and returns when its consumers are members of their groups. */
-  static ChildService start(ServiceOrders orders) {
-    return new ChildService(orders, ChildJvm.start(ServiceProcess.class, orders, line -> false));
+  static ChildService start(ServiceSettings settings) {
+    return new ChildService(
+        settings, ChildJvm.start(ServiceProcess.class, settings, line -> false));
   }
 
   /** The name in its effects. */
   String name() {
-    return orders.name();
+    return settings.name();
   }
 
   /** Kills it. Has no effect after its end. */
@@ -53,6 +54,6 @@ final class ChildService {
 
   @Override
   public String toString() {
-    return orders + " in process " + jvm.pid() + ", which last said:\n" + jvm.said();
+    return settings + " in process " + jvm.pid() + ", which last said:\n" + jvm.said();
   }
 }

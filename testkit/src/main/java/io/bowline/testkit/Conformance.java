@@ -18,13 +18,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 
-/** The base of the conformance kits: one broker for the class, and a new scene for each test. */
+/**
+ * The base of the conformance kits: one broker for the class, and a new environment for each test.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class Conformance {
   private static final Duration SOON = Duration.ofSeconds(3);
 
   private BrokerFixture fixture;
-  private @Nullable Scene scene;
+  private @Nullable Environment env;
 
   /** The broker under test; called once for the class. */
   protected abstract BrokerFixture broker();
@@ -50,18 +52,18 @@ abstract class Conformance {
   }
 
   @BeforeEach
-  final void openScene(TestInfo test) {
-    scene = null;
+  final void openEnvironment(TestInfo test) {
+    env = null;
     String name = test.getTestMethod().orElseThrow().getName();
     String reason = impossible().get(name);
     Assumptions.assumeTrue(reason == null, () -> "Impossible here: " + name + ": " + reason);
-    scene = new Scene(fixture);
+    env = new Environment(fixture);
   }
 
   @AfterEach
-  final void closeScene() {
-    if (scene != null) {
-      scene.close();
+  final void closeEnvironment() {
+    if (env != null) {
+      env.close();
     }
   }
 
@@ -69,8 +71,8 @@ abstract class Conformance {
     return fixture;
   }
 
-  final Scene scene() {
-    return Objects.requireNonNull(scene, "the scene of this behaviour");
+  final Environment env() {
+    return Objects.requireNonNull(env, "the environment of this behaviour");
   }
 
   /** A short timeout: 3 s. */

@@ -4,8 +4,8 @@ package io.bowline.testkit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.message.Message;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.testkit.PlainClient.Feature;
-import io.bowline.testkit.Scene.Place;
 import io.bowline.transport.Outgoing;
 import java.util.Optional;
 import org.junit.jupiter.api.Assumptions;
@@ -21,11 +21,11 @@ abstract class CopyingConformance extends BacklogConformance {
     try (PlainClient plain = client.get()) {
       Assumptions.assumeTrue(
           plain.features().contains(feature), () -> "this broker has no " + feature);
-      Place place = scene().place(1, 2);
+      Place place = env().place(1, 2);
       plain.write(place.topic(), feature);
       String original = plain.read(place.topic(), place.groups().get(1));
-      Member member = scene().worker(place);
-      scene().await("the message", () -> member.arrivals().size() == 1, member::texts);
+      Member member = env().worker(place);
+      env().await("the message", () -> member.arrivals().size() == 1, member::texts);
       Message copy =
           Message.copyOf(member.arrivals().get(0).delivery().asReceived(), place.topic());
       Outgoing outgoing =
@@ -37,7 +37,7 @@ abstract class CopyingConformance extends BacklogConformance {
               copy.headers(),
               copy.body(),
               copy.raw());
-      scene().confirmed(scene().transport().send(outgoing));
+      env().confirmed(env().transport().send(outgoing));
       assertEquals(original, plain.read(place.topic(), place.groups().get(1)));
     }
   }

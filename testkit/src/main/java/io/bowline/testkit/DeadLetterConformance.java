@@ -63,25 +63,25 @@ public abstract class DeadLetterConformance extends Conformance {
   protected DeadLetterConformance() {}
 
   /** A topic, the group that reads it, and the topic of its dead letters. */
-  private record Stage(Connected broker, String topic, String group, String dead) {
+  private record Setup(Connected broker, String topic, String group, String dead) {
     ReliableConsumer consumer(Handler handler) {
       return new ConsumerBuilder(broker, topic, group).deadLetters(dead).start(handler);
     }
   }
 
-  private Stage stage() {
-    String topic = Scene.name();
+  private Setup setup() {
+    String topic = Environment.name();
     String group = topic + "-g";
     String dead = topic + "-dead";
-    Connected broker = new Connected(scene().transport(), fixture().config(), opened -> {});
+    Connected broker = new Connected(env().transport(), fixture().config(), opened -> {});
     broker.transport().admin().ensure(new TopicSpec(topic, LANES, List.of(group)));
     String reader = ReplayBuilder.reader(group);
     broker.transport().admin().ensure(new TopicSpec(dead, LANES, List.of(reader)));
-    return new Stage(broker, topic, group, dead);
+    return new Setup(broker, topic, group, dead);
   }
 
-  private ReplayBuilder replay(Stage stage) {
-    return new ReplayBuilder(stage.broker, stage.dead, stage.group).quiet(soon());
+  private ReplayBuilder replay(Setup setup) {
+    return new ReplayBuilder(setup.broker, setup.dead, setup.group).quiet(soon());
   }
 
   private ReplayReport run(ReplayBuilder replay) {
@@ -89,24 +89,24 @@ public abstract class DeadLetterConformance extends Conformance {
   }
 
   /** Sends five messages for each of six keys, which all fail: "0" to "29", key i mod 6. */
-  private Stage deadLetters() {
-    Stage stage = stage();
+  private Setup deadLetters() {
+    Setup setup = setup();
     send(
-        stage,
+        setup,
         IntStream.range(0, KEYS * OF_A_KEY)
-            .mapToObj(i -> Message.to(stage.topic).key("k" + i % KEYS).text(Integer.toString(i)))
+            .mapToObj(i -> Message.to(setup.topic).key("k" + i % KEYS).text(Integer.toString(i)))
             .toList());
-    allDie(stage, KEYS * OF_A_KEY);
-    return stage;
+    allDie(setup, KEYS * OF_A_KEY);
+    return setup;
   }
 
-  private void allDie(Stage stage, int count) {
+  private void allDie(Setup setup, int count) {
     ReliableConsumer consumer =
-        stage.consumer(
+        setup.consumer(
             message -> {
               throw new Unprocessable("not today");
             });
-    close(stage, consumer, count, () -> true);
+    close(setup, consumer, count, () -> true);
   }
 
   /**
@@ -115,28 +115,28 @@ public abstract class DeadLetterConformance extends Conformance {
    * redelivered.
    */
   private void close(
-      Stage stage, ReliableConsumer consumer, int deadLetters, BooleanSupplier holds) {
-    BrokerAdmin admin = stage.broker.transport().admin();
-    String reader = ReplayBuilder.reader(stage.group);
+      Setup setup, ReliableConsumer consumer, int deadLetters, BooleanSupplier holds) {
+    BrokerAdmin admin = setup.broker.transport().admin();
+    String reader = ReplayBuilder.reader(setup.group);
     try {
-      scene()
+      env()
           .await(
               deadLetters + " dead letters",
               () ->
                   holds.getAsBoolean()
-                      && admin.backlog(stage.dead, reader).messages() >= deadLetters,
-              () -> admin.backlog(stage.dead, reader));
+                      && admin.backlog(setup.dead, reader).messages() >= deadLetters,
+              () -> admin.backlog(setup.dead, reader));
     } finally {
       consumer.close(fixture().patience());
     }
   }
 
-  private static void send(Stage stage, List<Message> messages) {
-    send(stage, "shop", messages);
+  private static void send(Setup setup, List<Message> messages) {
+    send(setup, "shop", messages);
   }
 
-  private static void send(Stage stage, String source, List<Message> messages) {
-    try (ReliableProducer producer = new ProducerBuilder(stage.broker, source).open()) {
+  private static void send(Setup setup, String source, List<Message> messages) {
+    try (ReliableProducer producer = new ProducerBuilder(setup.broker, source).open()) {
       assertTrue(producer.sendAll(messages).join().allConfirmed());
     }
   }
@@ -145,12 +145,12 @@ public abstract class DeadLetterConformance extends Conformance {
    * Runs a corrected consumer, and returns what it received: this many messages, and all of a while
    * after.
    */
-  private List<String> handled(Stage stage, int count) {
+  private List<String> handled(Setup setup, int count) {
     ConcurrentLinkedQueue<String> texts = new ConcurrentLinkedQueue<>();
-    ReliableConsumer consumer = stage.consumer(message -> texts.add(message.text()));
+    ReliableConsumer consumer = setup.consumer(message -> texts.add(message.text()));
     try {
-      scene().await(count + " to be handled", () -> texts.size() >= count, texts::size);
-      boolean more = scene().holdsWithin(soon().dividedBy(3), () -> texts.size() > count);
+      env().await(count + " to be handled", () -> texts.size() >= count, texts::size);
+      boolean more = env().holdsWithin(soon().dividedBy(3), () -> texts.size() > count);
       assertTrue(!more, () -> "more than " + count + " were handled: " + texts);
     } finally {
       consumer.close(fixture().patience());
@@ -169,40 +169,40 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aReplayBringsAllBackOnceAndInTheOrderOfTheirKeys() {
-    Stage stage = deadLetters();
-    ReplayReport report = run(replay(stage).all());
+    Setup setup = deadLetters();
+    ReplayReport report = run(replay(setup).all());
     assertEquals(Map.of(Fate.REPLAYED, (long) KEYS * OF_A_KEY), report.counts(), report::toString);
-    List<String> texts = handled(stage, KEYS * OF_A_KEY);
+    List<String> texts = handled(setup, KEYS * OF_A_KEY);
     assertInOrder(texts);
     assertEquals(KEYS * OF_A_KEY, texts.stream().distinct().count());
   }
 
   @Test
   final void whatIsNotSelectedStaysAndNothingIsReplayedTwice() {
-    Stage stage = deadLetters();
-    ReplayReport dry = run(replay(stage).key("k1").dryRun());
+    Setup setup = deadLetters();
+    ReplayReport dry = run(replay(setup).key("k1").dryRun());
     assertTrue(dry.replayed() <= OF_A_KEY, dry::toString);
-    ReplayReport one = run(replay(stage).key("k1"));
+    ReplayReport one = run(replay(setup).key("k1"));
     assertEquals(OF_A_KEY, one.replayed(), one::toString);
-    ReplayReport rest = run(replay(stage).all());
+    ReplayReport rest = run(replay(setup).all());
     assertEquals((KEYS - 1) * OF_A_KEY, rest.replayed(), rest::toString);
-    List<String> texts = handled(stage, KEYS * OF_A_KEY);
+    List<String> texts = handled(setup, KEYS * OF_A_KEY);
     assertInOrder(texts);
     assertEquals(KEYS * OF_A_KEY, texts.stream().distinct().count());
   }
 
   @Test
   final void aReplayThatEndsAtItsLimitKeepsTheOrderOfKeys() {
-    Stage stage = stage();
+    Setup setup = setup();
     String key = keyOf(0, "a");
     String other = keyOf(0, "b");
-    send(stage, List.of(deadLetter(stage, key, 1)));
-    send(stage, List.of(deadLetter(stage, other, 0)));
-    send(stage, List.of(deadLetter(stage, key, 2)));
-    assertEquals(End.LIMIT, run(replay(stage).key(other).limit(1)).end());
+    send(setup, List.of(deadLetter(setup, key, 1)));
+    send(setup, List.of(deadLetter(setup, other, 0)));
+    send(setup, List.of(deadLetter(setup, key, 2)));
+    assertEquals(End.LIMIT, run(replay(setup).key(other).limit(1)).end());
     // A dry run shows the order in the broker, which a replay would correct by reading ahead.
     List<String> left = new ArrayList<>();
-    run(replay(stage).where(letter -> left.add(letter.text())).limit(2).dryRun());
+    run(replay(setup).where(letter -> left.add(letter.text())).limit(2).dryRun());
     assertEquals(List.of("1", "2"), left);
   }
 
@@ -252,20 +252,20 @@ public abstract class DeadLetterConformance extends Conformance {
    * replay sends at once, and is far from its end when the others have reached theirs.
    */
   private void assertOrderSurvives(End expected, UnaryOperator<ReplayBuilder> endingEarly) {
-    Stage stage = stage();
+    Setup setup = setup();
     List<Message> letters = new ArrayList<>();
     for (int i = 0; i < UNEVEN; i++) {
       int lane = Math.min(i / IN_SHORT_LANE, LANES - 1);
-      letters.add(deadLetter(stage, keyOf(lane, "k" + i % KEYS), i));
+      letters.add(deadLetter(setup, keyOf(lane, "k" + i % KEYS), i));
     }
-    send(stage, letters);
-    ReplayReport early = run(endingEarly.apply(replay(stage)));
+    send(setup, letters);
+    ReplayReport early = run(endingEarly.apply(replay(setup)));
     var unused = Thread.interrupted();
     assertEquals(expected, early.end(), early::toString);
 
     Map<String, Integer> oldest = new HashMap<>();
     run(
-        replay(stage)
+        replay(setup)
             .dryRun()
             .where(
                 letter -> {
@@ -276,11 +276,11 @@ public abstract class DeadLetterConformance extends Conformance {
         oldest.values().stream().allMatch(i -> i % IN_SHORT_LANE < KEYS && i < MIDWAY),
         () -> "The first dead letter of a key is not its oldest: " + oldest);
 
-    ReplayReport rest = run(replay(stage).all());
+    ReplayReport rest = run(replay(setup).all());
     assertEquals(UNEVEN, early.replayed() + rest.replayed(), rest::toString);
     assertEquals(0, rest.outOfOrder(), rest::toString);
     Map<String, List<Integer>> ofKeys = new HashMap<>();
-    for (String text : handled(stage, UNEVEN)) {
+    for (String text : handled(setup, UNEVEN)) {
       int i = Integer.parseInt(text);
       if (i != MIDWAY) {
         String key = letters.get(i).key().orElseThrow();
@@ -295,53 +295,53 @@ public abstract class DeadLetterConformance extends Conformance {
    */
   @Test
   final void aReplayRestoresTheOrderThatACrashedOneLeft() {
-    Stage stage = stage();
-    send(stage, List.of(deadLetter(stage, "k", 3), deadLetter(stage, "k", 4)));
+    Setup setup = setup();
+    send(setup, List.of(deadLetter(setup, "k", 3), deadLetter(setup, "k", 4)));
     send(
-        stage,
-        ReplayBuilder.reader(stage.group),
-        Stream.of(deadLetter(stage, "k", 1), deadLetter(stage, "k", 2))
+        setup,
+        ReplayBuilder.reader(setup.group),
+        Stream.of(deadLetter(setup, "k", 1), deadLetter(setup, "k", 2))
             .map(copy -> copy.header(DeadLetterHeaders.REPLAY_RUN, "crashed"))
             .toList());
-    BrokerAdmin admin = stage.broker.transport().admin();
-    Supplier<Backlog> backlog = () -> admin.backlog(stage.dead, ReplayBuilder.reader(stage.group));
-    scene().await("4 dead letters", () -> backlog.get().messages() >= 4, backlog);
-    ReplayReport report = run(replay(stage).all().limit(4));
-    assertEquals(List.of("1", "2", "3", "4"), handled(stage, 4), report::toString);
+    BrokerAdmin admin = setup.broker.transport().admin();
+    Supplier<Backlog> backlog = () -> admin.backlog(setup.dead, ReplayBuilder.reader(setup.group));
+    env().await("4 dead letters", () -> backlog.get().messages() >= 4, backlog);
+    ReplayReport report = run(replay(setup).all().limit(4));
+    assertEquals(List.of("1", "2", "3", "4"), handled(setup, 4), report::toString);
   }
 
-  private static Message deadLetter(Stage stage, String key, int number) {
-    return Message.to(stage.dead)
+  private static Message deadLetter(Setup setup, String key, int number) {
+    return Message.to(setup.dead)
         .key(key)
         .text(Integer.toString(number))
-        .header(DeadLetterHeaders.TOPIC, stage.topic)
-        .header(DeadLetterHeaders.GROUP, stage.group);
+        .header(DeadLetterHeaders.TOPIC, setup.topic)
+        .header(DeadLetterHeaders.GROUP, setup.group);
   }
 
   @Test
   final void aPoisonMessageAtTheHeadOfEachLaneHoldsNoneBack() {
-    Stage stage = stage();
+    Setup setup = setup();
     List<Message> poison = new ArrayList<>();
     List<Message> sound = new ArrayList<>();
     for (int lane = 0; lane < LANES; lane++) {
-      poison.add(Message.to(stage.topic).key(keyOf(lane, "bad")).text("poison"));
+      poison.add(Message.to(setup.topic).key(keyOf(lane, "bad")).text("poison"));
       for (int i = 0; i < OF_A_KEY; i++) {
-        sound.add(Message.to(stage.topic).key(keyOf(lane, "good" + i)).text("sound"));
+        sound.add(Message.to(setup.topic).key(keyOf(lane, "good" + i)).text("sound"));
       }
     }
-    send(stage, poison);
-    send(stage, sound);
+    send(setup, poison);
+    send(setup, sound);
     AtomicInteger handled = new AtomicInteger();
     ReliableConsumer consumer =
-        stage.consumer(
+        setup.consumer(
             message -> {
               if (message.text().equals("poison")) {
                 throw new Unprocessable("poison");
               }
               handled.incrementAndGet();
             });
-    close(stage, consumer, LANES, () -> handled.get() >= sound.size());
-    assertEquals(LANES, run(replay(stage).all()).replayed());
+    close(setup, consumer, LANES, () -> handled.get() >= sound.size());
+    assertEquals(LANES, run(replay(setup).all()).replayed());
   }
 
   /** A key of this lane with this prefix. */
@@ -355,10 +355,10 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aDeadLetterTopicThatDoesNotExistIsNamedAtTheStart() {
-    Stage stage = stage();
-    String nowhere = Scene.name();
+    Setup setup = setup();
+    String nowhere = Environment.name();
     ConsumerBuilder consumer =
-        new ConsumerBuilder(stage.broker, stage.topic, stage.group).deadLetters(nowhere);
+        new ConsumerBuilder(setup.broker, setup.topic, setup.group).deadLetters(nowhere);
     TransportException missing =
         assertThrows(TransportException.class, () -> consumer.start(message -> {}));
     assertTrue(String.valueOf(missing.getMessage()).contains(nowhere), missing::toString);

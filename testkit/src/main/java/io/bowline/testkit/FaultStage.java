@@ -71,7 +71,7 @@ abstract class FaultStage extends Conformance {
   }
 
   final void last(Duration time) {
-    scene().holdsWithin(time, () -> false);
+    env().holdsWithin(time, () -> false);
   }
 
   /** The configuration, with the proxy's address if there is one. */

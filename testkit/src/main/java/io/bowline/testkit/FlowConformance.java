@@ -63,7 +63,7 @@ public abstract class FlowConformance extends Conformance {
   protected FlowConformance() {}
 
   /** A topic with its group and its dead letters, and what the consumer has begun and handled. */
-  private record Stage(
+  private record Setup(
       Connected broker,
       String topic,
       String group,
@@ -120,17 +120,17 @@ public abstract class FlowConformance extends Conformance {
     }
   }
 
-  private Stage stage() {
-    String topic = Scene.name();
+  private Setup setup() {
+    String topic = Environment.name();
     String group = topic + "-g";
     String dead = topic + "-dead";
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     Connected broker =
-        new Connected(scene().transport(), fixture().config(), opened -> {})
+        new Connected(env().transport(), fixture().config(), opened -> {})
             .telemetry(Telemetry.NONE.meters(registry));
     broker.transport().admin().ensure(new TopicSpec(topic, LANES, List.of(group)));
     broker.transport().admin().ensure(new TopicSpec(dead, LANES, List.of(group)));
-    return new Stage(
+    return new Setup(
         broker,
         topic,
         group,
@@ -140,28 +140,27 @@ public abstract class FlowConformance extends Conformance {
         new ConcurrentLinkedQueue<>());
   }
 
-  private void awaitHandled(Stage stage, int count) {
-    scene()
-        .await(count + " to be handled", () -> stage.handled.size() >= count, () -> stage.handled);
+  private void awaitHandled(Setup setup, int count) {
+    env().await(count + " to be handled", () -> setup.handled.size() >= count, () -> setup.handled);
   }
 
   private void awaitStatus(ReliableConsumer consumer, Status status) {
-    scene().await(status + "", () -> consumer.health().status() == status, consumer::health);
+    env().await(status + "", () -> consumer.health().status() == status, consumer::health);
   }
 
   /**
    * Closes the consumer, and checks that everything was settled, each message handled once, and
    * keys in order.
    */
-  private void assertAllHandledOnce(Stage stage, ReliableConsumer consumer) {
+  private void assertAllHandledOnce(Setup setup, ReliableConsumer consumer) {
     DrainReport report = consumer.close(fixture().patience());
     assertEquals(MESSAGES, report.settled(), report::toString);
-    assertEachOnceInOrder(stage);
-    assertEquals(0, stage.deadLetters(), "dead letters");
+    assertEachOnceInOrder(setup);
+    assertEquals(0, setup.deadLetters(), "dead letters");
   }
 
-  private static void assertEachOnceInOrder(Stage stage) {
-    List<Integer> numbers = stage.handled.stream().map(Integer::valueOf).toList();
+  private static void assertEachOnceInOrder(Setup setup) {
+    List<Integer> numbers = setup.handled.stream().map(Integer::valueOf).toList();
     assertEquals(IntStream.range(0, MESSAGES).boxed().toList(), numbers.stream().sorted().toList());
     for (int key = 0; key < KEYS; key++) {
       int ours = key;
@@ -172,60 +171,60 @@ public abstract class FlowConformance extends Conformance {
 
   @Test
   final void aPausedMemberKeepsItsLanesPastItsLeaseAndLosesNothing() {
-    Stage stage = stage();
+    Setup setup = setup();
     CountDownLatch first = new CountDownLatch(1);
-    stage.send(0, MESSAGES / 2);
-    ConsumerBuilder builder = stage.consumer().concurrency(1);
-    try (ReliableConsumer consumer = builder.start(message -> stage.handle(message, first))) {
-      scene().await("one at work", () -> stage.begun.size() == 1 && stage.held() > 1, stage::held);
+    setup.send(0, MESSAGES / 2);
+    ConsumerBuilder builder = setup.consumer().concurrency(1);
+    try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, first))) {
+      env().await("one at work", () -> setup.begun.size() == 1 && setup.held() > 1, setup::held);
       consumer.pause("the till is counted");
       first.countDown();
-      awaitHandled(stage, 1);
-      stage.send(MESSAGES / 2, MESSAGES);
+      awaitHandled(setup, 1);
+      setup.send(MESSAGES / 2, MESSAGES);
       Duration longer = fixture().lease().multipliedBy(3).dividedBy(2);
-      boolean more = scene().holdsWithin(longer, () -> stage.handled.size() > 1);
-      assertFalse(more, () -> "handled in a pause: " + stage.handled);
+      boolean more = env().holdsWithin(longer, () -> setup.handled.size() > 1);
+      assertFalse(more, () -> "handled in a pause: " + setup.handled);
       assertEquals(Status.DEGRADED, consumer.health().status());
       consumer.resume();
-      awaitHandled(stage, MESSAGES);
+      awaitHandled(setup, MESSAGES);
       awaitStatus(consumer, Status.UP);
-      assertEquals(0, stage.lanes("lost") + stage.lanes("revoked"), "lanes that went away");
-      assertAllHandledOnce(stage, consumer);
+      assertEquals(0, setup.lanes("lost") + setup.lanes("revoked"), "lanes that went away");
+      assertAllHandledOnce(setup, consumer);
     }
   }
 
   @Test
   final void aHandlerThatHangsIsStuckAndUpAgainOnceItReturns() {
-    Stage stage = stage();
+    Setup setup = setup();
     CountDownLatch answer = new CountDownLatch(1);
     CountDownLatch none = new CountDownLatch(0);
-    stage.send(0, MESSAGES);
-    ConsumerBuilder builder = stage.consumer().stuckAfter(soon().dividedBy(2));
+    setup.send(0, MESSAGES);
+    ConsumerBuilder builder = setup.consumer().stuckAfter(soon().dividedBy(2));
     try (ReliableConsumer consumer =
         builder.start(
-            message -> stage.handle(message, message.text().equals("0") ? answer : none))) {
-      awaitHandled(stage, MESSAGES - MESSAGES / KEYS);
+            message -> setup.handle(message, message.text().equals("0") ? answer : none))) {
+      awaitHandled(setup, MESSAGES - MESSAGES / KEYS);
       awaitStatus(consumer, Status.STUCK);
-      scene()
+      env()
           .await(
               "the message to be named",
-              () -> consumer.health().reason().contains(" of " + stage.topic),
+              () -> consumer.health().reason().contains(" of " + setup.topic),
               consumer::health);
       answer.countDown();
       awaitStatus(consumer, Status.UP);
-      awaitHandled(stage, MESSAGES);
-      assertAllHandledOnce(stage, consumer);
+      awaitHandled(setup, MESSAGES);
+      assertAllHandledOnce(setup, consumer);
     }
   }
 
   @Test
   final void aCircuitThatOpensSpendsNothingAndAllIsHandledOnceItCloses() {
-    Stage stage = stage();
+    Setup setup = setup();
     AtomicBoolean down = new AtomicBoolean(true);
-    stage.send(0, MESSAGES);
+    setup.send(0, MESSAGES);
     // Without a circuit each message would die within half a second.
     ConsumerBuilder builder =
-        stage
+        setup
             .consumer()
             .retry(Retry.attempts(FAILURES + 1).backoff(Duration.ofMillis(1), soon().dividedBy(60)))
             .circuitBreaker(
@@ -238,48 +237,48 @@ public abstract class FlowConformance extends Conformance {
               if (down.get()) {
                 throw new IOException("the till does not answer");
               }
-              stage.handled.add(message.text());
+              setup.handled.add(message.text());
             })) {
       awaitStatus(consumer, Status.DEGRADED);
-      boolean dies = scene().holdsWithin(soon(), () -> stage.died() > 0);
+      boolean dies = env().holdsWithin(soon(), () -> setup.died() > 0);
       assertFalse(dies, "a message died while what its handler needs was away");
       assertEquals(Status.DEGRADED, consumer.health().status());
       down.set(false);
-      awaitHandled(stage, MESSAGES);
+      awaitHandled(setup, MESSAGES);
       awaitStatus(consumer, Status.UP);
-      assertAllHandledOnce(stage, consumer);
+      assertAllHandledOnce(setup, consumer);
     }
   }
 
   @Test
   final void aBacklogIsSeenAndToldOnceWithAdviceAndOnceMoreWhenItIsDrained() {
-    Stage stage = stage();
+    Setup setup = setup();
     CountDownLatch gate = new CountDownLatch(1);
     Queue<BacklogAlert> alerts = new ConcurrentLinkedQueue<>();
     ConsumerBuilder builder =
-        stage.consumer().lagEvery(soon().dividedBy(30)).onBacklog(POLICY, alerts::add);
-    try (ReliableConsumer consumer = builder.start(message -> stage.handle(message, gate))) {
+        setup.consumer().lagEvery(soon().dividedBy(30)).onBacklog(POLICY, alerts::add);
+    try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, gate))) {
       awaitLeft(consumer, 0);
-      stage.send(0, MESSAGES);
+      setup.send(0, MESSAGES);
       awaitLeft(consumer, MESSAGES);
-      scene().await("the alert", () -> !alerts.isEmpty(), consumer::backlog);
+      env().await("the alert", () -> !alerts.isEmpty(), consumer::backlog);
       BacklogAlert high = alerts.element();
       assertTrue(high.high() && high.backlog().isKnown(), high::toString);
       assertFalse(high.advice().text().isEmpty());
       assertTrue(consumer.backlog().held() <= MESSAGES, () -> consumer.backlog().toString());
       gate.countDown();
-      awaitHandled(stage, MESSAGES);
+      awaitHandled(setup, MESSAGES);
       awaitLeft(consumer, 0);
-      scene().await("the second alert", () -> alerts.size() > 1, consumer::backlog);
-      boolean more = scene().holdsWithin(soon().dividedBy(3), () -> alerts.size() > 2);
+      env().await("the second alert", () -> alerts.size() > 1, consumer::backlog);
+      boolean more = env().holdsWithin(soon().dividedBy(3), () -> alerts.size() > 2);
       assertFalse(more, alerts::toString);
       assertEquals(List.of(true, false), alerts.stream().map(BacklogAlert::high).toList());
-      assertAllHandledOnce(stage, consumer);
+      assertAllHandledOnce(setup, consumer);
     }
   }
 
   private void awaitLeft(ReliableConsumer consumer, long messages) {
-    scene()
+    env()
         .await(
             messages + " to be left",
             () -> consumer.backlog().messages().orElse(-1) == messages,
@@ -288,56 +287,55 @@ public abstract class FlowConformance extends Conformance {
 
   @Test
   final void whatIsShedIsParkedOnceAndComesBackByAReplay() {
-    Stage stage = stage();
-    String parked = stage.topic + "-parked";
-    List<String> readers = List.of(ReplayBuilder.reader(stage.group));
-    stage.broker.transport().admin().ensure(new TopicSpec(parked, LANES, readers));
-    int shed = shed(stage, parked);
+    Setup setup = setup();
+    String parked = setup.topic + "-parked";
+    List<String> readers = List.of(ReplayBuilder.reader(setup.group));
+    setup.broker.transport().admin().ensure(new TopicSpec(parked, LANES, readers));
+    int shed = shed(setup, parked);
     assertTrue(shed > MESSAGES / 4, () -> shed + " were shed");
-    assertEquals(MESSAGES, shed + stage.handled.size(), () -> "handled: " + stage.handled);
+    assertEquals(MESSAGES, shed + setup.handled.size(), () -> "handled: " + setup.handled);
     for (int i = 0; i < MESSAGES; i += 2) {
-      assertTrue(stage.handled.contains(Integer.toString(i)), i + " is critical");
+      assertTrue(setup.handled.contains(Integer.toString(i)), i + " is critical");
     }
     ReplayReport report =
-        new ReplayBuilder(stage.broker, parked, stage.group)
+        new ReplayBuilder(setup.broker, parked, setup.group)
             .quiet(soon())
             .all()
             .run(fixture().patience());
     assertEquals(Map.of(Fate.REPLAYED, (long) shed), report.counts(), report::toString);
     try (ReliableConsumer consumer =
-        stage.consumer().start(message -> stage.handled.add(message.text()))) {
-      awaitHandled(stage, MESSAGES);
-      boolean more =
-          scene().holdsWithin(soon().dividedBy(3), () -> stage.handled.size() > MESSAGES);
-      assertFalse(more, () -> "handled twice: " + stage.handled);
+        setup.consumer().start(message -> setup.handled.add(message.text()))) {
+      awaitHandled(setup, MESSAGES);
+      boolean more = env().holdsWithin(soon().dividedBy(3), () -> setup.handled.size() > MESSAGES);
+      assertFalse(more, () -> "handled twice: " + setup.handled);
       assertEquals(shed, consumer.close(fixture().patience()).settled());
     }
-    assertEachOnceInOrder(stage);
+    assertEachOnceInOrder(setup);
   }
 
   /**
    * Runs a consumer that is behind and sheds the messages of odd keys; returns how many it shed.
    */
-  private int shed(Stage stage, String parked) {
+  private int shed(Setup setup, String parked) {
     CountDownLatch gate = new CountDownLatch(1);
     Queue<BacklogAlert> alerts = new ConcurrentLinkedQueue<>();
-    stage.send(0, MESSAGES);
+    setup.send(0, MESSAGES);
     ConsumerBuilder builder =
-        stage
+        setup
             .consumer()
             .concurrency(1)
             .lagEvery(soon().dividedBy(30))
             .shed(POLICY, message -> Integer.parseInt(message.text()) % 2 != 0, parked)
             .onBacklog(POLICY, alerts::add);
-    try (ReliableConsumer consumer = builder.start(message -> stage.handle(message, gate))) {
-      scene().await("the alert", () -> !alerts.isEmpty(), consumer::backlog);
+    try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, gate))) {
+      env().await("the alert", () -> !alerts.isEmpty(), consumer::backlog);
       gate.countDown();
       awaitLeft(consumer, 0);
-      scene().await("all to end", () -> stage.ended() == MESSAGES, stage::ended);
-      assertEquals(MESSAGES - stage.handled.size(), stage.shed(), "counted as shed");
+      env().await("all to end", () -> setup.ended() == MESSAGES, setup::ended);
+      assertEquals(MESSAGES - setup.handled.size(), setup.shed(), "counted as shed");
       DrainReport report = consumer.close(fixture().patience());
       assertEquals(MESSAGES, report.settled(), report::toString);
-      return MESSAGES - stage.handled.size();
+      return MESSAGES - setup.handled.size();
     }
   }
 }

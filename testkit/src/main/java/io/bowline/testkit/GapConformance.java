@@ -7,8 +7,8 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.producer.ProducerBuilder;
-import io.bowline.testkit.LossStory.With;
-import io.bowline.testkit.ReceiveStory.Topics;
+import io.bowline.testkit.LossScenario.With;
+import io.bowline.testkit.ReceiveScenario.Topics;
 import io.bowline.testkit.servers.BrokerServer;
 import java.time.Duration;
 import java.util.List;
@@ -38,49 +38,49 @@ import org.junit.jupiter.api.Test;
  * is printed; {@code -Dbowline.seed=…} repeats it.
  */
 public abstract class GapConformance extends FaultStage {
-  private static final Duration TURMOIL = Duration.ofSeconds(20);
-  private static final Duration LONG_TURMOIL = Duration.ofMinutes(2);
+  private static final Duration FAULTS = Duration.ofSeconds(20);
+  private static final Duration LONG_FAULTS = Duration.ofMinutes(2);
   private static final int LANES = 4;
   private static final int ROUNDS = 3;
 
   /** For subclasses. */
   protected GapConformance() {}
 
-  private LossStory byAStore() {
+  private LossScenario byAStore() {
     return byAStore(producer -> producer);
   }
 
-  private LossStory byAStore(UnaryOperator<ProducerBuilder> producers) {
+  private LossScenario byAStore(UnaryOperator<ProducerBuilder> producers) {
     GapStore store = new InMemoryGapStore();
     With with = new With(producers, consumer -> consumer.gapStore(store));
-    return new LossStory(scene(), fixture(), LANES, with);
+    return new LossScenario(env(), fixture(), LANES, with);
   }
 
   @Test
   final void whatWasLostBehindAGroupsBackIsNamedByItsNumbers() {
-    LossStory story = byAStore();
+    LossScenario scenario = byAStore();
     for (int round = 0; round < ROUNDS; round++) {
-      story.consume(4);
-      story.lose(1 + round);
+      scenario.consume(4);
+      scenario.lose(1 + round);
     }
-    story.consumeUntilNamed(3);
-    story.finish();
+    scenario.consumeUntilNamed(3);
+    scenario.finish();
   }
 
   @Test
   final void theLossOfTheLastMessagesIsNamedByAWatermark() {
-    LossStory story = byAStore(producer -> producer.watermarks(Duration.ofMillis(500)));
-    story.consume(4);
-    story.lose(2);
-    story.consumeUntilNamed(0);
-    story.finish();
+    LossScenario scenario = byAStore(producer -> producer.watermarks(Duration.ofMillis(500)));
+    scenario.consume(4);
+    scenario.lose(2);
+    scenario.consumeUntilNamed(0);
+    scenario.finish();
   }
 
   @Test
   @Tag("long")
   final void whatAnotherMemberDidIsNotNamed() {
     With nothing = new With(producer -> producer, consumer -> consumer);
-    membersComeAndGo(new LossStory(scene(), fixture(), LANES, nothing));
+    membersComeAndGo(new LossScenario(env(), fixture(), LANES, nothing));
   }
 
   @Test
@@ -88,53 +88,53 @@ public abstract class GapConformance extends FaultStage {
     membersComeAndGo(byAStore());
   }
 
-  private static void membersComeAndGo(LossStory story) {
-    try (ReliableConsumer first = story.start()) {
+  private static void membersComeAndGo(LossScenario scenario) {
+    try (ReliableConsumer first = scenario.start()) {
       for (int round = 0; round < ROUNDS; round++) {
-        story.send(20);
-        try (ReliableConsumer other = story.start()) {
-          story.send(20);
-          story.awaitHandled();
+        scenario.send(20);
+        try (ReliableConsumer other = scenario.start()) {
+          scenario.send(20);
+          scenario.awaitHandled();
           assertEquals(first.group(), other.group());
         }
       }
-      story.send(5);
-      story.awaitHandled();
-      story.awaitNothingNamed();
+      scenario.send(5);
+      scenario.awaitHandled();
+      scenario.awaitNothingNamed();
     }
-    story.finish();
+    scenario.finish();
   }
 
   @Test
   @Tag("long")
   final void killsCutsAndRebalancesWithoutALossNameNothing() {
-    turmoil(story(), seed()).finish();
+    faults(scenario(), seed()).finish();
   }
 
   @Test
   final void killsCutsAndRebalancesWithoutALossNameNothingByAStore() {
-    ReceiveStory story = story();
-    story.keepGaps();
-    turmoil(story, ~seed()).finish(); // the other order
+    ReceiveScenario scenario = scenario();
+    scenario.keepGaps();
+    faults(scenario, ~seed()).finish(); // the other order
   }
 
-  private ReceiveStory story() {
+  private ReceiveScenario scenario() {
     String direct = fixture().address().orElse("");
     Assumptions.assumeFalse(direct.isEmpty(), "no other process reaches this broker");
     printSeed();
     String address = fixture().proxied().map(BrokerServer.Proxied::address).orElse(direct);
-    return new ReceiveStory(scene(), fixture(), address, new Topics(1, LANES, seed()));
+    return new ReceiveScenario(env(), fixture(), address, new Topics(1, LANES, seed()));
   }
 
-  private ReceiveStory turmoil(ReceiveStory story, long seed) {
-    Turmoil turmoil = new Turmoil(story, new Random(seed), faults());
-    turmoil.last(isLong() ? LONG_TURMOIL : TURMOIL);
-    System.out.printf("[bowline] %s: %s%n", getClass().getSimpleName(), turmoil);
-    return story;
+  private ReceiveScenario faults(ReceiveScenario scenario, long seed) {
+    FaultSchedule faults = new FaultSchedule(scenario, new Random(seed), faults());
+    faults.last(isLong() ? LONG_FAULTS : FAULTS);
+    System.out.printf("[bowline] %s: %s%n", getClass().getSimpleName(), faults);
+    return scenario;
   }
 
   /** The faults that this fixture supports; each lasts for a while and is then ended. */
-  private List<Turmoil.Fault> faults() {
+  private List<FaultSchedule.Fault> faults() {
     return Stream.of(
             FaultKind.KILLED,
             FaultKind.PAUSED,
@@ -142,7 +142,7 @@ public abstract class GapConformance extends FaultStage {
             FaultKind.CUT_BEFORE_ANSWER,
             FaultKind.UNREACHABLE)
         .filter(kind -> fixture().fault(kind).isPresent())
-        .map(kind -> new Turmoil.Fault(kind.name(), () -> endure(kind)))
+        .map(kind -> new FaultSchedule.Fault(kind.name(), () -> endure(kind)))
         .toList();
   }
 

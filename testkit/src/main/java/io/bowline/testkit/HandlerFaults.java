@@ -16,7 +16,7 @@ import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
@@ -80,20 +80,20 @@ public abstract class HandlerFaults extends Conformance {
   }
 
   private Connected connected() {
-    return new Connected(scene().transport(), fixture().config(), opened -> {});
+    return new Connected(env().transport(), fixture().config(), opened -> {});
   }
 
   /** Starts a consumer, which is closed at the end. */
   private ReliableConsumer started(ConsumerBuilder builder, Handler handler) {
     ReliableConsumer consumer = builder.start(handler);
-    scene().atEnd(consumer::close);
+    env().atEnd(consumer::close);
     return consumer;
   }
 
   /** Sends "0" to "23", key i mod 8, before there is a consumer. */
   private Place stored() {
     done.clear();
-    Place place = scene().place(LANES);
+    Place place = env().place(LANES);
     List<Message> messages =
         IntStream.range(0, ALL)
             .mapToObj(i -> Message.to(place.topic()).key("k" + i % KEYS).text("" + i))
@@ -113,7 +113,7 @@ public abstract class HandlerFaults extends Conformance {
   }
 
   private void awaitDone(int count) {
-    scene().await(count + " to be done", () -> done.size() >= count, () -> done);
+    env().await(count + " to be done", () -> done.size() >= count, () -> done);
   }
 
   /** Checks that all messages were processed, those of a key in order. */
@@ -138,9 +138,9 @@ public abstract class HandlerFaults extends Conformance {
   }
 
   private void assertNothingIsLeft(Place place) {
-    scene().store(place, 0, "sentinel");
-    Member next = scene().worker(place);
-    scene().awaitTexts(next, "sentinel");
+    env().store(place, 0, "sentinel");
+    Member next = env().worker(place);
+    env().awaitTexts(next, "sentinel");
     assertEquals(List.of("sentinel"), next.texts(), "what a later member got");
     next.close();
   }
@@ -159,7 +159,7 @@ public abstract class HandlerFaults extends Conformance {
               done.add(message.text());
             });
     awaitDone(ALL - OF_A_KEY);
-    scene()
+    env()
         .await(
             "it to be STUCK, and to name the handler",
             () ->
@@ -169,7 +169,7 @@ public abstract class HandlerFaults extends Conformance {
     assertTrue(done.stream().noneMatch(text -> ofKey(text, 0)), () -> "k0 went on: " + done);
     never.countDown();
     awaitDone(ALL);
-    scene()
+    env()
         .await(
             "it to be UP again",
             () -> consumer.health().status() == Status.UP,
@@ -234,8 +234,8 @@ public abstract class HandlerFaults extends Conformance {
             });
     awaitDone(ALL - OF_A_KEY);
     assertFalse(done.contains("0"), "the others waited for it");
-    boolean ended = scene().holdsWithin(work, () -> done.contains("0"));
-    assertTrue(ended || scene().holdsWithin(fixture().patience(), () -> done.contains("0")));
+    boolean ended = env().holdsWithin(work, () -> done.contains("0"));
+    assertTrue(ended || env().holdsWithin(fixture().patience(), () -> done.contains("0")));
     awaitDone(ALL);
     assertEquals(1, begun.size(), () -> "calls for one message: " + begun);
     assertAllInOrder(ALL);
@@ -245,7 +245,7 @@ public abstract class HandlerFaults extends Conformance {
   @Test
   final void aDeadLetterTopicThatIsDeletedKeepsTheOriginalUntilItIsBack() {
     Place place = stored();
-    Place dead = scene().place(1);
+    Place dead = env().place(1);
     ConsumerBuilder builder = consumer(place).deadLetters(dead.topic());
     CountDownLatch deleted = new CountDownLatch(1);
     ReliableConsumer consumer =
@@ -261,11 +261,11 @@ public abstract class HandlerFaults extends Conformance {
     Assumptions.assumeTrue(delete(dead.topic()), "this fixture cannot delete a topic");
     deleted.countDown();
     awaitDone(ALL - OF_A_KEY);
-    boolean went = scene().holdsWithin(soon(), () -> done.size() > ALL - OF_A_KEY);
+    boolean went = env().holdsWithin(soon(), () -> done.size() > ALL - OF_A_KEY);
     assertTrue(!went, () -> "its key went on, though the copy cannot be stored: " + done);
-    scene().transport().admin().ensure(new TopicSpec(dead.topic(), 1, dead.groups()));
+    env().transport().admin().ensure(new TopicSpec(dead.topic(), 1, dead.groups()));
     awaitDone(ALL - 1);
-    scene().awaitTexts(scene().worker(dead), "0");
+    env().awaitTexts(env().worker(dead), "0");
     closeAndCheck(consumer, place, ALL);
   }
 }

@@ -29,12 +29,12 @@ final class IdProcess {
   private static final int AT_ONCE = 100;
   private static final long PAUSE = TimeUnit.MILLISECONDS.toNanos(2);
 
-  private final IdOrders orders;
+  private final IdSettings settings;
   private final PrintStream out;
   private final CountDownLatch leaving = new CountDownLatch(1);
 
-  private IdProcess(IdOrders orders, PrintStream out) {
-    this.orders = orders;
+  private IdProcess(IdSettings settings, PrintStream out) {
+    this.settings = settings;
     this.out = out;
   }
 
@@ -43,7 +43,7 @@ final class IdProcess {
     PrintStream out = new PrintStream(System.out, true, UTF_8);
     System.setOut(System.err);
     DataInputStream in = new DataInputStream(System.in);
-    IdProcess process = new IdProcess(IdOrders.read(in), out);
+    IdProcess process = new IdProcess(IdSettings.read(in), out);
     Thread drawing = new Thread(process::draw, "drawing");
     drawing.start();
     if (in.read() == LEAVE) {
@@ -54,11 +54,11 @@ final class IdProcess {
   }
 
   private void draw() {
-    try (BufferedWriter file = Files.newBufferedWriter(orders.file())) {
+    try (BufferedWriter file = Files.newBufferedWriter(settings.file())) {
       MessageIds ids = open();
       out.println(ChildJvm.JOINED);
       long drawn = 0;
-      while (leaving.getCount() > 0 && drawn < orders.most()) {
+      while (leaving.getCount() > 0 && drawn < settings.most()) {
         drawn += some(ids, file);
         file.flush();
         out.println(DREW + drawn);
@@ -76,14 +76,14 @@ final class IdProcess {
 
   private MessageIds open() throws ReflectiveOperationException {
     Opener opener =
-        Class.forName(orders.opener())
+        Class.forName(settings.opener())
             .asSubclass(Opener.class)
             .getDeclaredConstructor()
             .newInstance();
-    Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(orders.skewMillis()));
+    Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(settings.skewMillis()));
     while (true) {
       try {
-        return opener.open(orders.address(), orders.name(), clock);
+        return opener.open(settings.address(), settings.name(), clock);
       } catch (IdsUnavailable notYet) {
         LockSupport.parkNanos(100 * PAUSE);
       }

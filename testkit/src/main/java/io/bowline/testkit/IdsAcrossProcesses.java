@@ -79,13 +79,13 @@ public abstract class IdsAcrossProcesses {
 
   /** One process and its ids. */
   private static final class Drawing {
-    final IdOrders orders;
+    final IdSettings settings;
     final AtomicLong drawn = new AtomicLong();
     final ChildJvm jvm;
 
-    Drawing(IdOrders orders) {
-      this.orders = orders;
-      jvm = ChildJvm.start(IdProcess.class, orders, this::understood);
+    Drawing(IdSettings settings) {
+      this.settings = settings;
+      jvm = ChildJvm.start(IdProcess.class, settings, this::understood);
     }
 
     private boolean understood(String line) {
@@ -98,8 +98,8 @@ public abstract class IdsAcrossProcesses {
 
     /** Waits until it has more ids, unless it has all. */
     void awaitMore() {
-      long goal = Math.min(drawn.get() + SOME, orders.most());
-      Patience.until(orders + " draws more", () -> drawn.get() >= goal, jvm::said);
+      long goal = Math.min(drawn.get() + SOME, settings.most());
+      Patience.until(settings + " draws more", () -> drawn.get() >= goal, jvm::said);
     }
   }
 
@@ -107,7 +107,7 @@ public abstract class IdsAcrossProcesses {
     long skew = SKEWS[all.size() % SKEWS.length];
     Path file = folder.resolve("ids-" + all.size());
     Drawing begun =
-        new Drawing(new IdOrders(opener().getName(), address(), name, skew, file, MOST_OF_ONE));
+        new Drawing(new IdSettings(opener().getName(), address(), name, skew, file, MOST_OF_ONE));
     all.add(begun);
     return begun;
   }
@@ -150,7 +150,7 @@ public abstract class IdsAcrossProcesses {
   private void leave(Drawing one) {
     one.jvm.send(IdProcess.LEAVE);
     boolean ended = one.jvm.endsWithin(Patience.limit().toMillis());
-    assertTrue(ended && one.jvm.status() == 0, () -> one.orders + " said\n" + one.jvm.said());
+    assertTrue(ended && one.jvm.status() == 0, () -> one.settings + " said\n" + one.jvm.said());
   }
 
   /** Ignores the last line of a killed process: it may be a part of an id that was never used. */
@@ -158,10 +158,10 @@ public abstract class IdsAcrossProcesses {
     HashSet<String> ids = new HashSet<>();
     long drawn = 0;
     for (Drawing one : all) {
-      String text = Files.readString(one.orders.file());
+      String text = Files.readString(one.settings.file());
       List<String> lines = text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
       for (String id : lines) {
-        assertTrue(ids.add(id), () -> "drawn twice: " + id + ", by " + one.orders);
+        assertTrue(ids.add(id), () -> "drawn twice: " + id + ", by " + one.settings);
       }
       drawn += lines.size();
     }

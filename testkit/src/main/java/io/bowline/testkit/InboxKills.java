@@ -125,8 +125,9 @@ public abstract class InboxKills {
     final ChildJvm jvm;
 
     Life(int first, int end) {
-      InboxOrders orders = new InboxOrders(opener().getName(), address(), topic, table, first, end);
-      jvm = ChildJvm.start(InboxProcess.class, orders, this::understood);
+      InboxSettings settings =
+          new InboxSettings(opener().getName(), address(), topic, table, first, end);
+      jvm = ChildJvm.start(InboxProcess.class, settings, this::understood);
     }
 
     private boolean understood(String line) {

@@ -32,12 +32,12 @@ final class InboxProcess {
   private static final String GROUP = "billing";
   private static final int KEYS = 20;
 
-  private final InboxOrders orders;
+  private final InboxSettings settings;
   private final PrintStream out;
   private final Set<String> done = new HashSet<>();
 
-  private InboxProcess(InboxOrders orders, PrintStream out) {
-    this.orders = orders;
+  private InboxProcess(InboxSettings settings, PrintStream out) {
+    this.settings = settings;
     this.out = out;
   }
 
@@ -46,9 +46,9 @@ final class InboxProcess {
     PrintStream out = new PrintStream(System.out, true, UTF_8);
     System.setOut(System.err);
     DataInputStream in = new DataInputStream(System.in);
-    InboxProcess process = new InboxProcess(InboxOrders.read(in), out);
+    InboxProcess process = new InboxProcess(InboxSettings.read(in), out);
     try (Bowline bowline = Bowline.connect("memory://inbox")) {
-      bowline.admin().ensure(TopicSpec.of(process.orders.topic()).lanes(4).groups(GROUP));
+      bowline.admin().ensure(TopicSpec.of(process.settings.topic()).lanes(4).groups(GROUP));
       ReliableConsumer consumer = process.start(bowline);
       out.println(ChildJvm.JOINED);
       process.send(bowline);
@@ -61,13 +61,13 @@ final class InboxProcess {
 
   private ReliableConsumer start(Bowline bowline) throws ReflectiveOperationException {
     InboxKills.Opener opener =
-        Class.forName(orders.opener())
+        Class.forName(settings.opener())
             .asSubclass(InboxKills.Opener.class)
             .getDeclaredConstructor()
             .newInstance();
-    Handler inbox = opener.open(orders.address(), GROUP, this::deduct);
+    Handler inbox = opener.open(settings.address(), GROUP, this::deduct);
     return bowline
-        .consumer(orders.topic(), GROUP)
+        .consumer(settings.topic(), GROUP)
         .retry(Retry.forever().backoff(Duration.ofMillis(5), Duration.ofMillis(200)))
         .start(
             message -> {
@@ -85,18 +85,18 @@ final class InboxProcess {
 
   private void send(Bowline bowline) {
     ReliableProducer producer = bowline.producer("trade").open();
-    for (int i = orders.first(); i < orders.end(); i++) {
-      Message message = Message.to(orders.topic()).key("k" + i % KEYS).id("m" + i).text("m" + i);
+    for (int i = settings.first(); i < settings.end(); i++) {
+      Message message = Message.to(settings.topic()).key("k" + i % KEYS).id("m" + i).text("m" + i);
       // Under another key it may be handled at the same time.
-      Message copy = Message.to(orders.topic()).key("copy" + i % KEYS).id("m" + i).text("m" + i);
+      Message copy = Message.to(settings.topic()).key("copy" + i % KEYS).id("m" + i).text("m" + i);
       var unused = producer.sendAll(List.of(message, copy));
     }
   }
 
   /** Inserts one row for the message, and updates one that all messages share. */
   private void deduct(Received message, Connection connection) throws SQLException {
-    change(connection, "insert into " + orders.table() + " values (?, 1)", message.id());
-    change(connection, "update " + orders.table() + " set n = n + 1 where id = ?", "balance");
+    change(connection, "insert into " + settings.table() + " values (?, 1)", message.id());
+    change(connection, "update " + settings.table() + " set n = n + 1 where id = ?", "balance");
   }
 
   private static void change(Connection connection, String sql, String id) throws SQLException {

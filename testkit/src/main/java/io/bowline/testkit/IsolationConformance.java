@@ -7,7 +7,7 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.retry.Retry;
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportConfig;
 import java.io.IOException;
@@ -62,7 +62,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   /** Whether a lane delivers nothing more while one of its messages is unsettled. */
   private boolean deliversInBatches() {
     if (deliversInBatches == null) {
-      try (Subscription subscription = subscribe(scene().place(1))) {
+      try (Subscription subscription = subscribe(env().place(1))) {
         deliversInBatches = subscription.handsOutAfterSettling();
       }
     }
@@ -79,7 +79,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
 
   private ReliableConsumer start(ConsumerBuilder builder, Handler handler) {
     ReliableConsumer consumer = builder.start(handler);
-    scene().atEnd(() -> consumer.close(soon()));
+    env().atEnd(() -> consumer.close(soon()));
     return consumer;
   }
 
@@ -100,7 +100,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   }
 
   private void awaitStatus(ReliableConsumer consumer, Status status) {
-    scene().await(status + "", () -> consumer.health().status() == status, consumer::health);
+    env().await(status + "", () -> consumer.health().status() == status, consumer::health);
   }
 
   @Test
@@ -112,7 +112,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
         start(
             consumer(traffic).maxInMemory(memory(64), ConsumerBuilder.DEFAULT_MAX_BYTES),
             failingWhile(broken::get, traffic));
-    scene()
+    env()
         .await(
             "health to name key and lane",
             () -> namesTheFailingKey(consumer.health()),
@@ -120,7 +120,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
     traffic.sendSpread(0, 2 * run());
     traffic.sendSpread(2, 2 * run());
     traffic.awaitHandled("the other lanes", Traffic.ofLanes(lane -> lane != FAILING_LANE));
-    scene()
+    env()
         .await(
             "health to name them still",
             () -> namesTheFailingKey(consumer.health()),
@@ -150,7 +150,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
     ReliableConsumer consumer =
         start(consumer(traffic).maxSpan(run()), failingWhile(broken::get, traffic));
     traffic.awaitHandled("the other lane", Traffic.ofLanes(lane -> lane != FAILING_LANE));
-    scene()
+    env()
         .await(
             "the other keys of the lane to be handled, or health to name key and lane",
             () ->
@@ -186,9 +186,8 @@ public abstract class IsolationConformance extends SendIsolationConformance {
           gate.await();
           traffic.handle(message);
         });
-    scene().atEnd(gate::countDown);
-    scene()
-        .await(first + " to be handled at once", () -> running.containsAll(first), () -> running);
+    env().atEnd(gate::countDown);
+    env().await(first + " to be handled at once", () -> running.containsAll(first), () -> running);
     gate.countDown();
     traffic.awaitHandled("the backlog", key -> true);
   }
@@ -213,7 +212,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
                 },
                 traffic));
     traffic.awaitHandled("the other lane", key -> !key.equals(FAILING));
-    scene().await("the failure", () -> failed.getCount() == 0, consumer::health);
+    env().await("the failure", () -> failed.getCount() == 0, consumer::health);
     last(stuckAfter.multipliedBy(2));
     awaitStatus(consumer, Status.DEGRADED);
   }

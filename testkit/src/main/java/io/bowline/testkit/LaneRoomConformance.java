@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.ConsumerBuilder;
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.BrokerState;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Delivery;
@@ -46,20 +46,19 @@ abstract class LaneRoomConformance extends FaultStage {
     return hasDefaultLimits() ? ConsumerBuilder.DEFAULT_MAX_MESSAGES : small;
   }
 
-  /** A new transport for producers and consumers, closed with the scene. */
+  /** A new transport for producers and consumers, closed with the environment. */
   final Connected connect(TransportConfig config) {
     TransportConfig reporting = config.events(new BrokerState());
-    return new Connected(scene().connect(reporting), reporting, opened -> {});
+    return new Connected(env().connect(reporting), reporting, opened -> {});
   }
 
   final Traffic traffic() {
-    return new Traffic(
-        scene(), new Connected(scene().transport(), fixture().config(), opened -> {}));
+    return new Traffic(env(), new Connected(env().transport(), fixture().config(), opened -> {}));
   }
 
   final Subscription subscribe(Place place) {
     SubscriptionSpec spec = new SubscriptionSpec(place.topic(), place.group(), memory(64));
-    return scene().transport().subscribe(spec, new Indifferent());
+    return env().transport().subscribe(spec, new IgnoringListener());
   }
 
   /** Polls once, checks the limits, and handles and accepts what arrived. */
@@ -94,7 +93,7 @@ abstract class LaneRoomConformance extends FaultStage {
     traffic.sendSpread(0, backlog());
     try (Subscription subscription = subscribe(traffic.place())) {
       // It is paused in the middle of what was fetched for it.
-      scene()
+      env()
           .await(
               "a first delivery",
               () -> !take(subscription, MAX_POLL, lane -> 3, traffic).isEmpty(),
@@ -122,7 +121,7 @@ abstract class LaneRoomConformance extends FaultStage {
     }
     int[] counts = new int[Traffic.LANES];
     try (Subscription subscription = subscribe(traffic.place())) {
-      scene()
+      env()
           .await(
               "10 deliveries of each lane",
               () -> {
@@ -139,17 +138,17 @@ abstract class LaneRoomConformance extends FaultStage {
   @Test
   final void theSizeOfADeliveryCountsBodyKeyAndHeaders() {
     int part = 3_000;
-    Place place = scene().place(1);
+    Place place = env().place(1);
     Outgoing small = Samples.message(place.topic(), 0, "small");
     Outgoing plain = Samples.message(place.topic(), 0, "k".repeat(part), Samples.bytes(part));
     Map<String, String> headers = new HashMap<>(plain.headers());
     headers.put("note", "h".repeat(part));
     Outgoing large =
         new Outgoing(plain.messageId(), plain.topic(), 0, plain.key(), headers, plain.body());
-    scene().confirmed(scene().transport().send(small));
-    scene().confirmed(scene().transport().send(large));
-    Member member = scene().worker(place);
-    scene().await("both messages", () -> member.arrivals().size() >= 2, member::texts);
+    env().confirmed(env().transport().send(small));
+    env().confirmed(env().transport().send(large));
+    Member member = env().worker(place);
+    env().await("both messages", () -> member.arrivals().size() >= 2, member::texts);
     for (Arrival arrival : member.arrivals()) {
       int size = arrival.delivery().size();
       if (arrival.delivery().key() == null) {

@@ -53,8 +53,8 @@ final class Member implements AutoCloseable {
   }
 
   /** Joins, and returns when the subscription exists; passes every delivery to the witness. */
-  static Member join(Transport transport, SubscriptionSpec spec, boolean accepts, Scene scene) {
-    Member member = new Member(accepts, scene.patience(), scene.witness());
+  static Member join(Transport transport, SubscriptionSpec spec, boolean accepts, Environment env) {
+    Member member = new Member(accepts, env.patience(), env.witness());
     Thread thread = new Thread(() -> member.live(transport, spec), "member-of-" + spec.group());
     thread.setDaemon(true);
     thread.start();

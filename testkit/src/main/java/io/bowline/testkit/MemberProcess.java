@@ -25,14 +25,14 @@ final class MemberProcess {
   static final String SETTLED = "settled ";
   private static final Duration WAIT = Duration.ofMillis(200);
 
-  private final MemberOrders orders;
+  private final MemberSettings settings;
   private final PrintStream out;
   private int toAccept;
 
-  private MemberProcess(MemberOrders orders, PrintStream out) {
-    this.orders = orders;
+  private MemberProcess(MemberSettings settings, PrintStream out) {
+    this.settings = settings;
     this.out = out;
-    this.toAccept = orders.accepts();
+    this.toAccept = settings.accepts();
   }
 
   /** Runs until it is killed, or standard input ends. */
@@ -41,11 +41,11 @@ final class MemberProcess {
     // A client's log must not mix with what the parent reads.
     System.setOut(System.err);
     DataInputStream in = new DataInputStream(System.in);
-    MemberOrders orders = MemberOrders.read(in);
+    MemberSettings settings = MemberSettings.read(in);
     Thread watch = new Thread(() -> endWith(in), "parent-watch");
     watch.setDaemon(true);
     watch.start();
-    new MemberProcess(orders, new PrintStream(out, true, UTF_8)).run();
+    new MemberProcess(settings, new PrintStream(out, true, UTF_8)).run();
   }
 
   private static void endWith(InputStream in) {
@@ -60,8 +60,8 @@ final class MemberProcess {
   }
 
   private void run() {
-    try (Transport transport = Transports.open(orders.config());
-        Subscription subscription = transport.subscribe(orders.spec(), new Indifferent())) {
+    try (Transport transport = Transports.open(settings.config());
+        Subscription subscription = transport.subscribe(settings.spec(), new IgnoringListener())) {
       out.println(ChildJvm.JOINED);
       while (!Thread.currentThread().isInterrupted()) {
         pump(subscription);

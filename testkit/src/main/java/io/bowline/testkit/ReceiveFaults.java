@@ -3,7 +3,7 @@ package io.bowline.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.testkit.ReceiveStory.Topics;
+import io.bowline.testkit.ReceiveScenario.Topics;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -44,11 +44,11 @@ public abstract class ReceiveFaults extends FaultStage {
   /** For subclasses. */
   protected ReceiveFaults() {}
 
-  private ReceiveStory story(int topics, int lanes) {
+  private ReceiveScenario scenario(int topics, int lanes) {
     String address = fixture().address().orElse("");
     Assumptions.assumeFalse(address.isEmpty(), "no other process reaches this broker");
     printSeed();
-    return new ReceiveStory(scene(), fixture(), address, new Topics(topics, lanes, seed()));
+    return new ReceiveScenario(env(), fixture(), address, new Topics(topics, lanes, seed()));
   }
 
   private static int rounds() {
@@ -58,36 +58,36 @@ public abstract class ReceiveFaults extends FaultStage {
   @Test
   final void membersKilledInMidWorkLoseNothing() {
     Random random = new Random(seed());
-    ReceiveStory story = story(1, LANES);
-    story.start();
-    story.start();
+    ReceiveScenario scenario = scenario(1, LANES);
+    scenario.start();
+    scenario.start();
     for (int kill = 0; kill < (isLong() ? LONG_KILLS : KILLS); kill++) {
-      ChildService victim = story.services().get(random.nextInt(2));
-      story.awaitInMidWork(victim, SOME);
-      story.kill(victim);
-      story.start();
+      ChildService victim = scenario.services().get(random.nextInt(2));
+      scenario.awaitInMidWork(victim, SOME);
+      scenario.kill(victim);
+      scenario.start();
     }
-    story.awaitDone(SOME);
-    story.finish();
-    story.assertRepetitionsBounded(LANES);
+    scenario.awaitDone(SOME);
+    scenario.finish();
+    scenario.assertRepetitionsBounded(LANES);
   }
 
   @Test
   final void aRollingRestartLosesNothingAndKeepsOrder() {
-    ReceiveStory story = story(1, 2 * LANES);
+    ReceiveScenario scenario = scenario(1, 2 * LANES);
     for (int member = 0; member < 4; member++) {
-      story.start();
+      scenario.start();
     }
-    story.awaitDone(SOME);
+    scenario.awaitDone(SOME);
     for (int round = 0; round < rounds(); round++) {
-      for (ChildService old : story.services()) {
-        story.leave(old);
-        story.start();
-        story.awaitDone(SOME);
+      for (ChildService old : scenario.services()) {
+        scenario.leave(old);
+        scenario.start();
+        scenario.awaitDone(SOME);
       }
     }
-    story.finish();
-    story.assertRepetitionsBounded(2 * LANES);
+    scenario.finish();
+    scenario.assertRepetitionsBounded(2 * LANES);
   }
 
   /**
@@ -96,87 +96,87 @@ public abstract class ReceiveFaults extends FaultStage {
    */
   @Test
   final void aMemberThatSleepsAndWakesHarmsNothing() {
-    ReceiveStory story = story(1, LANES);
-    ChildService sleeper = story.start();
-    ChildService other = story.start();
+    ReceiveScenario scenario = scenario(1, LANES);
+    ChildService sleeper = scenario.start();
+    ChildService other = scenario.start();
     for (int round = 0; round < rounds(); round++) {
-      story.awaitInMidWork(other, SOME);
-      Set<String> held = story.freezeInMidWork(sleeper, SOME);
-      story.awaitBegun(other, held);
-      story.awaitInMidWork(other, SOME);
+      scenario.awaitInMidWork(other, SOME);
+      Set<String> held = scenario.freezeInMidWork(sleeper, SOME);
+      scenario.awaitBegun(other, held);
+      scenario.awaitInMidWork(other, SOME);
       sleeper.thaw();
-      story.awaitDone(sleeper, held.size());
-      story.kill(other);
-      other = story.start();
+      scenario.awaitDone(sleeper, held.size());
+      scenario.kill(other);
+      other = scenario.start();
     }
-    story.finish();
-    story.assertRepetitionsBounded(LANES);
+    scenario.finish();
+    scenario.assertRepetitionsBounded(LANES);
   }
 
   @Test
   final void aBrokerThatIsKilledOrStandsStillUnderItsMembersCostsNoMessage() {
     List<BrokerFault> faults = List.of(fault(FaultKind.KILLED), fault(FaultKind.PAUSED));
-    ReceiveStory story = story(1, LANES);
-    List<ChildService> members = List.of(story.start(), story.start());
+    ReceiveScenario scenario = scenario(1, LANES);
+    List<ChildService> members = List.of(scenario.start(), scenario.start());
     for (int round = 0; round < rounds(); round++) {
-      members.forEach(member -> story.awaitInMidWork(member, SOME));
+      members.forEach(member -> scenario.awaitInMidWork(member, SOME));
       BrokerFault fault = faults.get(round % faults.size());
       fault.strike();
-      story.disturbed();
+      scenario.disturbed();
       last(aWhile());
       fault.heal();
-      story.awaitDone(SOME);
+      scenario.awaitDone(SOME);
     }
-    story.finish();
+    scenario.finish();
   }
 
   @Test
   final void connectionsCutBetweenEffectAndAcknowledgementCostNoMessage() {
     Assumptions.assumeTrue(fixture().proxied().isPresent(), "no way to cut connections");
-    ReceiveStory story = storyBehindTheProxy();
-    ChildService one = story.start();
-    ChildService other = story.start();
+    ReceiveScenario scenario = scenarioBehindTheProxy();
+    ChildService one = scenario.start();
+    ChildService other = scenario.start();
     List<FaultKind> kinds =
         List.of(FaultKind.CUT_BEFORE_ANSWER, FaultKind.CUT, FaultKind.UNREACHABLE);
     for (int cut = 0; cut < CUTS * rounds(); cut++) {
       BrokerFault fault = fault(kinds.get(cut % kinds.size()));
-      story.awaitInMidWork(cut % 2 == 0 ? one : other, SOME);
+      scenario.awaitInMidWork(cut % 2 == 0 ? one : other, SOME);
       fault.strike();
-      story.disturbed();
+      scenario.disturbed();
       last(aWhile().dividedBy(4));
       fault.heal();
-      story.awaitDone(SOME);
+      scenario.awaitDone(SOME);
     }
-    story.finish();
+    scenario.finish();
   }
 
   /** Only the services use the proxy, not the load. */
-  private ReceiveStory storyBehindTheProxy() {
+  private ReceiveScenario scenarioBehindTheProxy() {
     printSeed();
     String address = fixture().proxied().orElseThrow().address();
-    return new ReceiveStory(scene(), fixture(), address, new Topics(1, LANES, seed()));
+    return new ReceiveScenario(env(), fixture(), address, new Topics(1, LANES, seed()));
   }
 
   @Test
   final void twoTopicsOfOneGroupLoseNothingWhenTheirServiceIsKilled() {
-    ReceiveStory story = story(2, 2);
-    ChildService doomed = story.start();
+    ReceiveScenario scenario = scenario(2, 2);
+    ChildService doomed = scenario.start();
     for (int round = 0; round < rounds(); round++) {
-      story.awaitInMidWork(doomed, 2 * SOME);
-      story.kill(doomed);
-      doomed = story.start();
+      scenario.awaitInMidWork(doomed, 2 * SOME);
+      scenario.kill(doomed);
+      doomed = scenario.start();
     }
-    story.awaitDone(SOME);
-    story.finish();
-    story.assertRepetitionsBounded(2 * 2);
+    scenario.awaitDone(SOME);
+    scenario.finish();
+    scenario.assertRepetitionsBounded(2 * 2);
   }
 
   @Test
   final void aMessageThatEndsEachProcessDiesAfterItsAttempts() {
     String address = fixture().address().orElse("");
     Assumptions.assumeFalse(address.isEmpty(), "no other process reaches this broker");
-    FatalStory story = new FatalStory(scene(), fixture(), address);
-    assertEquals(FatalProcess.LIMIT, story.deaths());
-    story.assertDead();
+    CrashScenario scenario = new CrashScenario(env(), fixture(), address);
+    assertEquals(CrashingProcess.LIMIT, scenario.deaths());
+    scenario.assertDead();
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit;
 
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Receipt;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,13 +20,13 @@ final class Round {
   private static final int KEYS = 8;
   private static final Duration PACE = Duration.ofMillis(20);
 
-  private final Scene scene;
+  private final Environment env;
   private final Place place;
   private final List<String> sent = new ArrayList<>();
   private int number;
 
-  Round(Scene scene, Place place) {
-    this.scene = scene;
+  Round(Environment env, Place place) {
+    this.env = env;
     this.place = place;
   }
 
@@ -40,11 +40,11 @@ final class Round {
         // These keys fall in each of two, three or four lanes; k0 to k7 leave two of four empty.
         String key = "key-" + i;
         String text = key + ":" + number;
-        sends.put(text, scene.sendKeyed(place, key, text));
+        sends.put(text, env.sendKeyed(place, key, text));
       }
-      sends.values().forEach(scene::confirmed);
+      sends.values().forEach(env::confirmed);
       sent.addAll(sends.keySet());
-      scene.holdsWithin(PACE, holds);
+      env.holdsWithin(PACE, holds);
     }
   }
 

@@ -9,8 +9,8 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendReport;
-import io.bowline.testkit.Scene.Place;
-import io.bowline.testkit.SendStory.Keys;
+import io.bowline.testkit.Environment.Place;
+import io.bowline.testkit.SendScenario.Keys;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
@@ -82,9 +82,9 @@ public abstract class SendFaults extends FaultStage {
     return perSecond * haste();
   }
 
-  /** Starts a story whose sends have no practical deadline. */
-  private SendStory story(Order order) {
-    return story(order, fixture().patience().multipliedBy(2));
+  /** Starts a scenario whose sends have no practical deadline. */
+  private SendScenario scenario(Order order) {
+    return scenario(order, fixture().patience().multipliedBy(2));
   }
 
   /**
@@ -95,15 +95,15 @@ public abstract class SendFaults extends FaultStage {
     return order == Order.STRICT ? confirm() : Duration.ofMinutes(1).dividedBy(haste());
   }
 
-  private SendStory story(Order order, Duration deadline) {
-    return story(order, deadline, seed());
+  private SendScenario scenario(Order order, Duration deadline) {
+    return scenario(order, deadline, seed());
   }
 
-  private SendStory story(Order order, Duration deadline, long seed) {
+  private SendScenario scenario(Order order, Duration deadline, long seed) {
     printSeed();
-    Place place = scene().place(LANES);
+    Place place = env().place(LANES);
     TransportConfig config = throughProxy().confirmTimeout(confirm(order));
-    Transport transport = scene().connect(config);
+    Transport transport = env().connect(config);
     Assumptions.assumeTrue(
         order == Order.STRICT || transport.keepsPipelinedOrder(),
         "Nothing to show: with this transport every order is strict");
@@ -114,39 +114,40 @@ public abstract class SendFaults extends FaultStage {
             .order(order)
             .deadline(deadline)
             .maxBlock(fixture().patience());
-    return new SendStory(
-        scene(),
+    return new SendScenario(
+        env(),
         place,
         producer(builder.open()),
         new Keys(keys, seed, several ? Order.PIPELINED : Order.STRICT));
   }
 
-  private void check(SendStory story) {
-    story.closeAndCheck(new SendReading(scene(), fixture()), fixture().patience());
+  private void check(SendScenario scenario) {
+    scenario.closeAndCheck(new SendReading(env(), fixture()), fixture().patience());
   }
 
-  private void checkAllConfirmed(SendStory story) {
-    story.awaitEnded(fixture().patience().multipliedBy(3));
-    check(story);
-    assertEquals(story.ledger().calls(), story.ledger().count(Outcome.CONFIRMED), "confirmed");
+  private void checkAllConfirmed(SendScenario scenario) {
+    scenario.awaitEnded(fixture().patience().multipliedBy(3));
+    check(scenario);
+    assertEquals(
+        scenario.ledger().calls(), scenario.ledger().count(Outcome.CONFIRMED), "confirmed");
   }
 
   /** Sends before, during and after the fault; all are confirmed in the end. */
   private void survives(FaultKind kind, Order order) {
     BrokerFault fault = fault(kind);
-    SendStory story = story(order);
-    story.allow(500);
-    story.begin(1_500, pace(500));
-    story.awaitConfirmed(200);
-    story.send(BURST);
+    SendScenario scenario = scenario(order);
+    scenario.allow(500);
+    scenario.begin(1_500, pace(500));
+    scenario.awaitConfirmed(200);
+    scenario.send(BURST);
     fault.strike();
-    int before = story.ledger().calls();
-    story.allow(1_500);
-    story.awaitCalls(Math.min(before + 1, 1_500)); // so that some are sent during the fault
+    int before = scenario.ledger().calls();
+    scenario.allow(1_500);
+    scenario.awaitCalls(Math.min(before + 1, 1_500)); // so that some are sent during the fault
     last(aWhile());
     fault.heal();
-    story.awaitCalls(1_500);
-    checkAllConfirmed(story);
+    scenario.awaitCalls(1_500);
+    checkAllConfirmed(scenario);
   }
 
   @Test
@@ -201,18 +202,18 @@ public abstract class SendFaults extends FaultStage {
   final void aPausePastTheDeadlineEndsEveryFutureInTime() {
     BrokerFault fault = fault(FaultKind.PAUSED);
     Duration deadline = confirm().multipliedBy(2);
-    SendStory story = story(Order.STRICT, deadline);
-    story.send(300);
-    story.awaitEnded(fixture().patience());
+    SendScenario scenario = scenario(Order.STRICT, deadline);
+    scenario.send(300);
+    scenario.awaitEnded(fixture().patience());
     fault.strike();
-    int confirmed = story.ledger().count(Outcome.CONFIRMED);
-    story.send(300);
-    story.awaitEnded(fixture().patience());
-    assertEquals(confirmed, story.ledger().count(Outcome.CONFIRMED), "confirmed by nobody");
+    int confirmed = scenario.ledger().count(Outcome.CONFIRMED);
+    scenario.send(300);
+    scenario.awaitEnded(fixture().patience());
+    assertEquals(confirmed, scenario.ledger().count(Outcome.CONFIRMED), "confirmed by nobody");
     fault.heal();
-    story.sendUntilConfirmed(confirmed + 100);
-    story.awaitEnded(fixture().patience());
-    check(story);
+    scenario.sendUntilConfirmed(confirmed + 100);
+    scenario.awaitEnded(fixture().patience());
+    check(scenario);
   }
 
   @Test
@@ -228,19 +229,19 @@ public abstract class SendFaults extends FaultStage {
 
   private void cutsBeforeAnswers(Order order) {
     BrokerFault fault = fault(FaultKind.CUT_BEFORE_ANSWER);
-    SendStory story = story(order);
-    story.send(100);
-    story.awaitConfirmed(100);
+    SendScenario scenario = scenario(order);
+    scenario.send(100);
+    scenario.awaitConfirmed(100);
     for (int round = 1; round <= 3; round++) {
       long dropped = dropped();
       fault.strike();
-      story.send(100);
+      scenario.send(100);
       last(aWhile());
       fault.heal();
-      story.awaitConfirmed(100 + 100 * round);
+      scenario.awaitConfirmed(100 + 100 * round);
       assertTrue(fixture().proxied().isEmpty() || dropped() > dropped, "no answer was dropped");
     }
-    checkAllConfirmed(story);
+    checkAllConfirmed(scenario);
   }
 
   private long dropped() {
@@ -251,32 +252,32 @@ public abstract class SendFaults extends FaultStage {
   @Tag("long")
   final void aHalfOpenConnectionIsNoticed() {
     BrokerFault fault = fault(FaultKind.HALF_OPEN);
-    SendStory story = story(Order.STRICT);
-    story.send(100);
-    story.awaitConfirmed(100);
+    SendScenario scenario = scenario(Order.STRICT);
+    scenario.send(100);
+    scenario.awaitConfirmed(100);
     fault.strike();
-    story.send(100);
-    story.awaitConfirmed(200);
+    scenario.send(100);
+    scenario.awaitConfirmed(200);
     fault.heal();
-    story.send(100);
-    checkAllConfirmed(story);
+    scenario.send(100);
+    checkAllConfirmed(scenario);
   }
 
   @Test
   @Tag("long")
   final void closingMidFaultReportsWhatTheFuturesSay() {
     BrokerFault fault = fault(FaultKind.PAUSED);
-    SendStory story = story(Order.STRICT);
-    story.send(100);
-    story.awaitConfirmed(100);
+    SendScenario scenario = scenario(Order.STRICT);
+    scenario.send(100);
+    scenario.awaitConfirmed(100);
     fault.strike();
-    story.send(200);
+    scenario.send(200);
     SendReport report =
-        scene().returned("Closing in mid-fault", fault::heal, () -> story.close(confirm()));
-    story.awaitEnded(Duration.ZERO);
+        env().returned("Closing in mid-fault", fault::heal, () -> scenario.close(confirm()));
+    scenario.awaitEnded(Duration.ZERO);
     assertEquals(100, report.confirmed(), "confirmed by nobody");
     fault.heal();
-    check(story);
+    check(scenario);
   }
 
   @Test
@@ -301,21 +302,21 @@ public abstract class SendFaults extends FaultStage {
             .toList();
     Assumptions.assumeFalse(kinds.isEmpty(), "nothing of this broker can be broken");
     Random random = new Random(seed);
-    SendStory story = story(order, fixture().patience().multipliedBy(2), seed);
-    story.begin(sends, pace(longer ? LONG_PACE : PACE));
+    SendScenario scenario = scenario(order, fixture().patience().multipliedBy(2), seed);
+    scenario.begin(sends, pace(longer ? LONG_PACE : PACE));
     int share = sends / (faults + 1);
     for (int i = 0; i < faults; i++) {
-      story.allow(i * share + share / 2);
-      story.awaitCalls(i * share + share / 4);
-      strike(kinds.get(random.nextInt(kinds.size())), random, story, (i + 1) * share);
+      scenario.allow(i * share + share / 2);
+      scenario.awaitCalls(i * share + share / 4);
+      strike(kinds.get(random.nextInt(kinds.size())), random, scenario, (i + 1) * share);
     }
-    story.allow(sends);
-    story.awaitCalls(sends);
-    story.awaitEnded(fixture().patience().multipliedBy(3));
-    check(story);
+    scenario.allow(sends);
+    scenario.awaitCalls(sends);
+    scenario.awaitEnded(fixture().patience().multipliedBy(3));
+    check(scenario);
     System.out.printf(
-        "[bowline] %s, seed %d: %s%n", getClass().getSimpleName(), seed, story.ledger());
-    int confirmed = story.ledger().count(Outcome.CONFIRMED);
+        "[bowline] %s, seed %d: %s%n", getClass().getSimpleName(), seed, scenario.ledger());
+    int confirmed = scenario.ledger().count(Outcome.CONFIRMED);
     assertTrue(confirmed > sends / 2, "only " + confirmed + " of " + sends + " were confirmed");
   }
 
@@ -323,18 +324,19 @@ public abstract class SendFaults extends FaultStage {
    * The fault lasts up to {@link #aWhile}; every other time, the next one waits until something is
    * confirmed.
    */
-  private void strike(FaultKind kind, Random random, SendStory story, int meanwhile) {
+  private void strike(FaultKind kind, Random random, SendScenario scenario, int meanwhile) {
     long nanos = (long) (aWhile().toNanos() * random.nextDouble());
     boolean thenGoesOn = random.nextBoolean();
-    System.out.printf("[bowline] %s for %d ms after %s%n", kind, nanos / 1_000_000, story.ledger());
+    System.out.printf(
+        "[bowline] %s for %d ms after %s%n", kind, nanos / 1_000_000, scenario.ledger());
     BrokerFault fault = fault(kind);
-    story.send(BURST);
+    scenario.send(BURST);
     fault.strike();
-    story.allow(meanwhile);
+    scenario.allow(meanwhile);
     last(Duration.ofNanos(nanos));
     fault.heal();
     if (thenGoesOn) {
-      story.awaitAnotherConfirmed();
+      scenario.awaitAnotherConfirmed();
     }
   }
 }

@@ -10,7 +10,7 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import io.bowline.transport.Connected;
@@ -52,29 +52,29 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
 
   @Test
   final void onlyTheFaultOfAMessageIsOfThatMessage() {
-    Place place = scene().place(1);
-    Transport transport = scene().transport();
+    Place place = env().place(1);
+    Transport transport = env().transport();
     byte[] huge = new byte[fixture().tooLarge()];
     TransportException tooLarge =
-        scene().failed(transport.send(Samples.message(place.topic(), 0, null, huge)));
+        env().failed(transport.send(Samples.message(place.topic(), 0, null, huge)));
     assertTrue(tooLarge.isOfMessage(), () -> "not of the message: " + tooLarge.getMessage());
-    String missing = Scene.name();
+    String missing = Environment.name();
     List<CompletableFuture<Receipt>> lost = new ArrayList<>();
     List<CompletableFuture<Receipt>> healthy = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       lost.add(transport.send(Samples.message(missing, 0, "lost " + i)));
       healthy.add(transport.send(Samples.message(place.topic(), 0, "healthy " + i)));
     }
-    healthy.forEach(scene()::confirmed);
+    healthy.forEach(env()::confirmed);
     for (CompletableFuture<Receipt> send : lost) {
-      TransportException failure = scene().failed(send);
+      TransportException failure = env().failed(send);
       assertFalse(failure.isOfMessage(), () -> "of the message: " + failure.getMessage());
     }
   }
 
   @Test
   final void oversizedMessagesInABurstFailAlone() {
-    List<Place> places = List.of(scene().place(1), scene().place(1));
+    List<Place> places = List.of(env().place(1), env().place(1));
     byte[] huge = new byte[fixture().tooLarge()];
     List<CompletableFuture<Receipt>> oversized = new ArrayList<>();
     List<CompletableFuture<Receipt>> small = new ArrayList<>();
@@ -83,7 +83,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
             .window(ProducerBuilder.DEFAULT_WINDOW_MESSAGES, 5L * huge.length + (1 << 20))
             .open()) {
       for (Place place : places) {
-        scene().confirmed(producer.send(Message.to(place.topic()).text("first")));
+        env().confirmed(producer.send(Message.to(place.topic()).text("first")));
       }
       for (int i = 0; i < 200; i++) {
         Message message = Message.to(places.get(i % 2).topic()).key("k" + i);
@@ -106,16 +106,16 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
         hasDefaultLimits() ? throughProxy() : throughProxy().confirmTimeout(SHORT_CONFIRM_TIMEOUT);
     // The link needs twice the confirm timeout for them.
     int count = (int) (2 * config.confirmTimeout().toSeconds() * BODIES_PER_SECOND);
-    Place place = scene().place(1);
+    Place place = env().place(1);
     Connected far = connect(config);
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     Silence silence = new Silence();
     try (ReliableProducer producer =
         new ProducerBuilder(far, "shop")
             .window(count, 2L * count * BODY_BYTES)
-            .deadline(scene().patience().plus(config.confirmTimeout().multipliedBy(4)))
+            .deadline(env().patience().plus(config.confirmTimeout().multipliedBy(4)))
             .open()) {
-      scene().confirmed(producer.send(Message.to(place.topic()).text("first")));
+      env().confirmed(producer.send(Message.to(place.topic()).text("first")));
       link.get().strike();
       Random random = new Random(seed());
       for (int i = 0; i < count; i++) {
@@ -124,7 +124,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
         sends.add(producer.send(Message.to(place.topic()).key("k" + i).body(incompressible)));
       }
       for (CompletableFuture<Receipt> send : sends) {
-        scene()
+        env()
             .await(
                 "the next outcome",
                 () -> {
@@ -138,7 +138,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
     }
     far.transport().close();
     List<String> keys = storedKeys(place);
-    if (!sends.stream().allMatch(scene()::isConfirmed) || keys.size() > count) {
+    if (!sends.stream().allMatch(env()::isConfirmed) || keys.size() > count) {
       Assumptions.assumeTrue(
           silence.longest.compareTo(config.confirmTimeout().dividedBy(3)) < 0,
           () -> "the broker was not only slow: it answered nothing for " + silence.longest);
@@ -172,9 +172,9 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
 
   /** The key of each stored message that has one, in a topic of one lane. */
   private List<String> storedKeys(Place place) {
-    scene().store(place, 0, "last");
-    Member member = scene().worker(place);
-    scene().awaitTexts(member, "last");
+    env().store(place, 0, "last");
+    Member member = env().worker(place);
+    env().awaitTexts(member, "last");
     Map<String, String> byPosition = new TreeMap<>();
     for (Arrival arrival : member.arrivals()) {
       String key = arrival.delivery().key();
@@ -189,7 +189,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
   private void assertAllEnd(Outcome expected, List<CompletableFuture<Receipt>> sends) {
     List<String> others = new ArrayList<>();
     for (CompletableFuture<Receipt> send : sends) {
-      if (scene().isConfirmed(send)) {
+      if (env().isConfirmed(send)) {
         if (expected != Outcome.CONFIRMED) {
           others.add("confirmed: " + send.join());
         }

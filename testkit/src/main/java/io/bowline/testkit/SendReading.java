@@ -2,7 +2,7 @@
 package io.bowline.testkit;
 
 import io.bowline.message.Received;
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.Transport;
@@ -17,28 +17,28 @@ final class SendReading {
   private static final Duration WAIT = Duration.ofMillis(100);
   private static final int MOST = 500;
 
-  private final Scene scene;
+  private final Environment env;
   private final BrokerFixture fixture;
 
-  SendReading(Scene scene, BrokerFixture fixture) {
-    this.scene = scene;
+  SendReading(Environment env, BrokerFixture fixture) {
+    this.env = env;
     this.fixture = fixture;
   }
 
   void read(Place place, SendLedger ledger) {
-    Transport reader = scene.connect(fixture.config());
+    Transport reader = env.connect(fixture.config());
     Set<String> last = new TreeSet<>();
     for (int lane = 0; lane < reader.lanes(place.topic()); lane++) {
-      last.add(scene.sendUntilConfirmed(reader, place, lane, LAST + lane));
+      last.add(env.sendUntilConfirmed(reader, place, lane, LAST + lane));
     }
-    try (Subscription subscription = reader.subscribe(place.spec(), new Indifferent())) {
+    try (Subscription subscription = reader.subscribe(place.spec(), new IgnoringListener())) {
       long progress = System.nanoTime();
       while (!last.isEmpty()) {
         List<Delivery> some = subscription.poll(MOST, WAIT);
         some.forEach(delivery -> take(delivery, last, ledger));
         some.forEach(subscription::accept);
         progress = some.isEmpty() ? progress : System.nanoTime();
-        if (System.nanoTime() - progress > scene.patience().toNanos()) {
+        if (System.nanoTime() - progress > env.patience().toNanos()) {
           throw new AssertionError("Nothing more came, though these are stored: " + last);
         }
       }

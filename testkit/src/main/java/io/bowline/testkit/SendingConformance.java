@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -31,11 +31,11 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void confirmedIsReadableByAnotherProcess() {
-    Place place = scene().place(2);
-    scene().store(place, 0, "one");
-    scene().store(place, 1, "two");
-    OtherMember reader = scene().otherMember(place, 2);
-    scene()
+    Place place = env().place(2);
+    env().store(place, 0, "one");
+    env().store(place, 1, "two");
+    OtherMember reader = env().otherMember(place, 2);
+    env()
         .await(
             "another process to read what was confirmed",
             () -> reader.received().containsAll(List.of("one", "two")),
@@ -44,9 +44,9 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void aReceiptNamesItsMessage() {
-    Place place = scene().place(2);
+    Place place = env().place(2);
     Outgoing message = Samples.message(place.topic(), 1, "a");
-    Receipt receipt = scene().confirmed(scene().transport().send(message));
+    Receipt receipt = env().confirmed(env().transport().send(message));
     assertEquals(message.messageId(), receipt.messageId());
     assertEquals(place.topic(), receipt.topic());
     assertEquals(1, receipt.lane());
@@ -54,11 +54,11 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void bodyKeyAndHeadersArriveUnchanged() {
-    Place place = scene().place(1);
+    Place place = env().place(1);
     List<Outgoing> sent = Samples.of(place.topic());
-    sent.forEach(message -> scene().confirmed(scene().transport().send(message)));
-    Member member = scene().worker(place);
-    scene()
+    sent.forEach(message -> env().confirmed(env().transport().send(message)));
+    Member member = env().worker(place);
+    env()
         .await(
             sent.size() + " arrivals",
             () -> member.arrivals().size() >= sent.size(),
@@ -77,93 +77,92 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void aBodyNearOneMebibyteArrivesWhole() {
-    Place place = scene().place(1);
+    Place place = env().place(1);
     byte[] body = Samples.bytes(NEAR_ONE_MEBIBYTE);
-    scene().confirmed(scene().transport().send(Samples.message(place.topic(), 0, null, body)));
-    Member member = scene().worker(place);
-    scene().await("the large body", () -> !member.arrivals().isEmpty(), () -> "nothing");
+    env().confirmed(env().transport().send(Samples.message(place.topic(), 0, null, body)));
+    Member member = env().worker(place);
+    env().await("the large body", () -> !member.arrivals().isEmpty(), () -> "nothing");
     assertArrayEquals(body, member.arrivals().get(0).delivery().body());
   }
 
   @Test
   final void sendsOfALaneKeepTheirOrder() {
-    Place place = scene().place(2);
+    Place place = env().place(2);
     String[] texts = IntStream.range(0, 200).mapToObj(i -> "m" + i).toArray(String[]::new);
-    scene().store(place, 1, texts);
-    Member member = scene().worker(place);
-    scene().awaitTexts(member, texts);
-    assertEquals(List.of(texts), scene().firstArrivals());
+    env().store(place, 1, texts);
+    Member member = env().worker(place);
+    env().awaitTexts(member, texts);
+    assertEquals(List.of(texts), env().firstArrivals());
   }
 
   @Test
   final void manyThreadsMaySendAtOnce() throws InterruptedException {
-    Place place = scene().place(4);
+    Place place = env().place(4);
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       int lane = i;
       String[] texts = IntStream.range(0, 50).mapToObj(n -> lane + "-" + n).toArray(String[]::new);
-      threads.add(new Thread(() -> scene().store(place, lane, texts)));
+      threads.add(new Thread(() -> env().store(place, lane, texts)));
     }
     threads.forEach(Thread::start);
     for (Thread thread : threads) {
-      thread.join(scene().patience().toMillis());
+      thread.join(env().patience().toMillis());
     }
-    scene().worker(place);
-    scene()
-        .await("200", () -> scene().firstArrivals().size() == 200, () -> scene().firstArrivals());
+    env().worker(place);
+    env().await("200", () -> env().firstArrivals().size() == 200, () -> env().firstArrivals());
   }
 
   @Test
   final void aMissingTopicIsRefusedOrNotStored() {
-    String missing = Scene.name();
+    String missing = Environment.name();
     TransportException asked =
-        assertThrows(TransportException.class, () -> scene().transport().lanes(missing));
+        assertThrows(TransportException.class, () -> env().transport().lanes(missing));
     assertEquals(Verdict.REFUSED, asked.verdict(), asked.getMessage());
     TransportException sent =
-        scene().failed(scene().transport().send(Samples.message(missing, 0, "nowhere")));
+        env().failed(env().transport().send(Samples.message(missing, 0, "nowhere")));
     assertNotEquals(Verdict.UNKNOWN, sent.verdict(), sent.getMessage());
   }
 
   @Test
   final void tooLargeIsRefusedAndItsNeighboursConfirm() {
-    Place place = scene().place(1);
+    Place place = env().place(1);
     Outgoing huge = Samples.message(place.topic(), 0, null, new byte[fixture().tooLarge()]);
-    var before = scene().transport().send(Samples.message(place.topic(), 0, "before"));
-    var refused = scene().transport().send(huge);
-    var after = scene().transport().send(Samples.message(place.topic(), 0, "after"));
-    TransportException failure = scene().failed(refused);
+    var before = env().transport().send(Samples.message(place.topic(), 0, "before"));
+    var refused = env().transport().send(huge);
+    var after = env().transport().send(Samples.message(place.topic(), 0, "after"));
+    TransportException failure = env().failed(refused);
     assertEquals(Verdict.REFUSED, failure.verdict(), failure.getMessage());
-    scene().confirmed(before);
-    scene().confirmed(after);
-    scene().awaitTexts(scene().worker(place), "before", "after");
-    assertEquals(List.of("before", "after"), scene().firstArrivals());
+    env().confirmed(before);
+    env().confirmed(after);
+    env().awaitTexts(env().worker(place), "before", "after");
+    assertEquals(List.of("before", "after"), env().firstArrivals());
   }
 
   @Test
   final void aSeveredSendEndsUnknown() {
-    BreakableBroker broker = scene().breaksTheBroker();
-    Place place = scene().place(1);
-    Transport transport = scene().connect(fixture().config().confirmTimeout(soon()));
-    Member member = scene().worker(place);
-    scene().sendUntilConfirmed(transport, place, 0, "warm");
+    BreakableBroker broker = env().breaksTheBroker();
+    Place place = env().place(1);
+    Transport transport = env().connect(fixture().config().confirmTimeout(soon()));
+    Member member = env().worker(place);
+    env().sendUntilConfirmed(transport, place, 0, "warm");
     broker.pause();
     var severed = transport.send(Samples.message(place.topic(), 0, "severed"));
-    assertEquals(Verdict.UNKNOWN, scene().failed(severed).verdict());
+    assertEquals(Verdict.UNKNOWN, env().failed(severed).verdict());
     broker.heal();
-    scene().awaitTexts(member, scene().sendUntilConfirmed(transport, place, 0, "later"));
-    assertEquals(Verdict.UNKNOWN, scene().failed(severed).verdict(), "a send completes once");
+    env().awaitTexts(member, env().sendUntilConfirmed(transport, place, 0, "later"));
+    assertEquals(Verdict.UNKNOWN, env().failed(severed).verdict(), "a send completes once");
   }
 
   @Test
   final void sendNeverBlocksWhileTheBrokerIsPaused() {
-    BreakableBroker broker = scene().breaksTheBroker();
-    Place place = scene().place(2);
+    BreakableBroker broker = env().breaksTheBroker();
+    Place place = env().place(2);
     // A send that blocks until its time is over would block until the broker is back, and longer.
-    Transport transport = scene().connect(fixture().config().confirmTimeout(scene().patience()));
-    scene().sendUntilConfirmed(transport, place, 0, "warm");
+    Transport transport = env().connect(fixture().config().confirmTimeout(env().patience()));
+    env().sendUntilConfirmed(transport, place, 0, "warm");
     broker.pause();
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
-    scene()
+    env()
         .returns(
             "20 sends to a paused broker",
             broker::heal,
@@ -176,13 +175,13 @@ abstract class SendingConformance extends Conformance {
         sends.stream().noneMatch(send -> send.isDone() && !send.isCompletedExceptionally()),
         "confirmed by nobody");
     broker.heal();
-    sends.forEach(scene()::isConfirmed);
+    sends.forEach(env()::isConfirmed);
   }
 
   @Test
   final void closeWaitsForSendsUnderWay() {
-    Place place = scene().place(2);
-    Transport transport = scene().connect(fixture().config());
+    Place place = env().place(2);
+    Transport transport = env().connect(fixture().config());
     assertEquals(2, transport.lanes(place.topic())); // as a producer asks before its first send
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
@@ -190,18 +189,18 @@ abstract class SendingConformance extends Conformance {
     }
     transport.close();
     assertTrue(sends.stream().allMatch(CompletableFuture::isDone), "close returned before them");
-    sends.forEach(scene()::confirmed);
+    sends.forEach(env()::confirmed);
     transport.close();
   }
 
   @Test
   final void aSendAfterCloseIsRefused() {
-    Place place = scene().place(1);
-    Transport transport = scene().connect(fixture().config());
-    scene().sendUntilConfirmed(transport, place, 0, "before");
+    Place place = env().place(1);
+    Transport transport = env().connect(fixture().config());
+    env().sendUntilConfirmed(transport, place, 0, "before");
     transport.close();
     TransportException failure =
-        scene().failed(transport.send(Samples.message(place.topic(), 0, "after")));
+        env().failed(transport.send(Samples.message(place.topic(), 0, "after")));
     assertEquals(Verdict.REFUSED, failure.verdict(), failure.getMessage());
   }
 }

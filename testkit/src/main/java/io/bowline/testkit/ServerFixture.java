@@ -49,7 +49,7 @@ public class ServerFixture implements BrokerFixture {
 
   @Override
   public OtherMember startMember(SubscriptionSpec spec, int accepts) {
-    return ChildMember.start(new MemberOrders(server.address(), config(), spec, accepts));
+    return ChildMember.start(new MemberSettings(server.address(), config(), spec, accepts));
   }
 
   @Override

@@ -8,7 +8,7 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.GapStore;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
@@ -29,11 +29,11 @@ final class ServiceProcess {
   static final int LEAVE = 'l';
   private static final long MOST_BYTES = 64L << 20;
 
-  private final ServiceOrders orders;
+  private final ServiceSettings settings;
   private final EffectWriter effects;
 
-  private ServiceProcess(ServiceOrders orders, EffectWriter effects) {
-    this.orders = orders;
+  private ServiceProcess(ServiceSettings settings, EffectWriter effects) {
+    this.settings = settings;
     this.effects = effects;
   }
 
@@ -43,10 +43,10 @@ final class ServiceProcess {
     // A client's log must not mix with what the parent reads.
     System.setOut(System.err);
     DataInputStream in = new DataInputStream(System.in);
-    ServiceOrders orders = ServiceOrders.read(in);
-    try (EffectWriter effects = new EffectWriter(orders.journal(), orders.name());
-        Transport transport = Transports.open(orders.config())) {
-      List<ReliableConsumer> consumers = new ServiceProcess(orders, effects).start(transport);
+    ServiceSettings settings = ServiceSettings.read(in);
+    try (EffectWriter effects = new EffectWriter(settings.journal(), settings.name());
+        Transport transport = Transports.open(settings.config())) {
+      List<ReliableConsumer> consumers = new ServiceProcess(settings, effects).start(transport);
       out.println(ChildJvm.JOINED);
       if (in.read() == LEAVE) {
         consumers.forEach(consumer -> out.println(consumer.close(ReliableConsumer.DEFAULT_DRAIN)));
@@ -57,16 +57,16 @@ final class ServiceProcess {
   }
 
   private List<ReliableConsumer> start(Transport transport) {
-    Connected broker = new Connected(transport, orders.config(), opened -> {});
+    Connected broker = new Connected(transport, settings.config(), opened -> {});
     List<ReliableConsumer> consumers = new ArrayList<>();
     Optional<GapStore> store =
-        orders.gaps() == 0 ? Optional.empty() : Optional.of(new DistantGapStore(orders.gaps()));
-    for (Place place : orders.places()) {
+        settings.gaps() == 0 ? Optional.empty() : Optional.of(new RemoteGapStore(settings.gaps()));
+    for (Place place : settings.places()) {
       ConsumerBuilder consumer =
           new ConsumerBuilder(broker, place.topic(), place.group())
-              .concurrency(orders.pace().concurrency())
-              .maxInMemory(orders.pace().maxInMemory(), MOST_BYTES)
-              .maxSpan(orders.pace().maxSpan())
+              .concurrency(settings.pace().concurrency())
+              .maxInMemory(settings.pace().maxInMemory(), MOST_BYTES)
+              .maxSpan(settings.pace().maxSpan())
               .retry(Retry.forever())
               .onGap(effects::misses);
       store.ifPresent(consumer::gapStore);
@@ -78,7 +78,7 @@ final class ServiceProcess {
   private void handle(Received message) {
     effects.began(message);
     // Some take twice as long as others, so that later ones of other keys end before earlier ones.
-    long nanos = orders.pace().work().toNanos();
+    long nanos = settings.pace().work().toNanos();
     LockSupport.parkNanos(message.id().hashCode() % 2 == 0 ? nanos : 2 * nanos);
     effects.did(message);
   }

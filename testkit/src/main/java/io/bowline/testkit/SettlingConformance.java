@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Digest;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import java.time.Duration;
@@ -29,44 +29,44 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void acceptedDoesNotComeBack() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a", "b");
-    Member first = scene().worker(place);
-    scene().awaitTexts(first, "a", "b");
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b");
+    Member first = env().worker(place);
+    env().awaitTexts(first, "a", "b");
     first.close();
     assertOnlySentinelIsLeft(place);
   }
 
   @Test
   final void unsettledGoesToTheNextMember() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a", "b", "c");
-    Member first = scene().holder(place);
-    scene().awaitTexts(first, "a", "b", "c");
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b", "c");
+    Member first = env().holder(place);
+    env().awaitTexts(first, "a", "b", "c");
     assertTrue(first.accept(first.latest("b")));
     first.close();
-    scene().awaitTexts(scene().worker(place), "a", "c");
+    env().awaitTexts(env().worker(place), "a", "c");
   }
 
   /** Another program has copied the headers of a message to two messages of its own. */
   @Test
   final void messagesWithACopiedStampKeepTheirOwnIdsWhenRedelivered() {
-    Place place = scene().place(1);
+    Place place = env().place(1);
     Stamp stamp = new Stamp("order", "shop", 1, null, null, new Digest("orders").of(new byte[1]));
     Map<String, String> copied = Map.of(StampCodec.HEADER, StampCodec.write(stamp), "line", "1");
     for (String text : List.of("a", "b")) {
       Outgoing line = new Outgoing("order", place.topic(), 0, "k", copied, text.getBytes(UTF_8));
-      scene().confirmed(scene().transport().send(line));
+      env().confirmed(env().transport().send(line));
     }
-    Member first = scene().holder(place);
+    Member first = env().holder(place);
     List<String> ids = idsOfAAndB(first);
     assertNotEquals(ids.get(0), ids.get(1));
     first.close();
-    assertEquals(ids, idsOfAAndB(scene().worker(place)));
+    assertEquals(ids, idsOfAAndB(env().worker(place)));
   }
 
   private List<String> idsOfAAndB(Member member) {
-    scene().awaitTexts(member, "a", "b");
+    env().awaitTexts(member, "a", "b");
     return Stream.of("a", "b")
         .map(text -> member.latest(text).delivery().asReceived().id())
         .toList();
@@ -74,14 +74,14 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void releasedComesBackNotBeforeItsDelay() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a");
-    Member member = scene().holder(place);
-    scene().awaitTexts(member, "a");
+    Place place = env().place(1);
+    env().store(place, 0, "a");
+    Member member = env().holder(place);
+    env().awaitTexts(member, "a");
     Arrival first = member.latest("a");
     long releasedAt = System.nanoTime();
     assertTrue(member.release(first, Duration.ofSeconds(2)));
-    scene().await("a to come back", () -> member.count("a") == 2, member::texts);
+    env().await("a to come back", () -> member.count("a") == 2, member::texts);
     long waited = NANOSECONDS.toMillis(member.latest("a").nanos() - releasedAt);
     assertTrue(waited >= 1_950, "came back after " + waited + " ms instead of 2 s");
     assertFalse(member.accept(first), "the first arrival was settled by its release");
@@ -92,12 +92,12 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void releasingOneMovesNoOther() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a", "b", "c");
-    Member member = scene().holder(place);
-    scene().awaitTexts(member, "a", "b", "c");
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b", "c");
+    Member member = env().holder(place);
+    env().awaitTexts(member, "a", "b", "c");
     assertTrue(member.release(member.latest("b"), Duration.ofMillis(500)));
-    scene().await("b to come back", () -> member.count("b") == 2, member::texts);
+    env().await("b to come back", () -> member.count("b") == 2, member::texts);
     for (String text : List.of("a", "b", "c")) {
       assertTrue(member.accept(member.latest(text)), text + " is ours and unsettled");
     }
@@ -109,22 +109,22 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void acceptingALaterOneDoesNotAcceptAnEarlierOne() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a", "b", "c");
-    Member member = scene().holder(place);
-    scene().awaitTexts(member, "a", "b", "c");
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b", "c");
+    Member member = env().holder(place);
+    env().awaitTexts(member, "a", "b", "c");
     assertTrue(member.accept(member.latest("c")));
     assertTrue(member.accept(member.latest("b")));
     member.close();
-    scene().awaitTexts(scene().worker(place), "a");
+    env().awaitTexts(env().worker(place), "a");
   }
 
   @Test
   final void aDeliverySettlesOnce() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a", "b");
-    Member member = scene().holder(place);
-    scene().awaitTexts(member, "a", "b");
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b");
+    Member member = env().holder(place);
+    env().awaitTexts(member, "a", "b");
     Arrival a = member.latest("a");
     assertTrue(member.accept(a), "accepted once");
     assertFalse(member.accept(a), "accepted twice");
@@ -133,21 +133,21 @@ abstract class SettlingConformance extends SendingConformance {
     assertTrue(member.release(b, Duration.ofMillis(500)), "released once");
     assertFalse(member.release(b, Duration.ZERO), "released twice");
     assertFalse(member.accept(b), "accepted after it was released");
-    scene().await("b to come back", () -> member.count("b") == 2, member::texts);
+    env().await("b to come back", () -> member.count("b") == 2, member::texts);
     assertEquals(1, member.count("a"), "arrivals of a");
   }
 
   @Test
   final void settlingAfterOwnershipWasLostReturnsFalse() {
-    Place place = scene().place(4);
+    Place place = env().place(4);
     for (int lane = 0; lane < 4; lane++) {
-      scene().store(place, lane, "lane " + lane);
+      env().store(place, lane, "lane " + lane);
     }
-    Member first = scene().holder(place);
-    scene().awaitTexts(first, "lane 0", "lane 1", "lane 2", "lane 3");
-    scene().worker(place);
+    Member first = env().holder(place);
+    env().awaitTexts(first, "lane 0", "lane 1", "lane 2", "lane 3");
+    env().worker(place);
     // A broker that never takes a lane from a living member has none to lose here.
-    boolean moved = scene().holdsWithin(REBALANCE, () -> !first.gone().isEmpty());
+    boolean moved = env().holdsWithin(REBALANCE, () -> !first.gone().isEmpty());
     for (int lane : moved ? first.gone() : Set.<Integer>of()) {
       assertFalse(first.accept(first.latest("lane " + lane)), "lane " + lane + " is gone");
     }
@@ -157,27 +157,27 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void acceptedWhileRevokingDoesNotComeBack() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a");
-    AtLastMoment listener = new AtLastMoment();
-    Subscription subscription = scene().transport().subscribe(place.spec(), listener);
-    listener.hold(subscription, scene().awaitDelivery(subscription));
+    Place place = env().place(1);
+    env().store(place, 0, "a");
+    AcceptOnRevoke listener = new AcceptOnRevoke();
+    Subscription subscription = env().transport().subscribe(place.spec(), listener);
+    listener.hold(subscription, env().awaitDelivery(subscription));
     subscription.close();
     if (listener.accepted()) {
       assertOnlySentinelIsLeft(place);
     } else {
-      scene().awaitTexts(scene().worker(place), "a");
+      env().awaitTexts(env().worker(place), "a");
     }
   }
 
   @Test
   final void attemptsNeverFall() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a");
-    Member member = scene().holder(place);
+    Place place = env().place(1);
+    env().store(place, 0, "a");
+    Member member = env().holder(place);
     for (int arrival = 1; arrival <= 4; arrival++) {
       int expected = arrival;
-      scene().await("a again", () -> member.count("a") >= expected, member::texts);
+      env().await("a again", () -> member.count("a") >= expected, member::texts);
       assertTrue(member.release(member.latest("a"), Duration.ZERO));
     }
     int previous = 1;
@@ -193,9 +193,9 @@ abstract class SettlingConformance extends SendingConformance {
    * arrive.
    */
   final void assertOnlySentinelIsLeft(Place place) {
-    scene().store(place, 0, "sentinel");
-    Member next = scene().holder(place);
-    scene().awaitTexts(next, "sentinel");
+    env().store(place, 0, "sentinel");
+    Member next = env().holder(place);
+    env().awaitTexts(next, "sentinel");
     assertEquals(List.of("sentinel"), next.texts());
   }
 }

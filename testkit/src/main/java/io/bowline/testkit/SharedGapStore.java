@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A gap store for services in other processes, in the memory of this one, so that a service which
- * is killed or paused during a call blocks no other. The client is {@link DistantGapStore}.
+ * is killed or paused during a call blocks no other. The client is {@link RemoteGapStore}.
  * Thread-safe.
  */
 final class SharedGapStore implements AutoCloseable {
@@ -30,17 +30,17 @@ final class SharedGapStore implements AutoCloseable {
   static final int SAVE = 2;
 
   private final GapStore store = new InMemoryGapStore();
-  private final ServerSocket door;
+  private final ServerSocket server;
   private final Set<Socket> guests = ConcurrentHashMap.newKeySet();
 
   /** Listens on a loopback port. */
   SharedGapStore() {
     try {
-      door = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+      server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     } catch (IOException e) {
       throw new UncheckedIOException("Opening a port for a store", e);
     }
-    begin(this::welcome, "gap-store-door");
+    begin(this::acceptClients, "gap-store-acceptor");
   }
 
   private static void begin(Runnable work, String name) {
@@ -50,15 +50,15 @@ final class SharedGapStore implements AutoCloseable {
   }
 
   int port() {
-    return door.getLocalPort();
+    return server.getLocalPort();
   }
 
-  private void welcome() {
+  private void acceptClients() {
     try {
-      while (!door.isClosed()) {
-        Socket guest = door.accept();
-        guests.add(guest);
-        begin(() -> serve(guest), "gap-store-guest");
+      while (!server.isClosed()) {
+        Socket client = server.accept();
+        guests.add(client);
+        begin(() -> serve(client), "gap-store-guest");
       }
     } catch (SocketException closed) {
       // By close().
@@ -67,11 +67,11 @@ final class SharedGapStore implements AutoCloseable {
     }
   }
 
-  private void serve(Socket guest) {
-    try (guest;
-        DataInputStream in = new DataInputStream(guest.getInputStream());
+  private void serve(Socket client) {
+    try (client;
+        DataInputStream in = new DataInputStream(client.getInputStream());
         DataOutputStream out =
-            new DataOutputStream(new BufferedOutputStream(guest.getOutputStream()))) {
+            new DataOutputStream(new BufferedOutputStream(client.getOutputStream()))) {
       while (true) {
         answer(in, out);
         out.flush();
@@ -81,7 +81,7 @@ final class SharedGapStore implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("Serving a service", e);
     } finally {
-      guests.remove(guest);
+      guests.remove(client);
     }
   }
 
@@ -102,9 +102,9 @@ final class SharedGapStore implements AutoCloseable {
   @Override
   public void close() {
     try {
-      door.close();
-      for (Socket guest : guests) {
-        guest.close();
+      server.close();
+      for (Socket client : guests) {
+        client.close();
       }
     } catch (IOException e) {
       throw new UncheckedIOException("Closing a store", e);

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
@@ -26,68 +26,67 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void everyGroupSeesEveryMessage() {
-    Place place = scene().place(2, 2);
-    scene().store(place, 0, "a", "b");
-    scene().store(place, 1, "c", "d");
+    Place place = env().place(2, 2);
+    env().store(place, 0, "a", "b");
+    env().store(place, 1, "c", "d");
     for (String group : place.groups()) {
-      scene().awaitTexts(scene().worker(place.of(group)), "a", "b", "c", "d");
+      env().awaitTexts(env().worker(place.of(group)), "a", "b", "c", "d");
     }
   }
 
   @Test
   final void twoMembersShareWithoutLoss() {
-    Place place = scene().place(4);
-    scene().worker(place);
-    scene().worker(place);
+    Place place = env().place(4);
+    env().worker(place);
+    env().worker(place);
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      sends.add(scene().sendKeyed(place, "k" + i, "m" + i));
+      sends.add(env().sendKeyed(place, "k" + i, "m" + i));
     }
-    sends.forEach(scene()::confirmed);
-    scene()
-        .await("100 messages", () -> scene().firstArrivals().size() == 100, scene()::firstArrivals);
+    sends.forEach(env()::confirmed);
+    env().await("100 messages", () -> env().firstArrivals().size() == 100, env()::firstArrivals);
   }
 
   @Test
   final void bothMembersGetWork() {
-    Place place = scene().place(4);
-    Member one = scene().worker(place);
-    Member other = scene().worker(place);
-    Round round = new Round(scene(), place);
+    Place place = env().place(4);
+    Member one = env().worker(place);
+    Member other = env().worker(place);
+    Round round = new Round(env(), place);
     round.untilHolds(
-        scene().patience(), () -> !one.arrivals().isEmpty() && !other.arrivals().isEmpty());
+        env().patience(), () -> !one.arrivals().isEmpty() && !other.arrivals().isEmpty());
     assertFalse(one.arrivals().isEmpty(), "the first member got nothing");
     assertFalse(other.arrivals().isEmpty(), "the second member got nothing");
   }
 
   @Test
   final void aCrashedMembersMessagesMoveOn() {
-    Place place = scene().place(1);
+    Place place = env().place(1);
     List<String> all = List.of("a", "b", "c", "d", "e", "f");
-    scene().store(place, 0, all.toArray(String[]::new));
-    OtherMember doomed = scene().otherMember(place, 2);
-    scene()
+    env().store(place, 0, all.toArray(String[]::new));
+    OtherMember doomed = env().otherMember(place, 2);
+    env()
         .await(
             "another process to be in mid-work",
             () -> doomed.settled().size() == 2 && doomed.received().size() > 2,
             () -> doomed);
     doomed.kill();
-    Member next = scene().worker(place);
-    scene().awaitTexts(next, "c", "d", "e", "f");
+    Member next = env().worker(place);
+    env().awaitTexts(next, "c", "d", "e", "f");
     assertEquals(List.of("a", "b"), doomed.settled());
-    assertEquals(List.of("c", "d", "e", "f"), scene().firstArrivals(), "settled comes no more");
+    assertEquals(List.of("c", "d", "e", "f"), env().firstArrivals(), "settled comes no more");
   }
 
   @Test
   final void aSlowHandlerKeepsItsLanes() {
-    Place place = scene().place(2);
-    scene().store(place, 0, "a");
-    scene().store(place, 1, "b");
-    Member slow = scene().holder(place);
-    scene().awaitTexts(slow, "a", "b");
+    Place place = env().place(2);
+    env().store(place, 0, "a");
+    env().store(place, 1, "b");
+    Member slow = env().holder(place);
+    env().awaitTexts(slow, "a", "b");
     slow.want(0);
     Duration longer = fixture().lease().multipliedBy(3).dividedBy(2);
-    boolean disturbed = scene().holdsWithin(longer, () -> slow.arrivals().size() > 2);
+    boolean disturbed = env().holdsWithin(longer, () -> slow.arrivals().size() > 2);
     assertFalse(disturbed, () -> "something came while nothing was wanted: " + slow.texts());
     assertTrue(slow.accept(slow.latest("a")), "a is still ours");
     assertTrue(slow.accept(slow.latest("b")), "b is still ours");
@@ -97,46 +96,46 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void joiningAndLeavingMidStreamLosesNothingAndKeepsOrder() {
-    Place place = scene().place(4);
-    Member first = scene().worker(place);
-    Round round = new Round(scene(), place);
-    round.untilHolds(scene().patience(), () -> first.arrivals().size() >= 20);
-    Member second = scene().worker(place);
+    Place place = env().place(4);
+    Member first = env().worker(place);
+    Round round = new Round(env(), place);
+    round.untilHolds(env().patience(), () -> first.arrivals().size() >= 20);
+    Member second = env().worker(place);
     round.untilHolds(REBALANCE, () -> second.arrivals().size() >= 20);
     first.close();
     int before = second.arrivals().size();
-    round.untilHolds(scene().patience(), () -> second.arrivals().size() >= before + 20);
-    scene()
+    round.untilHolds(env().patience(), () -> second.arrivals().size() >= before + 20);
+    env()
         .await(
             "all of " + round.sent().size(),
-            () -> scene().firstArrivals().size() >= round.sent().size(),
-            () -> scene().firstArrivals().size() + " of them");
-    assertEquals(Round.byKey(round.sent()), Round.byKey(scene().firstArrivals()));
+            () -> env().firstArrivals().size() >= round.sent().size(),
+            () -> env().firstArrivals().size() + " of them");
+    assertEquals(Round.byKey(round.sent()), Round.byKey(env().firstArrivals()));
   }
 
   @Test
   final void lanesAreAssignedBeforeTheirDeliveries() {
-    Place place = scene().place(4);
-    scene().worker(place);
-    Round round = new Round(scene(), place);
-    round.untilHolds(scene().patience(), () -> scene().seen().size() >= 20);
-    Member second = scene().worker(place);
+    Place place = env().place(4);
+    env().worker(place);
+    Round round = new Round(env(), place);
+    round.untilHolds(env().patience(), () -> env().seen().size() >= 20);
+    Member second = env().worker(place);
     round.untilHolds(REBALANCE, () -> second.arrivals().size() >= 20);
-    for (Arrival arrival : scene().seen()) {
+    for (Arrival arrival : env().seen()) {
       assertTrue(arrival.term().held(), () -> arrival + " came by a lane that was not assigned");
     }
   }
 
   @Test
   final void whoHoldsLanesAloneMissesNothingOfThem() {
-    Place place = scene().place(4);
-    Member first = scene().worker(place);
+    Place place = env().place(4);
+    Member first = env().worker(place);
     Assumptions.assumeTrue(
         first.call(Subscription::holdsLanesAlone),
         "Nothing to show: whoHoldsLanesAloneMissesNothingOfThem: here members share lanes untold");
-    Round round = new Round(scene(), place);
-    round.untilHolds(scene().patience(), () -> first.arrivals().size() >= 20);
-    Member second = scene().worker(place);
+    Round round = new Round(env(), place);
+    round.untilHolds(env().patience(), () -> first.arrivals().size() >= 20);
+    Member second = env().worker(place);
     round.untilHolds(REBALANCE, () -> second.arrivals().size() >= 20);
     second.close();
     round.untilHolds(REBALANCE, () -> first.count(round.sent().get(round.sent().size() - 1)) > 0);
@@ -150,11 +149,11 @@ abstract class SharingConformance extends SettlingConformance {
    */
   @Test
   final void latenessIsPositiveBoundedAndNeverChanges() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a");
+    Place place = env().place(1);
+    env().store(place, 0, "a");
     try (Subscription subscription = subscribe(place)) {
       Duration before = subscription.lateness();
-      scene().awaitOne(subscription);
+      env().awaitOne(subscription);
       assertEquals(before, subscription.lateness());
       assertTrue(before.toMillis() > 0, before::toString);
       assertTrue(before.compareTo(fixture().patience()) <= 0, before::toString);
@@ -166,12 +165,12 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void pollNeverExceedsItsMax() {
-    Place place = scene().place(2);
-    scene().store(place, 0, Samples.texts("a", 20));
-    scene().store(place, 1, Samples.texts("b", 20));
+    Place place = env().place(2);
+    env().store(place, 0, Samples.texts("a", 20));
+    env().store(place, 1, Samples.texts("b", 20));
     Set<String> got = new TreeSet<>();
     try (Subscription subscription = subscribe(place)) {
-      scene()
+      env()
           .await(
               "40 messages",
               () -> got.addAll(pollAtMost(subscription, 3)) && got.size() == 40,
@@ -188,23 +187,23 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void pollOfZeroReturnsNone() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a", "b");
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b");
     try (Subscription subscription = subscribe(place)) {
-      scene().awaitOne(subscription);
+      env().awaitOne(subscription);
       for (int i = 0; i < 10; i++) {
         assertEquals(List.of(), subscription.poll(0, Duration.ofMillis(100)));
       }
-      scene().awaitOne(subscription);
+      env().awaitOne(subscription);
     }
   }
 
   @Test
   final void pollKeepsItsTimeout() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a");
+    Place place = env().place(1);
+    env().store(place, 0, "a");
     try (Subscription subscription = subscribe(place)) {
-      scene().awaitOne(subscription);
+      env().awaitOne(subscription);
       assertEquals(List.of(), pollEmpty(place, subscription, Duration.ZERO));
       long start = System.nanoTime();
       assertEquals(List.of(), pollEmpty(place, subscription, Duration.ofSeconds(1)));
@@ -218,19 +217,19 @@ abstract class SharingConformance extends SettlingConformance {
    * end, and the test fails.
    */
   private List<Delivery> pollEmpty(Place place, Subscription subscription, Duration timeout) {
-    return scene()
+    return env()
         .returned(
             "An empty poll of " + timeout,
-            () -> scene().store(place, 0, "late"),
+            () -> env().store(place, 0, "late"),
             () -> subscription.poll(10, timeout));
   }
 
   @Test
   final void anInterruptEndsThePollAndStaysSet() {
-    Place place = scene().place(1);
-    scene().store(place, 0, "a");
+    Place place = env().place(1);
+    env().store(place, 0, "a");
     try (Subscription subscription = subscribe(place)) {
-      scene().awaitOne(subscription);
+      env().awaitOne(subscription);
       Thread poller = Thread.currentThread();
       CompletableFuture<Void> alarm =
           CompletableFuture.runAsync(
@@ -238,8 +237,8 @@ abstract class SharingConformance extends SettlingConformance {
       assertEquals(List.of(), pollEmpty(place, subscription, Duration.ofHours(1)));
       alarm.join();
       assertTrue(Thread.interrupted(), "the flag was cleared");
-      scene().store(place, 0, "b");
-      scene().awaitOne(subscription);
+      env().store(place, 0, "b");
+      env().awaitOne(subscription);
     } finally {
       boolean cleared = Thread.interrupted();
       assertFalse(cleared, "an interrupt came late");
@@ -247,6 +246,6 @@ abstract class SharingConformance extends SettlingConformance {
   }
 
   private Subscription subscribe(Place place) {
-    return scene().transport().subscribe(place.spec(), new Indifferent());
+    return env().transport().subscribe(place.spec(), new IgnoringListener());
   }
 }

@@ -6,7 +6,7 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Message;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportConfig;
@@ -39,65 +39,65 @@ public abstract class TopicFaults extends Conformance {
   protected TopicFaults() {}
 
   /** A topic with a consumer and its handled messages. */
-  private record Stage(
+  private record Setup(
       Place place, Connected broker, ReliableConsumer consumer, Queue<String> handled) {}
 
-  private Stage stage() {
-    Place place = scene().place(LANES);
+  private Setup setup() {
+    Place place = env().place(LANES);
     TransportConfig config = fixture().config().confirmTimeout(soon());
-    Connected broker = new Connected(scene().connect(config), config, opened -> {});
+    Connected broker = new Connected(env().connect(config), config, opened -> {});
     Queue<String> handled = new ConcurrentLinkedQueue<>();
     ReliableConsumer consumer =
         new ConsumerBuilder(broker, place.topic(), place.group())
             .start(message -> handled.add(message.text()));
-    scene().atEnd(consumer::close);
-    return new Stage(place, broker, consumer, handled);
+    env().atEnd(consumer::close);
+    return new Setup(place, broker, consumer, handled);
   }
 
   /**
    * Retries with a new message: a send to a deleted lane fails at its deadline, and the next one
    * uses another lane.
    */
-  private ReliableProducer producer(Stage stage) {
+  private ReliableProducer producer(Setup setup) {
     ReliableProducer producer =
-        new ProducerBuilder(stage.broker, "topic-faults").deadline(soon()).open();
-    scene().atEnd(producer::close);
+        new ProducerBuilder(setup.broker, "topic-faults").deadline(soon()).open();
+    env().atEnd(producer::close);
     return producer;
   }
 
   /**
    * Sends one message for each key, each until it is CONFIRMED, and waits until they are handled.
    */
-  private void sendAndAwait(Stage stage, ReliableProducer producer, String text) {
+  private void sendAndAwait(Setup setup, ReliableProducer producer, String text) {
     Set<String> confirmed = new TreeSet<>();
     for (int key = 0; key < KEYS; key++) {
       String sent = text + key;
-      Message message = Message.to(stage.place.topic()).key("k" + key).text(sent);
-      scene()
+      Message message = Message.to(setup.place.topic()).key("k" + key).text(sent);
+      env()
           .await(
               sent + " to be confirmed",
               () -> producer.send(message).handle((receipt, e) -> e == null).join(),
-              stage.consumer::health);
+              setup.consumer::health);
       confirmed.add(sent);
     }
-    scene()
+    env()
         .await(
             confirmed + " to be handled",
-            () -> stage.handled.containsAll(confirmed),
-            () -> stage.handled + " and " + stage.consumer.health());
+            () -> setup.handled.containsAll(confirmed),
+            () -> setup.handled + " and " + setup.consumer.health());
   }
 
   private void createdAgain(int lanes) {
-    Stage stage = stage();
-    Place place = stage.place;
-    ReliableProducer producer = producer(stage);
-    sendAndAwait(stage, producer, "before");
+    Setup setup = setup();
+    Place place = setup.place;
+    ReliableProducer producer = producer(setup);
+    sendAndAwait(setup, producer, "before");
     Assumptions.assumeTrue(
         fixture().deleteTopic(place.topic()), "this fixture cannot delete a topic");
     TopicSpec again = new TopicSpec(place.topic(), lanes, place.groups());
-    scene().connect(fixture().config()).admin().ensure(again);
-    sendAndAwait(stage, producer, "after");
-    sendAndAwait(stage, producer(stage), "by a new producer");
+    env().connect(fixture().config()).admin().ensure(again);
+    sendAndAwait(setup, producer, "after");
+    sendAndAwait(setup, producer(setup), "by a new producer");
   }
 
   @Test
@@ -117,12 +117,12 @@ public abstract class TopicFaults extends Conformance {
 
   @Test
   final void aGroupThatIsDeletedIsCreatedAgain() {
-    Stage stage = stage();
-    ReliableProducer producer = producer(stage);
-    sendAndAwait(stage, producer, "before");
+    Setup setup = setup();
+    ReliableProducer producer = producer(setup);
+    sendAndAwait(setup, producer, "before");
     Assumptions.assumeTrue(
-        fixture().deleteGroup(stage.place.topic(), stage.place.group()),
+        fixture().deleteGroup(setup.place.topic(), setup.place.group()),
         "this fixture cannot delete a group");
-    sendAndAwait(stage, producer, "after");
+    sendAndAwait(setup, producer, "after");
   }
 }

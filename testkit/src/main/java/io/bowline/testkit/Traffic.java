@@ -9,7 +9,7 @@ import io.bowline.message.Received;
 import io.bowline.producer.Order;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.Connected;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -32,7 +32,7 @@ final class Traffic {
   /** The most sends without a result. */
   private static final int AT_ONCE = 500;
 
-  private final Scene scene;
+  private final Environment env;
   private final Place place;
   private final ReliableProducer producer;
   private final Map<String, Integer> sent = new HashMap<>();
@@ -40,11 +40,11 @@ final class Traffic {
   private final List<String> early = new ArrayList<>();
   private long progress;
 
-  Traffic(Scene scene, Connected broker) {
-    this.scene = scene;
-    this.place = scene.place(LANES);
+  Traffic(Environment env, Connected broker) {
+    this.env = env;
+    this.place = env.place(LANES);
     this.producer = new ProducerBuilder(broker, "shop").order(Order.PIPELINED).open();
-    scene.atEnd(producer::close);
+    env.atEnd(producer::close);
   }
 
   Place place() {
@@ -128,14 +128,14 @@ final class Traffic {
     // The patience applies to each step of progress, since a backlog may be of any length.
     while (!done.getAsBoolean()) {
       long before = progress();
-      scene.await(
+      env.await(
           what + " to be handled",
           () -> {
             step.run();
             return progress() > before || done.getAsBoolean();
           },
           () -> "unhandled: " + left(keys));
-      scene.holdsWithin(
+      env.holdsWithin(
           Conformance.soon(),
           () -> {
             step.run();

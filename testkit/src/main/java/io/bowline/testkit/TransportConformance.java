@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Scene.Place;
+import io.bowline.testkit.Environment.Place;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerState;
 import io.bowline.transport.Delivery;
@@ -64,95 +64,95 @@ public abstract class TransportConformance extends CopyingConformance {
 
   @Test
   final void aRestartLosesNoConfirmedMessage() {
-    BreakableBroker broker = scene().breaksTheBroker();
-    Place place = scene().place(2);
+    BreakableBroker broker = env().breaksTheBroker();
+    Place place = env().place(2);
     Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
     for (int i = 0; i < 200; i++) {
       Outgoing message = Samples.message(place.topic(), i % 2, "m" + i);
-      sends.put("m" + i, scene().transport().send(message));
+      sends.put("m" + i, env().transport().send(message));
       if (i == 100) {
-        sends.values().forEach(scene()::confirmed);
+        sends.values().forEach(env()::confirmed);
       }
     }
     broker.kill();
     broker.heal();
-    sends.values().removeIf(send -> !scene().isConfirmed(send));
-    Member member = scene().worker(place);
-    scene().awaitTexts(member, sends.keySet().toArray(String[]::new));
+    sends.values().removeIf(send -> !env().isConfirmed(send));
+    Member member = env().worker(place);
+    env().awaitTexts(member, sends.keySet().toArray(String[]::new));
   }
 
   @Test
   @Tag("long")
   final void sendsAndSubscriptionsResumeAfterARestart() {
-    BreakableBroker broker = scene().breaksTheBroker();
-    Place place = scene().place(2);
-    Transport transport = scene().connect(fixture().config().confirmTimeout(soon()));
-    Member member = scene().join(transport, place, true);
-    scene().awaitTexts(member, scene().sendUntilConfirmed(transport, place, 0, "before"));
+    BreakableBroker broker = env().breaksTheBroker();
+    Place place = env().place(2);
+    Transport transport = env().connect(fixture().config().confirmTimeout(soon()));
+    Member member = env().join(transport, place, true);
+    env().awaitTexts(member, env().sendUntilConfirmed(transport, place, 0, "before"));
     broker.kill();
     broker.heal();
-    scene().awaitTexts(member, scene().sendUntilConfirmed(transport, place, 0, "after"));
-    scene().awaitTexts(member, scene().sendUntilConfirmed(transport, place, 1, "after too"));
+    env().awaitTexts(member, env().sendUntilConfirmed(transport, place, 0, "after"));
+    env().awaitTexts(member, env().sendUntilConfirmed(transport, place, 1, "after too"));
   }
 
   @Test
   @Tag("long")
   final void aDeliveryFromBeforeARestartSettlesTrulyOrNotAtAll() {
-    BreakableBroker broker = scene().breaksTheBroker();
-    Place place = scene().place(2);
-    Member member = scene().holder(place);
-    scene().store(place, 0, "held");
-    scene().awaitTexts(member, "held");
+    BreakableBroker broker = env().breaksTheBroker();
+    Place place = env().place(2);
+    Member member = env().holder(place);
+    env().store(place, 0, "held");
+    env().awaitTexts(member, "held");
     Arrival held = member.latest("held");
     broker.kill();
     broker.heal();
-    String later = scene().sendUntilConfirmed(scene().transport(), place, 1, "later");
-    scene().awaitTexts(member, later);
+    String later = env().sendUntilConfirmed(env().transport(), place, 1, "later");
+    env().awaitTexts(member, later);
     boolean lostBefore = member.lost().contains(0);
     boolean accepted = member.accept(held);
     assertFalse(lostBefore && accepted, "its lane was lost before it was accepted");
     member.close();
     boolean settled = accepted && !member.lost().contains(0);
-    scene().store(place, 0, "sentinel");
-    Member next = scene().worker(place);
-    scene().awaitTexts(next, "sentinel");
+    env().store(place, 0, "sentinel");
+    Member next = env().worker(place);
+    env().awaitTexts(next, "sentinel");
     if (settled) {
       assertEquals(0, next.count("held"), "it was said to be settled, and came again");
     } else {
-      scene().awaitTexts(next, "held");
+      env().awaitTexts(next, "held");
     }
   }
 
   @Test
   @Tag("long")
   final void aPauseEndsNoSubscription() {
-    BreakableBroker broker = scene().breaksTheBroker();
-    Place place = scene().place(1);
-    scene().store(place, 0, "a");
+    BreakableBroker broker = env().breaksTheBroker();
+    Place place = env().place(1);
+    env().store(place, 0, "a");
     try (Subscription subscription =
-        scene().transport().subscribe(place.spec(), new Indifferent())) {
-      scene().awaitOne(subscription);
+        env().transport().subscribe(place.spec(), new IgnoringListener())) {
+      env().awaitOne(subscription);
       broker.pause();
       List<Delivery> none =
-          scene()
+          env()
               .returned(
                   "A poll of a paused broker", broker::heal, () -> subscription.poll(10, soon()));
       assertEquals(List.of(), none);
       broker.heal();
-      scene().sendUntilConfirmed(scene().transport(), place, 0, "b");
-      scene().awaitOne(subscription);
+      env().sendUntilConfirmed(env().transport(), place, 0, "b");
+      env().awaitOne(subscription);
     }
   }
 
   @Test
   final void aLostConnectionOfConsumersIsReportedUntilItIsBack() {
-    BreakableBroker broker = scene().breaksTheBroker();
-    Place place = scene().place(1);
+    BreakableBroker broker = env().breaksTheBroker();
+    Place place = env().place(1);
     BrokerState state = new BrokerState();
-    Transport transport = scene().connect(fixture().config().events(state));
-    try (Subscription subscription = transport.subscribe(place.spec(), new Indifferent())) {
+    Transport transport = env().connect(fixture().config().events(state));
+    try (Subscription subscription = transport.subscribe(place.spec(), new IgnoringListener())) {
       broker.kill();
-      scene()
+      env()
           .await(
               "a report that the connection 'consuming' is lost",
               () -> {
@@ -162,7 +162,7 @@ public abstract class TransportConformance extends CopyingConformance {
               },
               state::away);
       broker.heal();
-      scene()
+      env()
           .await(
               "all connections to come back",
               () -> {
@@ -175,28 +175,29 @@ public abstract class TransportConformance extends CopyingConformance {
 
   @Test
   final void closingIsBoundedWhileTheBrokerIsPaused() {
-    BreakableBroker broker = scene().breaksTheBroker();
-    Place place = scene().place(1);
+    BreakableBroker broker = env().breaksTheBroker();
+    Place place = env().place(1);
     TransportConfig hasty = fixture().config().connectTimeout(soon()).confirmTimeout(soon());
-    Transport transport = scene().answered("a connection", () -> scene().connect(hasty));
+    Transport transport = env().answered("a connection", () -> env().connect(hasty));
     Subscription subscription =
-        scene()
-            .answered("a subscription", () -> transport.subscribe(place.spec(), new Indifferent()));
+        env()
+            .answered(
+                "a subscription", () -> transport.subscribe(place.spec(), new IgnoringListener()));
     subscription.poll(10, soon());
     broker.pause();
-    scene().returns("Closing a subscription", broker::heal, subscription::close);
-    scene().returns("Closing a transport", broker::heal, transport::close);
+    env().returns("Closing a subscription", broker::heal, subscription::close);
+    env().returns("Closing a transport", broker::heal, transport::close);
   }
 
   @Test
   final void anAddressWithoutBrokerIsNamedInTime() {
     TransportConfig nowhere = fixture().nowhere().connectTimeout(soon());
     TransportException failure =
-        scene()
+        env()
             .returned(
                 "Connecting to nobody",
                 () -> {},
-                () -> assertThrows(TransportException.class, () -> scene().connect(nowhere)));
+                () -> assertThrows(TransportException.class, () -> env().connect(nowhere)));
     assertEquals(Verdict.UNKNOWN, failure.verdict(), failure.getMessage());
     String host = nowhere.address().hosts(0).get(0);
     String name = host.endsWith(":0") ? host.substring(0, host.length() - 2) : host;
@@ -207,35 +208,35 @@ public abstract class TransportConformance extends CopyingConformance {
 
   @Test
   final void anUnknownTopicCannotBeSubscribed() {
-    String missing = Scene.name();
+    String missing = Environment.name();
     SubscriptionSpec spec = new SubscriptionSpec(missing, missing + "-g", 10);
     TransportException failure =
         assertThrows(
             TransportException.class,
-            () -> scene().transport().subscribe(spec, new Indifferent()).close());
+            () -> env().transport().subscribe(spec, new IgnoringListener()).close());
     assertEquals(Verdict.REFUSED, failure.verdict(), failure.getMessage());
   }
 
   @Test
   final void ensureMakesTheLanesOnce() {
-    Place place = scene().place(3);
+    Place place = env().place(3);
     TopicSpec spec = TopicSpec.of(place.topic()).groups(place.group());
-    assertEquals(3, scene().transport().lanes(place.topic()));
-    scene().store(place, 2, "kept");
-    scene().transport().admin().ensure(spec.lanes(3));
+    assertEquals(3, env().transport().lanes(place.topic()));
+    env().store(place, 2, "kept");
+    env().transport().admin().ensure(spec.lanes(3));
     TransportException failure =
         assertThrows(
-            TransportException.class, () -> scene().transport().admin().ensure(spec.lanes(5)));
+            TransportException.class, () -> env().transport().admin().ensure(spec.lanes(5)));
     assertEquals(Verdict.REFUSED, failure.verdict(), failure.getMessage());
-    assertEquals(3, scene().transport().lanes(place.topic()));
-    scene().awaitTexts(scene().worker(place), "kept");
+    assertEquals(3, env().transport().lanes(place.topic()));
+    env().awaitTexts(env().worker(place), "kept");
   }
 
   @Test
   final void aPlanMakesNothingAndTellsWhatIsMissing() {
-    String topic = Scene.name();
+    String topic = Environment.name();
     TopicSpec spec = TopicSpec.of(topic).lanes(2).groups("billing").deadLetters(topic + "-dead");
-    BrokerAdmin admin = scene().transport().admin();
+    BrokerAdmin admin = env().transport().admin();
     List<Part> planned = admin.plan(spec).parts();
     assertTrue(planned.stream().allMatch(part -> part.state() == State.MISSING), planned::toString);
     assertTrue(named(planned, "topic " + topic), planned::toString);
@@ -246,13 +247,13 @@ public abstract class TransportConformance extends CopyingConformance {
     assertTrue(made.stream().allMatch(part -> part.state() == State.MADE), made::toString);
     Provisioning after = admin.plan(spec);
     assertTrue(after.isAsAsked(), after::toString);
-    assertEquals(1, scene().transport().lanes(topic + "-dead"));
+    assertEquals(1, env().transport().lanes(topic + "-dead"));
   }
 
   @Test
   final void aPlanTellsOtherLanesWithBothSides() {
-    Place place = scene().place(3);
-    Provisioning plan = scene().transport().admin().plan(TopicSpec.of(place.topic()).lanes(5));
+    Place place = env().place(3);
+    Provisioning plan = env().transport().admin().plan(TopicSpec.of(place.topic()).lanes(5));
     assertEquals(3, plan.lanes());
     Part lanes = plan.parts(State.DIFFERENT).get(0);
     assertEquals("5 lanes", lanes.wanted());
@@ -261,10 +262,10 @@ public abstract class TransportConformance extends CopyingConformance {
 
   @Test
   final void deadLettersOfOtherLanesAreTakenAsTheyAre() {
-    Place dead = scene().place(3);
-    TopicSpec spec = TopicSpec.of(Scene.name()).lanes(2).deadLetters(dead.topic());
-    scene().transport().admin().ensure(spec);
-    assertEquals(3, scene().transport().lanes(dead.topic()));
+    Place dead = env().place(3);
+    TopicSpec spec = TopicSpec.of(Environment.name()).lanes(2).deadLetters(dead.topic());
+    env().transport().admin().ensure(spec);
+    assertEquals(3, env().transport().lanes(dead.topic()));
   }
 
   private static Set<String> names(List<Part> parts) {

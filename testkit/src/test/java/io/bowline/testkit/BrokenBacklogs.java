@@ -127,7 +127,7 @@ final class BrokenBacklogs {
     Backlog wrong(Transport healthy, String topic, String group) {
       Backlog right = ask(healthy, topic, group);
       SubscriptionSpec spec = new SubscriptionSpec(topic, group, 100);
-      try (Subscription reader = healthy.subscribe(spec, new Indifferent())) {
+      try (Subscription reader = healthy.subscribe(spec, new IgnoringListener())) {
         reader.poll(100, Duration.ofMillis(100)).forEach(reader::accept);
       }
       return right;

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 
 /** A process whose in-memory broker is its own, and so has no topic. */
 final class ChildMemberTest {
-  private static final MemberOrders ORDERS =
-      new MemberOrders(
+  private static final MemberSettings ORDERS =
+      new MemberSettings(
           "memory://user:secret@child",
           TransportConfig.of(BrokerAddress.parse("memory://user:secret@child"))
               .properties(Map.of("lease.ms", "700")),
@@ -31,8 +31,8 @@ final class ChildMemberTest {
   void ordersAreReadAsTheyWereWritten() throws IOException {
     ByteArrayOutputStream wire = new ByteArrayOutputStream();
     ORDERS.write(new DataOutputStream(wire));
-    MemberOrders read =
-        MemberOrders.read(new DataInputStream(new ByteArrayInputStream(wire.toByteArray())));
+    MemberSettings read =
+        MemberSettings.read(new DataInputStream(new ByteArrayInputStream(wire.toByteArray())));
     assertEquals(ORDERS.address(), read.address());
     assertEquals(ORDERS.config().properties(), read.config().properties());
     assertEquals(ORDERS.config().connectTimeout(), read.config().connectTimeout());

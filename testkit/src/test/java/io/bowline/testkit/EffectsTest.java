@@ -63,7 +63,7 @@ class EffectsTest {
 
   private void receive(Transport transport) {
     try (Subscription subscription =
-        transport.subscribe(new SubscriptionSpec("orders", "g", 10), new Indifferent())) {
+        transport.subscribe(new SubscriptionSpec("orders", "g", 10), new IgnoringListener())) {
       while (messages.size() < 3) {
         for (Delivery each : subscription.poll(10, Duration.ofMillis(10))) {
           Received.Origin origin =

@@ -64,7 +64,7 @@ public final class MemoryPlainClient implements PlainClient {
   public String read(String topic, String group) {
     List<Delivery> got = new ArrayList<>();
     try (Subscription subscription =
-        transport.subscribe(new SubscriptionSpec(topic, group, 1), new Indifferent())) {
+        transport.subscribe(new SubscriptionSpec(topic, group, 1), new IgnoringListener())) {
       Patience.until("a message", () -> got.addAll(subscription.poll(1, Duration.ofMillis(50))));
       assertTrue(subscription.accept(got.get(0)));
     }

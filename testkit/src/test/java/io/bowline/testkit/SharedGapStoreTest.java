@@ -45,12 +45,12 @@ final class SharedGapStoreTest {
   @Test
   void theNextServiceFindsWhatTheLastOneSaved() throws IOException {
     try (SharedGapStore shared = new SharedGapStore()) {
-      try (DistantGapStore first = new DistantGapStore(shared.port())) {
+      try (RemoteGapStore first = new RemoteGapStore(shared.port())) {
         Claim claim = first.claim(LANE);
         assertEquals(List.of(), claim.chains());
         assertTrue(first.save(claim, List.of(CHAIN, next(8))));
       }
-      try (DistantGapStore next = new DistantGapStore(shared.port())) {
+      try (RemoteGapStore next = new RemoteGapStore(shared.port())) {
         assertEquals(Set.of(CHAIN, next(8)), Set.copyOf(next.claim(LANE).chains()));
       }
     }
@@ -59,8 +59,8 @@ final class SharedGapStoreTest {
   @Test
   void anEarlierClaimSavesNothingMore() throws IOException {
     try (SharedGapStore shared = new SharedGapStore();
-        DistantGapStore first = new DistantGapStore(shared.port());
-        DistantGapStore second = new DistantGapStore(shared.port())) {
+        RemoteGapStore first = new RemoteGapStore(shared.port());
+        RemoteGapStore second = new RemoteGapStore(shared.port())) {
       Claim old = first.claim(LANE);
       Claim other = first.claim(new GroupLane("orders", "billing", 4));
       Claim newer = second.claim(LANE);

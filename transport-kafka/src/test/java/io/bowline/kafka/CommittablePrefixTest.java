@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What may be committed, against a simple model of it, through anything that can happen to a lane.
- * The worlds begin small, so that the first that fails is short; its seed replays it.
+ * The runs begin small, so that the first that fails is short; its seed replays it.
  */
 @ExtendWith(Seed.class)
 final class CommittablePrefixTest {
@@ -32,10 +32,10 @@ final class CommittablePrefixTest {
 
   @Test
   void noCommitPassesWhatWasNotAcceptedAndAllIsCommittedInTheEnd() {
-    int worlds = LONG ? 10_000 : 300;
+    int runs = LONG ? 10_000 : 300;
     for (int steps = 8; steps <= 512; steps *= 2) {
-      for (long seed : Seed.series(worlds)) {
-        new CommitWorld(seed, "-Dbowline.seed=" + seed + ", steps " + steps).play(steps);
+      for (long seed : Seed.series(runs)) {
+        new CommitModel(seed, "-Dbowline.seed=" + seed + ", steps " + steps).play(steps);
       }
     }
   }

@@ -17,7 +17,7 @@ import io.bowline.audit.TopicAudit;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.testkit.servers.LocalKafkaCluster;
-import io.bowline.testkit.servers.LocalKafkaDoor;
+import io.bowline.testkit.servers.LocalKafkaListener;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Part;
@@ -291,7 +291,8 @@ final class KafkaAuditIT {
       try (Transport transport =
           Transports.open(
               secured.at(
-                  LocalKafkaDoor.SASL_TLS, SecuredKafka.scram("reader", SecuredKafka.SECRET)))) {
+                  LocalKafkaListener.SASL_TLS,
+                  SecuredKafka.scram("reader", SecuredKafka.SECRET)))) {
         PlainKafka.await(() -> transport.lanes(topic) == 1);
         TopicAudit audit = transport.admin().audit(topic);
         assertEquals(Durability.UNVERIFIED, audit.durability());

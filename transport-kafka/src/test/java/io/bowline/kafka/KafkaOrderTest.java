@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
-import static io.bowline.kafka.SenderScene.await;
-import static io.bowline.kafka.SenderScene.failure;
+import static io.bowline.kafka.SenderFixture.await;
+import static io.bowline.kafka.SenderFixture.failure;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -28,117 +28,117 @@ import org.junit.jupiter.api.Test;
 
 /** What is handed to a producer when, so that nothing overtakes what failed before it. */
 final class KafkaOrderTest {
-  private final SenderScene scene = new SenderScene();
+  private final SenderFixture fixture = new SenderFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void theFirstOfALaneGoesAlone() {
-    CompletableFuture<Receipt> first = scene.send("a");
-    CompletableFuture<Receipt> second = scene.send("b");
-    CompletableFuture<Receipt> third = scene.send("c");
-    assertEquals("a", scene.producer().sent());
-    assertTrue(scene.producer().completeNext());
-    await(() -> scene.producer().sent().equals("abc"));
+    CompletableFuture<Receipt> first = fixture.send("a");
+    CompletableFuture<Receipt> second = fixture.send("b");
+    CompletableFuture<Receipt> third = fixture.send("c");
+    assertEquals("a", fixture.producer().sent());
+    assertTrue(fixture.producer().completeNext());
+    await(() -> fixture.producer().sent().equals("abc"));
     assertTrue(first.isDone());
     assertFalse(second.isDone() || third.isDone());
   }
 
   @Test
   void otherLanesDoNotWaitForIt() {
-    var unused = scene.send("a", 1);
-    unused = scene.send("b", 2);
-    assertEquals("ab", scene.producer().sent());
+    var unused = fixture.send("a", 1);
+    unused = fixture.send("b", 2);
+    assertEquals("ab", fixture.producer().sent());
   }
 
   @Test
   void onceTheFirstIsStoredTheOthersFollowEachOtherAtOnce() {
-    scene.openLane();
-    var unused = scene.send("a");
-    unused = scene.send("b");
-    assertEquals("0ab", scene.producer().sent());
+    fixture.openLane();
+    var unused = fixture.send("a");
+    unused = fixture.send("b");
+    assertEquals("0ab", fixture.producer().sent());
   }
 
   @Test
   void ifTheFirstFailsTheOthersWereNotHandedOver() {
-    CompletableFuture<Receipt> first = scene.send("a");
-    CompletableFuture<Receipt> second = scene.send("b");
-    scene.producer().errorNext(new NetworkException("cut"));
+    CompletableFuture<Receipt> first = fixture.send("a");
+    CompletableFuture<Receipt> second = fixture.send("b");
+    fixture.producer().errorNext(new NetworkException("cut"));
     assertEquals(Verdict.UNKNOWN, failure(first).verdict());
     assertEquals(Verdict.NOT_STORED, failure(second).verdict());
-    assertEquals("a", scene.producer().sent());
-    var unused = scene.send("a");
-    unused = scene.send("b");
-    assertEquals("aa", scene.producer().sent());
-    assertTrue(scene.producer().completeNext());
+    assertEquals("a", fixture.producer().sent());
+    var unused = fixture.send("a");
+    unused = fixture.send("b");
+    assertEquals("aa", fixture.producer().sent());
+    assertTrue(fixture.producer().completeNext());
   }
 
   @Test
   void ifTheFirstIsRefusedTheNextGoesAlone() {
-    var unused = scene.send("a");
-    unused = scene.send("b");
-    unused = scene.send("c");
-    scene.producer().errorNext(new RecordTooLargeException("2 MB"));
-    await(() -> scene.producer().sent().equals("ab"));
-    assertTrue(scene.producer().completeNext());
-    await(() -> scene.producer().sent().equals("abc"));
+    var unused = fixture.send("a");
+    unused = fixture.send("b");
+    unused = fixture.send("c");
+    fixture.producer().errorNext(new RecordTooLargeException("2 MB"));
+    await(() -> fixture.producer().sent().equals("ab"));
+    assertTrue(fixture.producer().completeNext());
+    await(() -> fixture.producer().sent().equals("abc"));
   }
 
   /** The sender of "d" does not know yet that "c" has failed. */
   @Test
   void whatComesWhileWaitingSendsFailFailsToo() {
-    var unused = scene.send("a");
-    CompletableFuture<Receipt> second = scene.send("b");
-    CompletableFuture<Receipt> third = scene.send("c");
+    var unused = fixture.send("a");
+    CompletableFuture<Receipt> second = fixture.send("b");
+    CompletableFuture<Receipt> third = fixture.send("c");
     List<CompletableFuture<Receipt>> meanwhile = new ArrayList<>();
-    unused = second.whenComplete((receipt, failure) -> meanwhile.add(scene.send("d")));
-    scene.producer().errorNext(new NetworkException("cut"));
+    unused = second.whenComplete((receipt, failure) -> meanwhile.add(fixture.send("d")));
+    fixture.producer().errorNext(new NetworkException("cut"));
     assertEquals(Verdict.NOT_STORED, failure(third).verdict());
     assertEquals(Verdict.NOT_STORED, failure(meanwhile.get(0)).verdict());
-    unused = scene.send("a");
-    assertEquals("aa", scene.producer().sent());
+    unused = fixture.send("a");
+    assertEquals("aa", fixture.producer().sent());
   }
 
   @Test
   void whatWaitsForTheFirstIsSentBeforeTheClosing() {
-    CompletableFuture<Receipt> first = scene.send("a");
-    CompletableFuture<Receipt> second = scene.send("b");
-    Thread closing = new Thread(scene::close, "closing");
+    CompletableFuture<Receipt> first = fixture.send("a");
+    CompletableFuture<Receipt> second = fixture.send("b");
+    Thread closing = new Thread(fixture::close, "closing");
     closing.start();
-    assertTrue(scene.producer().completeNext());
-    await(() -> scene.producer().sent().equals("ab"));
+    assertTrue(fixture.producer().completeNext());
+    await(() -> fixture.producer().sent().equals("ab"));
     await(second::isDone);
     assertEquals("a", first.join().messageId());
   }
 
   @Test
   void aFatalAnswerBringsANewProducerAfterAllIsReported() {
-    scene.openLane();
-    CompletableFuture<Receipt> first = scene.send("a");
-    CompletableFuture<Receipt> second = scene.send("b");
-    scene.producer().errorNext(new OutOfOrderSequenceException("5 after 3"));
+    fixture.openLane();
+    CompletableFuture<Receipt> first = fixture.send("a");
+    CompletableFuture<Receipt> second = fixture.send("b");
+    fixture.producer().errorNext(new OutOfOrderSequenceException("5 after 3"));
     assertEquals(Verdict.UNKNOWN, failure(first).verdict());
-    List<CompletableFuture<Receipt>> sends = scene.sendUntilTaken("c");
+    List<CompletableFuture<Receipt>> sends = fixture.sendUntilTaken("c");
     assertEquals(Verdict.UNKNOWN, failure(second).verdict());
-    assertEquals(2, scene.opened.size());
-    assertTrue(scene.opened.get(0).closed());
-    assertTrue(scene.producer().completeNext());
+    assertEquals(2, fixture.opened.size());
+    assertTrue(fixture.opened.get(0).closed());
+    assertTrue(fixture.producer().completeNext());
     assertEquals("c", sends.remove(sends.size() - 1).join().messageId());
     sends.forEach(early -> assertEquals(Verdict.NOT_STORED, failure(early).verdict()));
     assertEquals(
         List.of("lost publishing: OutOfOrderSequenceException", "restored publishing"),
-        scene.reported);
+        fixture.reported);
   }
 
   @Test
   void aProducerThatThrowsIsReplaced() {
-    scene.producer().sendException = new KafkaException("we are in an error state");
-    assertEquals(Verdict.UNKNOWN, failure(scene.send("a")).verdict());
-    scene.sendUntilTaken("b").clear();
-    assertEquals(2, scene.opened.size());
+    fixture.producer().sendException = new KafkaException("we are in an error state");
+    assertEquals(Verdict.UNKNOWN, failure(fixture.send("a")).verdict());
+    fixture.sendUntilTaken("b").clear();
+    assertEquals(2, fixture.opened.size());
   }
 
   /**
@@ -148,7 +148,7 @@ final class KafkaOrderTest {
   void aProducerThatGaveUpAMessageBeforeOthersIsReplacedOnceABrokerAnswers() {
     AtomicBoolean back = new AtomicBoolean();
     LoginWatch watch = new LoginWatch(() -> answer(back.get()));
-    try (SenderScene away = new SenderScene(Patience.limit(), watch)) {
+    try (SenderFixture away = new SenderFixture(Patience.limit(), watch)) {
       away.openLane();
       CompletableFuture<Receipt> first = away.send("a");
       CompletableFuture<Receipt> second = away.send("b");
@@ -177,57 +177,57 @@ final class KafkaOrderTest {
 
   @Test
   void aProducerThatGaveUpTheLastMessageStays() {
-    scene.openLane();
-    CompletableFuture<Receipt> last = scene.send("a");
-    scene.producer().errorNext(new TimeoutException("Expiring 1 record(s)"));
+    fixture.openLane();
+    CompletableFuture<Receipt> last = fixture.send("a");
+    fixture.producer().errorNext(new TimeoutException("Expiring 1 record(s)"));
     assertEquals(Verdict.UNKNOWN, failure(last).verdict());
-    assertFalse(scene.producer().closed());
+    assertFalse(fixture.producer().closed());
   }
 
   @Test
   void aProducerThatGivesUpAMessageAfterItsDeadlineIsReplaced() {
-    scene.openLane();
-    var unused = scene.send("a");
-    unused = scene.send("b");
-    scene.passDeadlines();
-    ScriptedProducer late = scene.producer();
+    fixture.openLane();
+    var unused = fixture.send("a");
+    unused = fixture.send("b");
+    fixture.passDeadlines();
+    ScriptedProducer late = fixture.producer();
     late.errorNext(new TimeoutException("Expiring 1 record(s)"));
     assertTrue(late.closed(), "it would store b without a");
   }
 
   @Test
   void aProducerIsReplacedThoughTheNextMessageAfterTheFailedOneHasEnded() {
-    scene.openLane();
-    ScriptedProducer first = scene.producer();
-    CompletableFuture<Receipt> given = scene.send("a");
+    fixture.openLane();
+    ScriptedProducer first = fixture.producer();
+    CompletableFuture<Receipt> given = fixture.send("a");
     first.answer = callback -> callback.onCompletion(null, new RecordTooLargeException("2 MB"));
-    assertEquals(Verdict.REFUSED, failure(scene.send("b")).verdict());
+    assertEquals(Verdict.REFUSED, failure(fixture.send("b")).verdict());
     first.answer = null;
-    var unused = scene.send("c");
+    var unused = fixture.send("c");
     // The thread of the deadlines forgets ended sends at any time.
-    unused = given.whenComplete((r, failure) -> scene.sender.checkDeadlines());
+    unused = given.whenComplete((r, failure) -> fixture.sender.checkDeadlines());
     first.errorNext(new TimeoutException("Expiring 1 record(s)"));
     assertTrue(first.closed(), "it would store c without a");
   }
 
   @Test
   void noProducerIsOpenedWhileAFailureOfTheLastIsBeingReported() {
-    scene.openLane();
-    ScriptedProducer first = scene.producer();
+    fixture.openLane();
+    ScriptedProducer first = fixture.producer();
     CompletableFuture<Integer> openedMeanwhile =
-        scene
+        fixture
             .send("a")
             .handle(
                 (receipt, failure) -> {
                   first.errorNext(new OutOfOrderSequenceException("5 after 3"));
                   await(KafkaOrderTest::nothingIsDisposing);
-                  var unused = scene.send("b");
-                  return scene.opened.size();
+                  var unused = fixture.send("b");
+                  return fixture.opened.size();
                 });
-    scene.passDeadlines();
+    fixture.passDeadlines();
     assertEquals(1, openedMeanwhile.join());
-    scene.sendUntilTaken("a").clear();
-    assertEquals(2, scene.opened.size());
+    fixture.sendUntilTaken("a").clear();
+    assertEquals(2, fixture.opened.size());
   }
 
   /** Whether the threads that close producers have ended or wait. */
@@ -239,11 +239,13 @@ final class KafkaOrderTest {
 
   @Test
   void aMissingRightIsRefusedAndWhatFollowsToo() {
-    CompletableFuture<Receipt> send = scene.send("a");
-    scene.producer().errorNext(new ClusterAuthorizationException("Cluster authorization failed."));
+    CompletableFuture<Receipt> send = fixture.send("a");
+    fixture
+        .producer()
+        .errorNext(new ClusterAuthorizationException("Cluster authorization failed."));
     assertEquals(Verdict.REFUSED, failure(send).verdict());
-    assertEquals(Verdict.REFUSED, failure(scene.send("b")).verdict());
-    assertEquals(1, scene.opened.size(), "no loop of producers");
+    assertEquals(Verdict.REFUSED, failure(fixture.send("b")).verdict());
+    assertEquals(1, fixture.opened.size(), "no loop of producers");
   }
 
   @Test
@@ -251,7 +253,7 @@ final class KafkaOrderTest {
     KafkaFutureImpl<Void> refused = new KafkaFutureImpl<>();
     refused.completeExceptionally(new AuthenticationException("who?"));
     LoginWatch watch = new LoginWatch(() -> refused);
-    try (SenderScene later = new SenderScene(Patience.limit(), watch)) {
+    try (SenderFixture later = new SenderFixture(Patience.limit(), watch)) {
       CompletableFuture<Receipt> send = later.send("a");
       await(send::isDone);
       assertEquals(Verdict.UNKNOWN, failure(send).verdict());
@@ -265,7 +267,7 @@ final class KafkaOrderTest {
     KafkaFutureImpl<Void> silent = new KafkaFutureImpl<>();
     silent.completeExceptionally(new TimeoutException("2 s"));
     LoginWatch watch = new LoginWatch(() -> silent);
-    try (SenderScene cut = new SenderScene(Patience.limit(), watch)) {
+    try (SenderFixture cut = new SenderFixture(Patience.limit(), watch)) {
       CompletableFuture<Receipt> send = cut.send("a");
       await(() -> cut.reported.size() == 1);
       assertFalse(send.isDone());

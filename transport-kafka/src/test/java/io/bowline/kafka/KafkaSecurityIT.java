@@ -17,7 +17,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Disclosure;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.servers.LocalKafkaDoor;
+import io.bowline.testkit.servers.LocalKafkaListener;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Provisioning;
@@ -72,12 +72,12 @@ final class KafkaSecurityIT {
   void grant() {
     kafka.user(USER, SecuredKafka.SECRET);
     for (String user :
-        List.of(USER, LocalKafkaDoor.PLAIN_USER, "CN=" + TestCertificates.CLIENT_NAME)) {
+        List.of(USER, LocalKafkaListener.PLAIN_USER, "CN=" + TestCertificates.CLIENT_NAME)) {
       kafka.grant(user, TOPICS, AclOperation.ALL);
     }
     kafka.grant("ANONYMOUS", TOPICS, AclOperation.ALL);
     try (Transport transport =
-        Transports.open(kafka.at(LocalKafkaDoor.TLS, SecuredKafka.trusting()))) {
+        Transports.open(kafka.at(LocalKafkaListener.TLS, SecuredKafka.trusting()))) {
       transport.admin().ensure(TopicSpec.of(topic).lanes(1));
     }
   }
@@ -130,18 +130,18 @@ final class KafkaSecurityIT {
 
   @Test
   void tlsByAGoodCertificate() {
-    sends(kafka.at(LocalKafkaDoor.TLS, SecuredKafka.trusting()));
+    sends(kafka.at(LocalKafkaListener.TLS, SecuredKafka.trusting()));
   }
 
   @Test
   void aClientWithItsCertificate() {
-    sends(kafka.at(LocalKafkaDoor.MUTUAL_TLS, SecuredKafka.withCertificate()));
+    sends(kafka.at(LocalKafkaListener.MUTUAL_TLS, SecuredKafka.withCertificate()));
   }
 
   @Test
   void scramByProperties() {
-    sends(kafka.at(LocalKafkaDoor.SASL_TLS, SecuredKafka.scram(USER, SecuredKafka.SECRET)));
-    sends(kafka.at(LocalKafkaDoor.SASL_CLEAR, SecuredKafka.scram(USER, SecuredKafka.SECRET)));
+    sends(kafka.at(LocalKafkaListener.SASL_TLS, SecuredKafka.scram(USER, SecuredKafka.SECRET)));
+    sends(kafka.at(LocalKafkaListener.SASL_CLEAR, SecuredKafka.scram(USER, SecuredKafka.SECRET)));
   }
 
   @Test
@@ -149,68 +149,68 @@ final class KafkaSecurityIT {
     String encoded = "s3cret-%22quoted%22-Gr%C3%BC%C3%9Fe";
     Map<String, String> scram = new HashMap<>(SecuredKafka.trusting());
     scram.put("sasl.mechanism", "SCRAM-SHA-512");
-    sends(kafka.at(USER + ":" + encoded + "@", LocalKafkaDoor.SASL_TLS, scram));
+    sends(kafka.at(USER + ":" + encoded + "@", LocalKafkaListener.SASL_TLS, scram));
     Map<String, String> plain = new HashMap<>(SecuredKafka.trusting());
     plain.put("sasl.mechanism", "PLAIN");
-    String login = LocalKafkaDoor.PLAIN_USER + ":" + LocalKafkaDoor.plainPassword() + "@";
-    sends(kafka.at(login, LocalKafkaDoor.SASL_TLS, plain));
-    sends(kafka.at(login, LocalKafkaDoor.SASL_CLEAR, plain));
+    String login = LocalKafkaListener.PLAIN_USER + ":" + LocalKafkaListener.plainPassword() + "@";
+    sends(kafka.at(login, LocalKafkaListener.SASL_TLS, plain));
+    sends(kafka.at(login, LocalKafkaListener.SASL_CLEAR, plain));
   }
 
   @Test
   void aWrongPassword() {
-    String why = refused(kafka.at(LocalKafkaDoor.SASL_TLS, SecuredKafka.scram(USER, "wr0ng")));
+    String why = refused(kafka.at(LocalKafkaListener.SASL_TLS, SecuredKafka.scram(USER, "wr0ng")));
     assertTrue(why.contains("SaslAuthenticationException"), why);
     assertTrue(why.contains("Check user and password"), why);
     String plain =
         refused(
             kafka.at(
-                LocalKafkaDoor.PLAIN_USER + ":wr0ng@",
-                LocalKafkaDoor.SASL_CLEAR,
+                LocalKafkaListener.PLAIN_USER + ":wr0ng@",
+                LocalKafkaListener.SASL_CLEAR,
                 Map.of("sasl.mechanism", "PLAIN")));
     assertTrue(plain.contains("SaslAuthenticationException"), plain);
   }
 
   @Test
   void anExpiredCertificate() {
-    String why = refused(kafka.at(LocalKafkaDoor.EXPIRED, SecuredKafka.trusting()));
+    String why = refused(kafka.at(LocalKafkaListener.EXPIRED, SecuredKafka.trusting()));
     assertTrue(why.contains("CertificateExpired"), why);
   }
 
   @Test
   void aCertificateThatNobodyTrusts() {
-    String why = refused(kafka.at(LocalKafkaDoor.UNTRUSTED, SecuredKafka.trusting()));
+    String why = refused(kafka.at(LocalKafkaListener.UNTRUSTED, SecuredKafka.trusting()));
     assertTrue(why.contains("certification path"), why);
-    refused(kafka.at(LocalKafkaDoor.TLS, SecuredKafka.trustingOthers()));
+    refused(kafka.at(LocalKafkaListener.TLS, SecuredKafka.trustingOthers()));
   }
 
   @Test
   void aClientWithoutTheCertificateItNeeds() {
-    refused(kafka.at(LocalKafkaDoor.MUTUAL_TLS, SecuredKafka.trusting()));
+    refused(kafka.at(LocalKafkaListener.MUTUAL_TLS, SecuredKafka.trusting()));
   }
 
   @Test
-  void plainTalkAtATlsDoor() {
+  void plaintextAtATlsListener() {
     for (String protocol : List.of("PLAINTEXT", "SASL_PLAINTEXT")) {
       Map<String, String> properties = new HashMap<>(SecuredKafka.scram(USER, SecuredKafka.SECRET));
       properties.put("security.protocol", protocol);
-      String why = refused(kafka.at(LocalKafkaDoor.TLS, properties));
+      String why = refused(kafka.at(LocalKafkaListener.TLS, properties));
       assertTrue(why.contains("security.protocol"), why);
     }
   }
 
   @Test
-  void tlsAtAPlainDoor() {
+  void tlsAtAPlaintextListener() {
     Map<String, String> properties = new HashMap<>(SecuredKafka.trusting());
     properties.put("security.protocol", "SSL");
-    String why = refused(kafka.at(LocalKafkaDoor.SASL_CLEAR, properties));
+    String why = refused(kafka.at(LocalKafkaListener.SASL_CLEAR, properties));
     assertTrue(why.contains("security.protocol"), why);
   }
 
   @Test
-  void noLoginAtADoorThatAsksForOne() {
+  void noLoginAtAListenerThatRequiresOne() {
     String why =
-        refused(kafka.at(LocalKafkaDoor.SASL_CLEAR, Map.of("security.protocol", "PLAINTEXT")));
+        refused(kafka.at(LocalKafkaListener.SASL_CLEAR, Map.of("security.protocol", "PLAINTEXT")));
     assertTrue(why.contains("security.protocol"), why);
   }
 
@@ -220,7 +220,7 @@ final class KafkaSecurityIT {
     kafka.user(reader, SecuredKafka.SECRET);
     kafka.grant(reader, TOPICS, AclOperation.DESCRIBE);
     TransportConfig config =
-        kafka.at(LocalKafkaDoor.SASL_TLS, SecuredKafka.scram(reader, SecuredKafka.SECRET));
+        kafka.at(LocalKafkaListener.SASL_TLS, SecuredKafka.scram(reader, SecuredKafka.SECRET));
     try (Transport transport = Transports.open(config)) {
       assertEquals(1, transport.lanes(topic));
       int refused = 0;
@@ -253,10 +253,12 @@ final class KafkaSecurityIT {
     String other = "other-" + PlainKafka.name();
     kafka.grant(USER, "other-", AclOperation.DESCRIBE);
     kafka.grant("ANONYMOUS", "other-", AclOperation.ALL);
-    try (Transport maker = Transports.open(kafka.at(LocalKafkaDoor.TLS, SecuredKafka.trusting()));
+    try (Transport maker =
+            Transports.open(kafka.at(LocalKafkaListener.TLS, SecuredKafka.trusting()));
         Transport transport =
             Transports.open(
-                kafka.at(LocalKafkaDoor.SASL_TLS, SecuredKafka.scram(USER, SecuredKafka.SECRET)))) {
+                kafka.at(
+                    LocalKafkaListener.SASL_TLS, SecuredKafka.scram(USER, SecuredKafka.SECRET)))) {
       maker.admin().ensure(TopicSpec.of(other).lanes(1));
       assertEquals(1, transport.lanes(other));
       assertEquals(1, transport.lanes(topic));
@@ -310,10 +312,10 @@ final class KafkaSecurityIT {
     kafka.user(reader, SecuredKafka.SECRET);
     kafka.grant(reader, TOPICS, AclOperation.READ);
     kafka.grantGroup(reader, group, AclOperation.READ);
-    sends(kafka.at(LocalKafkaDoor.TLS, SecuredKafka.trusting()));
+    sends(kafka.at(LocalKafkaListener.TLS, SecuredKafka.trusting()));
     Map<String, String> properties = new HashMap<>(SecuredKafka.scram(reader, SecuredKafka.SECRET));
     properties.put("client.id", reader);
-    TransportConfig config = kafka.at(LocalKafkaDoor.SASL_TLS, properties);
+    TransportConfig config = kafka.at(LocalKafkaListener.SASL_TLS, properties);
     AtomicInteger read = new AtomicInteger();
     try (Transport transport = Transports.open(config)) {
       ReliableConsumer consumer =
@@ -423,7 +425,7 @@ final class KafkaSecurityIT {
     kafka.user(user, SecuredKafka.SECRET);
     kafka.grant(user, TOPICS, rights);
     return Transports.open(
-        kafka.at(LocalKafkaDoor.SASL_TLS, SecuredKafka.scram(user, SecuredKafka.SECRET)));
+        kafka.at(LocalKafkaListener.SASL_TLS, SecuredKafka.scram(user, SecuredKafka.SECRET)));
   }
 
   @Test
@@ -445,7 +447,7 @@ final class KafkaSecurityIT {
     kafka.user(guest, SecuredKafka.SECRET);
     kafka.grant(guest, TOPICS, AclOperation.ALL);
     TransportConfig config =
-        kafka.at(LocalKafkaDoor.SASL_TLS, SecuredKafka.scram(guest, SecuredKafka.SECRET));
+        kafka.at(LocalKafkaListener.SASL_TLS, SecuredKafka.scram(guest, SecuredKafka.SECRET));
     try (Transport transport = Transports.open(config)) {
       PlainKafka.await(() -> isStored(transport));
       kafka.remove(guest);

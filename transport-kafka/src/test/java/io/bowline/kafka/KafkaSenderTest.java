@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
-import static io.bowline.kafka.SenderScene.await;
-import static io.bowline.kafka.SenderScene.failure;
+import static io.bowline.kafka.SenderFixture.await;
+import static io.bowline.kafka.SenderFixture.failure;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,105 +22,106 @@ import org.junit.jupiter.api.Test;
 
 /** What becomes of a send, on Kafka's own stand-in for a producer. */
 final class KafkaSenderTest {
-  private final SenderScene scene = new SenderScene();
+  private final SenderFixture fixture = new SenderFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void theReceiptNamesTheOffset() {
-    CompletableFuture<Receipt> send = scene.send("a");
+    CompletableFuture<Receipt> send = fixture.send("a");
     assertFalse(send.isDone());
-    assertTrue(scene.producer().completeNext());
+    assertTrue(fixture.producer().completeNext());
     assertEquals(new Receipt("a", "orders", 2, "0"), send.join());
   }
 
   @Test
   void aRepetitionThatTheBrokerRecognisedIsConfirmedWithoutOffset() {
-    scene.producer().answer =
+    fixture.producer().answer =
         callback ->
             callback.onCompletion(
                 new RecordMetadata(new TopicPartition("orders", 2), -1, -1, 0, 0, 0), null);
-    assertEquals("", scene.send("a").join().position());
+    assertEquals("", fixture.send("a").join().position());
   }
 
   @Test
   void aTimeoutBeforeAnyBatchIsNotStored() {
-    scene.producer().answer = callback -> callback.onCompletion(null, new TimeoutException("1 s"));
-    assertEquals(Verdict.NOT_STORED, failure(scene.send("a")).verdict());
-    assertEquals(List.of("orders"), scene.unreachable);
+    fixture.producer().answer =
+        callback -> callback.onCompletion(null, new TimeoutException("1 s"));
+    assertEquals(Verdict.NOT_STORED, failure(fixture.send("a")).verdict());
+    assertEquals(List.of("orders"), fixture.unreachable);
   }
 
   @Test
   void theSameTimeoutFromTheBatchIsUnknown() {
-    CompletableFuture<Receipt> send = scene.send("a");
-    scene.producer().errorNext(new TimeoutException("Expiring 1 record(s)"));
+    CompletableFuture<Receipt> send = fixture.send("a");
+    fixture.producer().errorNext(new TimeoutException("Expiring 1 record(s)"));
     assertEquals(Verdict.UNKNOWN, failure(send).verdict());
-    assertEquals(List.of(), scene.unreachable);
+    assertEquals(List.of(), fixture.unreachable);
   }
 
   @Test
   void aTimeoutReportedByAnotherThreadDuringTheSendIsUnknown() {
-    scene.producer().answer =
+    fixture.producer().answer =
         callback ->
             CompletableFuture.runAsync(
                     () -> callback.onCompletion(null, new TimeoutException("Expiring")))
                 .join();
-    assertEquals(Verdict.UNKNOWN, failure(scene.send("a")).verdict());
+    assertEquals(Verdict.UNKNOWN, failure(fixture.send("a")).verdict());
   }
 
   @Test
   void aRefusalLeavesTheProducerInPlace() {
-    CompletableFuture<Receipt> send = scene.send("a");
-    scene.producer().errorNext(new RecordTooLargeException("2 MB"));
+    CompletableFuture<Receipt> send = fixture.send("a");
+    fixture.producer().errorNext(new RecordTooLargeException("2 MB"));
     assertEquals(Verdict.REFUSED, failure(send).verdict());
-    CompletableFuture<Receipt> next = scene.send("b");
-    scene.producer().completeNext();
+    CompletableFuture<Receipt> next = fixture.send("b");
+    fixture.producer().completeNext();
     assertEquals("b", next.join().messageId());
-    assertEquals(1, scene.opened.size());
+    assertEquals(1, fixture.opened.size());
   }
 
   @Test
   void aRefusalAfterARetryIsUnknown() {
-    CompletableFuture<Receipt> send = scene.send("a");
-    scene.producer().retries = 1;
-    scene.producer().errorNext(new RecordTooLargeException("2 MB"));
+    CompletableFuture<Receipt> send = fixture.send("a");
+    fixture.producer().retries = 1;
+    fixture.producer().errorNext(new RecordTooLargeException("2 MB"));
     assertEquals(Verdict.UNKNOWN, failure(send).verdict());
   }
 
   @Test
   void aRetryForAnotherTopicProvesNothingAgainstARefusal() {
-    scene.producer().retriesOf("orders", 0);
-    scene.producer().retriesOf("reports", 1);
-    CompletableFuture<Receipt> send = scene.send("a");
-    scene.producer().retries = 1;
-    scene.producer().errorNext(new RecordTooLargeException("2 MB"));
+    fixture.producer().retriesOf("orders", 0);
+    fixture.producer().retriesOf("reports", 1);
+    CompletableFuture<Receipt> send = fixture.send("a");
+    fixture.producer().retries = 1;
+    fixture.producer().errorNext(new RecordTooLargeException("2 MB"));
     assertTrue(failure(send).isOfMessage());
   }
 
   @Test
   void aRetryLongBeforeTheSendProvesNothingAgainstIt() {
-    scene.producer().retries = 1;
+    fixture.producer().retries = 1;
     await(
         () -> {
-          CompletableFuture<Receipt> send = scene.send("a");
-          scene.producer().errorNext(new RecordTooLargeException("2 MB"));
+          CompletableFuture<Receipt> send = fixture.send("a");
+          fixture.producer().errorNext(new RecordTooLargeException("2 MB"));
           return failure(send).verdict() == Verdict.REFUSED;
         });
   }
 
   @Test
   void aBadLaneIsRefused() {
-    assertEquals(Verdict.REFUSED, failure(scene.send("a", -1)).verdict());
-    assertEquals(Verdict.REFUSED, failure(scene.send("a", Integer.MAX_VALUE)).verdict());
-    assertFalse(scene.producer().closed());
+    assertEquals(Verdict.REFUSED, failure(fixture.send("a", -1)).verdict());
+    assertEquals(Verdict.REFUSED, failure(fixture.send("a", Integer.MAX_VALUE)).verdict());
+    assertFalse(fixture.producer().closed());
   }
 
   @Test
   void aProducerThatNeverAnswersEndsUnknownInTime() {
-    try (SenderScene impatient = new SenderScene(Duration.ofMillis(200), LoginWatch.NONE)) {
+    try (SenderFixture impatient = new SenderFixture(Duration.ofMillis(200), LoginWatch.NONE)) {
       CompletableFuture<Receipt> send = impatient.send("a");
       await(send::isDone);
       TransportException failure = failure(send);
@@ -131,7 +132,7 @@ final class KafkaSenderTest {
 
   @Test
   void aLateAnswerChangesNothing() {
-    try (SenderScene impatient = new SenderScene(Duration.ofMillis(200), LoginWatch.NONE)) {
+    try (SenderFixture impatient = new SenderFixture(Duration.ofMillis(200), LoginWatch.NONE)) {
       CompletableFuture<Receipt> send = impatient.send("a");
       await(send::isDone);
       assertTrue(impatient.producer().completeNext());
@@ -141,30 +142,30 @@ final class KafkaSenderTest {
 
   @Test
   void aSendAfterCloseIsRefused() {
-    scene.close();
-    assertEquals(Verdict.REFUSED, failure(scene.send("a")).verdict());
-    assertTrue(scene.producer().closed());
+    fixture.close();
+    assertEquals(Verdict.REFUSED, failure(fixture.send("a")).verdict());
+    assertTrue(fixture.producer().closed());
   }
 
   @Test
   void whatIsUnderWayAtCloseIsUnknown() {
-    CompletableFuture<Receipt> send = scene.send("a");
-    scene.close();
+    CompletableFuture<Receipt> send = fixture.send("a");
+    fixture.close();
     assertEquals(Verdict.UNKNOWN, failure(send).verdict());
   }
 
   @Test
   void anInterruptedThreadCanClose() {
     Thread.currentThread().interrupt();
-    scene.close();
+    fixture.close();
     assertTrue(Thread.interrupted());
-    assertTrue(scene.producer().closed());
+    assertTrue(fixture.producer().closed());
   }
 
   @Test
   void theMessageSaysWhatWasTriedAndWhere() {
-    CompletableFuture<Receipt> send = scene.send("a");
-    scene.producer().errorNext(new RecordTooLargeException("2 MB"));
+    CompletableFuture<Receipt> send = fixture.send("a");
+    fixture.producer().errorNext(new RecordTooLargeException("2 MB"));
     assertEquals(
         "Sending message a to topic orders lane 2 failed: RecordTooLargeException: 2 MB. Send a"
             + " smaller body, or raise the topic's max.message.bytes and the property"

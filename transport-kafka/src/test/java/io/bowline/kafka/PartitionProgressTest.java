@@ -105,12 +105,12 @@ final class PartitionProgressTest {
     long seed = Seed.value();
     Random random = new Random(seed);
     for (int run = 0; run < 300; run++) {
-      new World(random, "seed " + seed + " run " + run).play();
+      new Model(random, "seed " + seed + " run " + run).play();
     }
   }
 
   /** A partition with holes, read by one assignment after another, each from the commit on. */
-  private static final class World {
+  private static final class Model {
     private final Random random;
     private final String name;
     private final List<Long> records = new ArrayList<>();
@@ -120,7 +120,7 @@ final class PartitionProgressTest {
     private long committed;
     private int next;
 
-    World(Random random, String name) {
+    Model(Random random, String name) {
       this.random = random;
       this.name = name;
       long offset = random.nextInt(3);

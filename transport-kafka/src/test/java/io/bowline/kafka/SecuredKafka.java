@@ -3,7 +3,7 @@ package io.bowline.kafka;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafka;
-import io.bowline.testkit.servers.LocalKafkaDoor;
+import io.bowline.testkit.servers.LocalKafkaListener;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.TransportConfig;
 import java.nio.file.Path;
@@ -33,15 +33,15 @@ final class SecuredKafka implements AutoCloseable {
   final LocalKafka server = LocalKafka.startSecured();
   final PlainKafka plain = new PlainKafka(server.address());
 
-  TransportConfig at(LocalKafkaDoor door, Map<String, String> properties) {
-    return at("", door, properties);
+  TransportConfig at(LocalKafkaListener listener, Map<String, String> properties) {
+    return at("", listener, properties);
   }
 
   /** With a login, {@code user:password@}, percent-encoded. */
-  TransportConfig at(String login, LocalKafkaDoor door, Map<String, String> properties) {
-    String address = "kafka://" + login + server.hostOf(door);
+  TransportConfig at(String login, LocalKafkaListener listener, Map<String, String> properties) {
+    String address = "kafka://" + login + server.hostOf(listener);
     Map<String, String> all = new HashMap<>(properties);
-    all.putIfAbsent("security.protocol", door.protocol());
+    all.putIfAbsent("security.protocol", listener.protocol());
     return Patience.config(address).properties(all);
   }
 

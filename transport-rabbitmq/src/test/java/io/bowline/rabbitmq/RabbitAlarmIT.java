@@ -85,13 +85,13 @@ final class RabbitAlarmIT {
       watermark("1");
       sendUntilBlocked(ledger);
       TransportException failure =
-          RabbitScene.failureOf(() -> ledger.send(message("late-" + UUID.randomUUID())));
+          RabbitEnvironment.failureOf(() -> ledger.send(message("late-" + UUID.randomUUID())));
       assertEquals(Verdict.NOT_STORED, failure.verdict(), failure.getMessage());
       assertTrue(String.valueOf(failure.getMessage()).contains("memory"), failure.getMessage());
       watermark("400MB");
       Patience.until(
           "a send is confirmed again",
-          () -> RabbitScene.isConfirmed(ledger.send(message("after-" + UUID.randomUUID()))));
+          () -> RabbitEnvironment.isConfirmed(ledger.send(message("after-" + UUID.randomUUID()))));
       checkAgainstQueue(ledger);
     }
   }
@@ -117,7 +117,7 @@ final class RabbitAlarmIT {
   }
 
   private static TransportException failure(CompletableFuture<Receipt> send) {
-    return assertThrows(TransportException.class, () -> RabbitScene.result(send));
+    return assertThrows(TransportException.class, () -> RabbitEnvironment.result(send));
   }
 
   @Test

@@ -4,7 +4,7 @@ package io.bowline.rabbitmq;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.rabbitmq.RabbitScene.Diary;
+import io.bowline.rabbitmq.RabbitEnvironment.Diary;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.transport.Delivery;
@@ -73,7 +73,7 @@ final class RabbitDeadQueueIT {
         () -> {
           reader.poll(0, Duration.ofMillis(50));
           other.poll(0, Duration.ofMillis(50));
-          return RabbitScene.isConfirmed(transport.send(message(topic, lane, text)));
+          return RabbitEnvironment.isConfirmed(transport.send(message(topic, lane, text)));
         });
     List<Delivery> got = new ArrayList<>();
     Patience.until(
@@ -83,7 +83,7 @@ final class RabbitDeadQueueIT {
           return got.addAll(reader.poll(1, Duration.ofMillis(50)));
         });
     reader.accept(got.get(0));
-    return RabbitScene.text(got.get(0));
+    return RabbitEnvironment.text(got.get(0));
   }
 
   private static Outgoing message(String topic, int lane, String text) {

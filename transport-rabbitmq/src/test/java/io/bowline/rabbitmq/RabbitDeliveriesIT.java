@@ -15,7 +15,7 @@ import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.Gap;
-import io.bowline.rabbitmq.RabbitScene.Diary;
+import io.bowline.rabbitmq.RabbitEnvironment.Diary;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.testkit.Patience;
@@ -53,8 +53,8 @@ class RabbitDeliveriesIT {
   private static final Map<String, Object> LIMIT_OF_TWO =
       Map.of("x-queue-type", "quorum", "x-single-active-consumer", true, "x-delivery-limit", 2);
 
-  private final RabbitScene scene = new RabbitScene(server());
-  private final Bowline bowline = Patience.connect(scene.server().address());
+  private final RabbitEnvironment env = new RabbitEnvironment(server());
+  private final Bowline bowline = Patience.connect(env.server().address());
   private final Set<String> handled = ConcurrentHashMap.newKeySet();
 
   BrokerServer server() {
@@ -64,12 +64,12 @@ class RabbitDeliveriesIT {
   @AfterEach
   void close() {
     bowline.close();
-    scene.close();
+    env.close();
   }
 
   @Test
   void slowHandlersLeaveTheBacklogInTheBroker() {
-    scene.ensure(1);
+    env.ensure(1);
     send(0, 500, i -> "k" + i);
     CompletableFuture<Void> work = new CompletableFuture<>();
     AtomicInteger calls = new AtomicInteger();
@@ -91,7 +91,7 @@ class RabbitDeliveriesIT {
   @Test
   void cleanRestartsOnABacklogUseUpNoDeliveryLimit() throws IOException {
     declare(LIMIT_OF_TWO);
-    try (Subscription member = scene.subscribe(new Diary())) {
+    try (Subscription member = env.subscribe(new Diary())) {
       assertTrue(member.holdsLanesAlone(), "the arguments of the queue were read");
     }
     send(0, 400, i -> "k" + i % 50);
@@ -111,7 +111,7 @@ class RabbitDeliveriesIT {
 
   @Test
   void aLaneIsFinishedBeforeItGoesToAnotherMember() {
-    scene.ensure(2);
+    env.ensure(2);
     send(0, 8, i -> "a");
     send(1, 8, i -> "b");
     List<Integer> attempts = new CopyOnWriteArrayList<>();
@@ -133,7 +133,7 @@ class RabbitDeliveriesIT {
 
   @Test
   void otherKeysPassAFailingOneWhileAnotherMemberWaits() {
-    scene.ensure(1);
+    env.ensure(1);
     List<ReliableConsumer> members = new ArrayList<>();
     for (int member = 0; member < 2; member++) {
       members.add(
@@ -153,7 +153,7 @@ class RabbitDeliveriesIT {
 
   @Test
   void messagesOutOfTurnWaitForOneFarBehindThem() {
-    scene.ensure(1);
+    env.ensure(1);
     send(0, 200, i -> "k");
     ReliableConsumer consumer =
         consumer()
@@ -171,7 +171,7 @@ class RabbitDeliveriesIT {
   @Test
   @Tag("long")
   void otherKeysPassOneWhoseHandlerHangs() {
-    scene.ensure(1);
+    env.ensure(1);
     send(0, 310, i -> i < 300 ? "hanging" : "healthy");
     ReliableConsumer consumer =
         consumer()
@@ -187,38 +187,38 @@ class RabbitDeliveriesIT {
   @Test
   void aLaneKeepsItsOrderWhenAMemberWithAGrownPrefetchIsFollowedByOneThatCrashesAtOnce()
       throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     send(0, 300, i -> "k");
-    try (Subscription grown = subscribe(scene.transport(), new Diary())) {
+    try (Subscription grown = subscribe(env.transport(), new Diary())) {
       take(grown, 100);
     }
     crashWith(5);
-    try (Subscription next = subscribe(scene.transport(), new Diary())) {
+    try (Subscription next = subscribe(env.transport(), new Diary())) {
       assertEquals(
           IntStream.range(0, 300).mapToObj(i -> "m" + i).toList(),
-          take(next, 300).stream().map(RabbitScene::text).toList());
+          take(next, 300).stream().map(RabbitEnvironment::text).toList());
     }
   }
 
   @Test
   void aLaneKeepsItsOrderWhenMoreWasReturnedThanItsPrefetchAllows() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     send(0, 150, i -> "k");
-    try (Subscription grown = subscribe(scene.transport(), new Diary())) {
+    try (Subscription grown = subscribe(env.transport(), new Diary())) {
       take(grown, 150);
     }
     crashWith(5);
-    try (Subscription limitedTo100 = scene.subscribe(new Diary())) {
-      assertEquals("m0", RabbitScene.text(RabbitScene.next(limitedTo100)));
+    try (Subscription limitedTo100 = env.subscribe(new Diary())) {
+      assertEquals("m0", RabbitEnvironment.text(RabbitEnvironment.next(limitedTo100)));
     }
   }
 
   @Test
   void whatAPolicyDropsAtACloseIsReportedWithoutTheManagementApi() {
     limitByPolicy(1);
-    scene.ensure(1);
+    env.ensure(1);
     send(0, 3, i -> "k");
-    Transport blind = scene.open(Patience.config(scene.server().address().split("[?]", -1)[0]));
+    Transport blind = env.open(Patience.config(env.server().address().split("[?]", -1)[0]));
     Diary diary = new Diary();
     for (int round = 0; round < 2; round++) {
       assertEquals(List.of(), diary.losses);
@@ -241,7 +241,7 @@ class RabbitDeliveriesIT {
   @Test
   @Tag("long")
   void whatTheDefaultLimitOfRabbitMq4DropsIsReported() throws IOException {
-    Object version = scene.plain().getConnection().getServerProperties().get("version");
+    Object version = env.plain().getConnection().getServerProperties().get("version");
     Assumptions.assumeFalse(String.valueOf(version).startsWith("3."));
     declare(Map.of("x-queue-type", "quorum"));
     send(0, 1, i -> "k");
@@ -253,14 +253,14 @@ class RabbitDeliveriesIT {
   void whatAPolicyDropsFromASharedQueueIsReportedByTheManagementApi() throws IOException {
     limitByPolicy(1);
     declare(Map.of("x-queue-type", "quorum"));
-    Patience.until("the API shows it", () -> scene.management().showsDeliveryLimit(queue(0)));
+    Patience.until("the API shows it", () -> env.management().showsDeliveryLimit(queue(0)));
     send(0, 1, i -> "k");
     assertEquals(List.of("DELIVERY_LIMIT 0 1"), lossesAtLastOf(2));
   }
 
   @Test
   void aDryRunUnderADeclaredLimitFetchesNothingAndAReplayStillRuns() throws IOException {
-    scene.plain().queueDeclare(replayQueue(1), true, false, false, LIMIT_OF_TWO);
+    env.plain().queueDeclare(replayQueue(1), true, false, false, LIMIT_OF_TWO);
     ensureDeadLetters();
     assertDryRunsAreRefused(replayQueue(1) + " has a delivery limit of 2");
     ReplayReport report = replay(bowline).run(Patience.limit());
@@ -271,14 +271,14 @@ class RabbitDeliveriesIT {
   void aDryRunUnderAPolicyThatTheManagementApiShowsFetchesNothing() {
     limitByPolicy(1);
     ensureDeadLetters();
-    Patience.until("the API shows it", () -> scene.management().showsDeliveryLimit(replayQueue(0)));
+    Patience.until("the API shows it", () -> env.management().showsDeliveryLimit(replayQueue(0)));
     assertDryRunsAreRefused(replayQueue(0) + " has a delivery limit of 1");
   }
 
   @Test
   void aDryRunWarnsIfItCannotSeePolicies() {
     ensureDeadLetters();
-    try (Bowline blind = Patience.connect(scene.server().address().split("[?]", -1)[0]);
+    try (Bowline blind = Patience.connect(env.server().address().split("[?]", -1)[0]);
         CapturedLog log = CapturedLog.begin()) {
       ReplayReport report = replay(blind).dryRun().run(Patience.limit());
       assertEquals(ReplayReport.End.DONE, report.end());
@@ -297,24 +297,24 @@ class RabbitDeliveriesIT {
       assertEquals(Verdict.REFUSED, refused.verdict());
       assertTrue(refused.toString().contains(reason), refused.toString());
     }
-    SubscriptionSpec reader = new SubscriptionSpec(scene.topic(), "g.replay", 100);
-    try (Subscription member = scene.transport().subscribe(reader, new Diary())) {
+    SubscriptionSpec reader = new SubscriptionSpec(env.topic(), "g.replay", 100);
+    try (Subscription member = env.transport().subscribe(reader, new Diary())) {
       assertEquals(List.of(1, 1, 1), take(member, 3).stream().map(Delivery::attempt).toList());
     }
   }
 
   /** Makes the topic one of dead letters, with three in the second of two lanes. */
   private void ensureDeadLetters() {
-    bowline.admin().ensure(TopicSpec.of(scene.topic()).lanes(2).groups("g.replay"));
+    bowline.admin().ensure(TopicSpec.of(env.topic()).lanes(2).groups("g.replay"));
     send(1, 3, i -> "k");
   }
 
   private ReplayBuilder replay(Bowline connected) {
-    return connected.replay(scene.topic(), "g").all().quiet(Duration.ofSeconds(1));
+    return connected.replay(env.topic(), "g").all().quiet(Duration.ofSeconds(1));
   }
 
   private String replayQueue(int lane) {
-    return RabbitNames.queue(scene.topic(), "g.replay", lane);
+    return RabbitNames.queue(env.topic(), "g.replay", lane);
   }
 
   /** Takes and returns a message this often; only the last time may report a loss. */
@@ -322,8 +322,8 @@ class RabbitDeliveriesIT {
     Diary diary = new Diary();
     for (int delivery = 1; delivery <= deliveries; delivery++) {
       assertEquals(List.of(), diary.losses);
-      try (Subscription member = scene.subscribe(diary)) {
-        assertEquals(delivery, RabbitScene.next(member).attempt());
+      try (Subscription member = env.subscribe(diary)) {
+        assertEquals(delivery, RabbitEnvironment.next(member).attempt());
       }
     }
     assertEquals(0, backlog());
@@ -332,17 +332,18 @@ class RabbitDeliveriesIT {
 
   @Test
   void aQueueThatIsDeletedUnderAMemberIsReportedEachTime() throws IOException {
-    scene.ensure(2);
+    env.ensure(2);
     Diary diary = new Diary();
-    try (Subscription member = scene.subscribe(diary)) {
+    try (Subscription member = env.subscribe(diary)) {
       for (int deletion = 0; deletion < 2; deletion++) {
-        scene.plain().queueDelete(queue(1));
+        env.plain().queueDelete(queue(1));
         Patience.until(
             "the queue exists again",
             () ->
                 member.poll(0, Duration.ofMillis(50)).isEmpty()
-                    && RabbitScene.isConfirmed(scene.transport().send(scene.message(1, "after"))));
-        assertTrue(member.accept(RabbitScene.next(member)));
+                    && RabbitEnvironment.isConfirmed(
+                        env.transport().send(env.message(1, "after"))));
+        assertTrue(member.accept(RabbitEnvironment.next(member)));
       }
     }
     assertEquals(List.of("DELETION 1 0", "DELETION 1 0"), losses(diary));
@@ -352,8 +353,8 @@ class RabbitDeliveriesIT {
   void aDeletedClassicQueueIsReportedToo() throws IOException {
     declare(Map.of());
     Diary diary = new Diary();
-    try (Subscription member = scene.subscribe(diary)) {
-      scene.plain().queueDelete(queue(0));
+    try (Subscription member = env.subscribe(diary)) {
+      env.plain().queueDelete(queue(0));
       Patience.until(
           "it is reported",
           () -> member.poll(0, Duration.ofMillis(50)).isEmpty() && !diary.losses.isEmpty());
@@ -363,7 +364,7 @@ class RabbitDeliveriesIT {
 
   @Test
   void aPublishersCountIsNoAttemptOnAQuorumQueue() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     assertEquals(List.of(1, 2), attemptsOfAMessageThatClaims41());
   }
 
@@ -376,11 +377,11 @@ class RabbitDeliveriesIT {
   private List<Integer> attemptsOfAMessageThatClaims41() throws IOException {
     Map<String, Object> claims = Map.of("x-delivery-count", 41L, "x-acquired-count", 41L);
     BasicProperties properties = new BasicProperties.Builder().headers(claims).build();
-    scene.plain().basicPublish(scene.topic(), "0", properties, new byte[0]);
+    env.plain().basicPublish(env.topic(), "0", properties, new byte[0]);
     List<Integer> attempts = new ArrayList<>();
     for (int delivery = 0; delivery < 2; delivery++) {
-      try (Subscription member = scene.subscribe(new Diary())) {
-        attempts.add(RabbitScene.next(member).attempt());
+      try (Subscription member = env.subscribe(new Diary())) {
+        attempts.add(RabbitEnvironment.next(member).attempt());
       }
     }
     return attempts;
@@ -388,36 +389,36 @@ class RabbitDeliveriesIT {
 
   @Test
   void equalMessagesWithoutAnIdNeverShareANativeId() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     Set<String> ids = new HashSet<>();
     for (int restart = 0; restart < 3; restart++) {
-      try (Subscription member = subscribe(scene.open(Map.of()), new Diary())) {
-        scene.plain().basicPublish(scene.topic(), "0", null, new byte[0]);
-        Delivery withTagOne = RabbitScene.next(member);
+      try (Subscription member = subscribe(env.open(Map.of()), new Diary())) {
+        env.plain().basicPublish(env.topic(), "0", null, new byte[0]);
+        Delivery withTagOne = RabbitEnvironment.next(member);
         assertTrue(ids.add(withTagOne.nativeId()) && member.accept(withTagOne));
       }
     }
   }
 
   private ConsumerBuilder consumer() {
-    return bowline.consumer(scene.topic(), "g");
+    return bowline.consumer(env.topic(), "g");
   }
 
   private Subscription subscribe(Transport transport, Diary diary) {
-    return transport.subscribe(new SubscriptionSpec(scene.topic(), "g", 1_000), diary);
+    return transport.subscribe(new SubscriptionSpec(env.topic(), "g", 1_000), diary);
   }
 
   private String queue(int lane) {
-    return RabbitNames.queue(scene.topic(), "g", lane);
+    return RabbitNames.queue(env.topic(), "g", lane);
   }
 
   private long backlog() {
-    return bowline.admin().backlog(scene.topic(), "g").messages();
+    return bowline.admin().backlog(env.topic(), "g").messages();
   }
 
   private long members() {
     try {
-      return scene.plain().consumerCount(RabbitNames.members(scene.topic(), "g"));
+      return env.plain().consumerCount(RabbitNames.members(env.topic(), "g"));
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }
@@ -425,14 +426,13 @@ class RabbitDeliveriesIT {
 
   /** Creates the topic with one lane, and the queue of the group with these arguments. */
   private void declare(Map<String, Object> arguments) throws IOException {
-    scene.plain().queueDeclare(queue(0), true, false, false, arguments);
-    scene.ensure(1);
+    env.plain().queueDeclare(queue(0), true, false, false, arguments);
+    env.ensure(1);
   }
 
   private void limitByPolicy(int limit) {
-    scene
-        .management()
-        .policy(scene.topic(), "^" + scene.topic(), "{\"delivery-limit\":%d}".formatted(limit));
+    env.management()
+        .policy(env.topic(), "^" + env.topic(), "{\"delivery-limit\":%d}".formatted(limit));
   }
 
   private void send(int lane, int count, IntFunction<String> key) {
@@ -441,16 +441,14 @@ class RabbitDeliveriesIT {
       String id = UUID.randomUUID().toString();
       byte[] body = ("m" + i).getBytes(UTF_8);
       sends.add(
-          scene
-              .transport()
-              .send(new Outgoing(id, scene.topic(), lane, key.apply(i), Map.of(), body)));
+          env.transport().send(new Outgoing(id, env.topic(), lane, key.apply(i), Map.of(), body)));
     }
     sends.forEach(CompletableFuture::join);
   }
 
   /** A consumer with this prefetch takes its messages and ends. */
   private void crashWith(int prefetch) throws IOException {
-    Channel doomed = scene.plainChannel();
+    Channel doomed = env.plainChannel();
     AtomicInteger arrived = new AtomicInteger();
     doomed.basicQos(prefetch);
     doomed.basicConsume(queue(0), false, (tag, message) -> arrived.incrementAndGet(), tag -> {});

@@ -35,65 +35,65 @@ final class RabbitFailuresIT {
   /** Longer than a test waits: no outcome here comes from it. */
   private static final Duration LONG = Patience.limit().multipliedBy(3);
 
-  private final RabbitScene scene = new RabbitScene();
+  private final RabbitEnvironment env = new RabbitEnvironment();
   private final RecordedEvents events = new RecordedEvents();
 
   @AfterEach
   void close() {
-    scene.server().proxied().ifPresent(way -> way.proxy().forward());
-    scene.close();
+    env.server().proxied().ifPresent(way -> way.proxy().forward());
+    env.close();
   }
 
   @Test
   @Tag("long")
   void anExchangeDeletedUnderLoadLosesNothingConfirmed() throws IOException {
-    scene.ensure(1);
-    SentLedger ledger = new SentLedger(scene.transport());
+    env.ensure(1);
+    SentLedger ledger = new SentLedger(env.transport());
     load(ledger, "a", LOAD / 2);
-    scene.plain().exchangeDelete(scene.topic());
+    env.plain().exchangeDelete(env.topic());
     load(ledger, "b", LOAD / 2);
     Patience.until("all sends ended", ledger::allEnded);
     assertTrue(ledger.confirmed() < LOAD, "the exchange was gone");
-    scene.ensure(1);
+    env.ensure(1);
     Patience.until(
         "a send is confirmed again",
-        () -> RabbitScene.isConfirmed(ledger.send(scene.message(0, "again"))));
+        () -> RabbitEnvironment.isConfirmed(ledger.send(env.message(0, "again"))));
     check(ledger);
   }
 
   @Test
   void aQueueDeletedUnderLoadIsUnroutableAndTheOthersGoOn() throws IOException {
-    scene.ensure(2);
-    SentLedger ledger = new SentLedger(scene.transport());
-    SentLedger other = new SentLedger(scene.transport());
+    env.ensure(2);
+    SentLedger ledger = new SentLedger(env.transport());
+    SentLedger other = new SentLedger(env.transport());
     for (int i = 0; i < LOAD; i++) {
       if (i == LOAD / 2) {
-        scene.plain().queueDelete(RabbitNames.queue(scene.topic(), "g", 1));
+        env.plain().queueDelete(RabbitNames.queue(env.topic(), "g", 1));
       }
-      other.add(scene.message(1, "x" + i));
-      ledger.add(scene.message(0, "m" + i));
+      other.add(env.message(1, "x" + i));
+      ledger.add(env.message(0, "m" + i));
     }
     Patience.until("all sends ended", () -> ledger.allEnded() && other.allEnded());
     // RabbitMQ 4.0 may close the whole connection over it, by 541.
     assertEquals(0, ledger.failures().getOrDefault(Verdict.REFUSED, 0), "the other lane");
     Patience.until(
         "a send is proven not stored",
-        () -> failure(scene.message(1, "y")).verdict() == Verdict.NOT_STORED);
+        () -> failure(env.message(1, "y")).verdict() == Verdict.NOT_STORED);
     Patience.until(
         "a send is confirmed again",
-        () -> RabbitScene.isConfirmed(ledger.send(scene.message(0, "again"))));
+        () -> RabbitEnvironment.isConfirmed(ledger.send(env.message(0, "again"))));
     check(ledger);
   }
 
   @Test
   void oneTooLargeIsRefusedAndTheOthersAreConfirmed() throws IOException {
     Assumptions.assumeFalse(
-        scene.server().origin().contains("RabbitMQ 3"), "RabbitMQ 3 takes 128 MiB");
-    scene.ensure(1);
-    SentLedger ledger = new SentLedger(scene.open(Map.of("max.message.bytes", "33554432")));
+        env.server().origin().contains("RabbitMQ 3"), "RabbitMQ 3 takes 128 MiB");
+    env.ensure(1);
+    SentLedger ledger = new SentLedger(env.open(Map.of("max.message.bytes", "33554432")));
     load(ledger, "a", LOAD / 2);
     byte[] body = new byte[RabbitSettings.MAX_MESSAGE_BYTES + 1];
-    ledger.add(new Outgoing("large", scene.topic(), 0, null, Map.of(), body));
+    ledger.add(new Outgoing("large", env.topic(), 0, null, Map.of(), body));
     load(ledger, "b", LOAD / 2);
     Patience.until("all sends ended", ledger::allEnded);
     assertEquals(Map.of(Verdict.REFUSED, 1), ledger.failures(), "the large one");
@@ -103,32 +103,32 @@ final class RabbitFailuresIT {
 
   @Test
   void aFullQueueRefusesUntilItIsDrained() throws IOException {
-    scene.transport().admin().ensure(TopicSpec.of(scene.topic()).lanes(1));
-    String queue = RabbitNames.queue(scene.topic(), "g", 0);
+    env.transport().admin().ensure(TopicSpec.of(env.topic()).lanes(1));
+    String queue = RabbitNames.queue(env.topic(), "g", 0);
     Map<String, Object> few =
         Map.of("x-queue-type", "quorum", "x-max-length", 10, "x-overflow", "reject-publish");
-    scene.plain().queueDeclare(queue, true, false, false, few);
-    scene.plain().queueBind(queue, scene.topic(), "0");
-    SentLedger ledger = new SentLedger(scene.transport());
+    env.plain().queueDeclare(queue, true, false, false, few);
+    env.plain().queueBind(queue, env.topic(), "0");
+    SentLedger ledger = new SentLedger(env.transport());
     Patience.until(
         "the full queue refuses one",
-        () -> !RabbitScene.isConfirmed(ledger.send(scene.message(0, "m"))));
+        () -> !RabbitEnvironment.isConfirmed(ledger.send(env.message(0, "m"))));
     assertEquals(Map.of(Verdict.UNKNOWN, 1), ledger.failures(), "AMQP does not prove it");
     check(ledger);
     Patience.until(
         "the queue has room again",
-        () -> RabbitScene.isConfirmed(ledger.send(scene.message(0, "later"))));
+        () -> RabbitEnvironment.isConfirmed(ledger.send(env.message(0, "later"))));
   }
 
   @Test
   void whatWasWrittenBeforeACutIsUnknownAtOnceAndStored() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     SentLedger ledger = new SentLedger(throughProxy(Map.of()));
-    RabbitScene.result(ledger.send(scene.message(0, "before")));
+    RabbitEnvironment.result(ledger.send(env.message(0, "before")));
     FaultProxy proxy = proxy().proxy();
     proxy.dropAnswers();
     load(ledger, "m", 100);
-    String queue = RabbitNames.queue(scene.topic(), "g", 0);
+    String queue = RabbitNames.queue(env.topic(), "g", 0);
     Patience.until("half of them are in the queue", () -> count(queue) >= 50);
     proxy.cutAfterRequests();
     Patience.until("all sends ended", ledger::allEnded);
@@ -136,32 +136,32 @@ final class RabbitFailuresIT {
     assertTrue(ledger.failures().getOrDefault(Verdict.UNKNOWN, 0) >= 50, "stored, unanswered");
     Patience.until(
         "a send is confirmed again",
-        () -> RabbitScene.isConfirmed(ledger.send(scene.message(0, "again"))));
+        () -> RabbitEnvironment.isConfirmed(ledger.send(env.message(0, "again"))));
     assertTrue(events.reported("lost publishing") && events.reported("restored publishing"));
     check(ledger);
   }
 
   @Test
   void heartbeatsNoticeAHalfOpenConnection() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     SentLedger ledger = new SentLedger(throughProxy(Map.of("heartbeat", "2")));
-    RabbitScene.result(ledger.send(scene.message(0, "before")));
+    RabbitEnvironment.result(ledger.send(env.message(0, "before")));
     proxy().proxy().freezePresent();
     load(ledger, "m", 100);
     printUntilEnded("A half-open connection was noticed", ledger);
     assertTrue(ledger.failures().getOrDefault(Verdict.UNKNOWN, 0) > 0, "in flight");
     Patience.until(
         "a send is confirmed on another connection",
-        () -> RabbitScene.isConfirmed(ledger.send(scene.message(0, "again"))));
+        () -> RabbitEnvironment.isConfirmed(ledger.send(env.message(0, "again"))));
     proxy().proxy().cutFrozen();
     check(ledger);
   }
 
   @Test
   void aWriteThatNeverEndsHoldsUpNoCaller() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     SentLedger ledger = new SentLedger(throughProxy(writeTimeout("600000")));
-    RabbitScene.result(ledger.send(large("before")));
+    RabbitEnvironment.result(ledger.send(large("before")));
     proxy().proxy().freezePresent();
     loadMoreThanBuffersHold(ledger);
     assertFalse(ledger.allEnded(), "all calls returned while the write was stuck");
@@ -174,16 +174,16 @@ final class RabbitFailuresIT {
   /** The other connection stays half-open all the time, and no send waits for it. */
   @Test
   void aWriteThatNeverEndsIsCutAndLaterSendsGoOn() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     SentLedger ledger = new SentLedger(throughProxy(writeTimeout("1000")));
-    RabbitScene.result(ledger.send(large("before")));
+    RabbitEnvironment.result(ledger.send(large("before")));
     proxy().proxy().freezePresent();
     loadMoreThanBuffersHold(ledger);
     printUntilEnded("A stuck write was cut", ledger);
     assertTrue(ledger.failures().getOrDefault(Verdict.UNKNOWN, 0) > 0, "in flight");
     Patience.until(
         "a send is confirmed on another connection",
-        () -> RabbitScene.isConfirmed(ledger.send(scene.message(0, "again"))));
+        () -> RabbitEnvironment.isConfirmed(ledger.send(env.message(0, "again"))));
     proxy().proxy().cutFrozen();
     check(ledger);
   }
@@ -201,13 +201,13 @@ final class RabbitFailuresIT {
 
   /** Only after one of this size was confirmed are several written at once. */
   private Outgoing large(String id) {
-    return new Outgoing(id, scene.topic(), 0, null, Map.of(), new byte[1 << 20]);
+    return new Outgoing(id, env.topic(), 0, null, Map.of(), new byte[1 << 20]);
   }
 
   @Test
   void anInterruptedCallerSendsAllTheSame() {
-    scene.ensure(1);
-    SentLedger ledger = new SentLedger(scene.transport());
+    env.ensure(1);
+    SentLedger ledger = new SentLedger(env.transport());
     Thread.currentThread().interrupt();
     load(ledger, "m", 100);
     assertTrue(Thread.interrupted(), "the flag stays set");
@@ -219,30 +219,30 @@ final class RabbitFailuresIT {
   @Tag("long")
   void anotherNodeTakesOverWhereTheOneInUseDies() {
     try (LocalRabbit first = LocalRabbit.startNewest()) {
-      scene.ensure(1);
-      String second = scene.config().address().hosts(5672).get(0);
+      env.ensure(1);
+      String second = env.config().address().hosts(5672).get(0);
       String both =
           first.address().replaceAll("\\?.*", "") + "," + second + "?address.order=listed";
       TransportConfig config = Patience.config(both).events(events);
-      Transport transport = scene.open(config);
-      transport.admin().ensure(new TopicSpec(scene.topic(), 1, List.of("g")));
-      RabbitScene.result(transport.send(scene.message(0, "to the first")));
-      assertEquals(0, count(RabbitNames.queue(scene.topic(), "g", 0)), "at the second");
+      Transport transport = env.open(config);
+      transport.admin().ensure(new TopicSpec(env.topic(), 1, List.of("g")));
+      RabbitEnvironment.result(transport.send(env.message(0, "to the first")));
+      assertEquals(0, count(RabbitNames.queue(env.topic(), "g", 0)), "at the second");
       first.kill();
       Patience.until(
           "the second node confirms",
-          () -> RabbitScene.isConfirmed(transport.send(scene.message(0, "m"))));
-      assertTrue(count(RabbitNames.queue(scene.topic(), "g", 0)) > 0, "at the second");
+          () -> RabbitEnvironment.isConfirmed(transport.send(env.message(0, "m"))));
+      assertTrue(count(RabbitNames.queue(env.topic(), "g", 0)) > 0, "at the second");
     }
   }
 
   private TransportException failure(Outgoing message) {
-    return RabbitScene.failureOf(() -> scene.transport().send(message));
+    return RabbitEnvironment.failureOf(() -> env.transport().send(message));
   }
 
   private void load(SentLedger ledger, String prefix, int count) {
     for (int i = 0; i < count; i++) {
-      ledger.add(scene.message(0, prefix + i));
+      ledger.add(env.message(0, prefix + i));
     }
   }
 
@@ -254,7 +254,7 @@ final class RabbitFailuresIT {
   }
 
   private Proxied proxy() {
-    Optional<Proxied> proxied = scene.server().proxied();
+    Optional<Proxied> proxied = env.server().proxied();
     Assumptions.assumeTrue(proxied.isPresent(), "needs a proxy before the broker");
     return proxied.orElseThrow();
   }
@@ -263,18 +263,18 @@ final class RabbitFailuresIT {
     Map<String, String> all = new HashMap<>(properties);
     TransportConfig config =
         Patience.config(proxy().address()).confirmTimeout(LONG).events(events).properties(all);
-    return scene.open(config);
+    return env.open(config);
   }
 
   private long count(String queue) {
     try {
-      return scene.plain().messageCount(queue);
+      return env.plain().messageCount(queue);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   private Set<String> check(SentLedger ledger) throws IOException {
-    return ledger.checkAgainst(scene.plainChannel(), RabbitNames.queue(scene.topic(), "g", 0));
+    return ledger.checkAgainst(env.plainChannel(), RabbitNames.queue(env.topic(), "g", 0));
   }
 }

@@ -4,7 +4,7 @@ package io.bowline.rabbitmq;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.rabbitmq.RabbitScene.Diary;
+import io.bowline.rabbitmq.RabbitEnvironment.Diary;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import io.bowline.testkit.servers.LocalRabbit;
@@ -37,21 +37,21 @@ final class RabbitLaneFlowIT {
   private static final Duration WAIT = Duration.ofMillis(50);
   private static final int MAX_UNSETTLED = 32_000;
 
-  private final RabbitScene scene = new RabbitScene();
+  private final RabbitEnvironment env = new RabbitEnvironment();
   private final Diary diary = new Diary();
 
   @AfterEach
   void close() {
-    scene.server().proxied().ifPresent(way -> way.proxy().forward());
-    scene.close();
+    env.server().proxied().ifPresent(way -> way.proxy().forward());
+    env.close();
   }
 
   @Test
   void aLaneWithoutRoomKeepsItsBacklogInTheBrokerAndResumesInOrder() {
-    scene.ensure(2);
+    env.ensure(2);
     send(0, 100, 10);
     send(1, 100, 10);
-    try (Subscription member = subscribe(scene.transport())) {
+    try (Subscription member = subscribe(env.transport())) {
       assertEquals(2, member.pausableLanes());
       List<Delivery> first = take(member, 8, lane -> lane == 0 ? 3 : 0);
       assertTrue(member.release(first.get(7), Duration.ZERO));
@@ -64,23 +64,23 @@ final class RabbitLaneFlowIT {
 
   @Test
   void lanesWithMessagesTakeTurns() {
-    scene.ensure(8);
+    env.ensure(8);
     send(0, 2, 10);
     send(1, 2, 10);
-    try (Subscription member = subscribe(scene.transport())) {
+    try (Subscription member = subscribe(env.transport())) {
       // Released messages are certain to be there when the polls start.
       take(member, 4, lane -> 2).forEach(delivery -> member.release(delivery, Duration.ZERO));
       List<Integer> lanes =
-          IntStream.range(0, 4).mapToObj(poll -> RabbitScene.next(member).lane()).toList();
+          IntStream.range(0, 4).mapToObj(poll -> RabbitEnvironment.next(member).lane()).toList();
       assertTrue(Set.of(List.of(0, 1, 0, 1), List.of(1, 0, 1, 0)).contains(lanes), "" + lanes);
     }
   }
 
   @Test
   void largeMessagesOfAPausedLaneNarrowNoOther() {
-    scene.ensure(2);
+    env.ensure(2);
     send(0, 3, 4 << 20);
-    try (Subscription member = subscribe(scene.transport())) {
+    try (Subscription member = subscribe(env.transport())) {
       assertTrue(take(member, 1, lane -> 1).get(0).size() > 4 << 20);
       send(1, 300, 10);
       for (int held = 0; held < 300; held++) {
@@ -93,9 +93,9 @@ final class RabbitLaneFlowIT {
 
   @Test
   void aLaneReportsItsLargestPrefetchUntilAMessageIsAccepted() {
-    scene.ensure(1);
+    env.ensure(1);
     send(0, 2_100, 10);
-    try (Subscription member = subscribe(scene.transport())) {
+    try (Subscription member = subscribe(env.transport())) {
       int most = isRabbitMq3() ? 1_000 : 2_000;
       List<Delivery> held = take(member, 500, lane -> 500);
       assertEquals(Optional.empty(), member.limitReached(0));
@@ -118,12 +118,11 @@ final class RabbitLaneFlowIT {
 
   @Test
   void aPrefetchThatCannotChangeDoesNotFollowTheConsumersLimit() throws IOException {
-    scene
-        .plain()
+    env.plain()
         .queueDeclare(queue(0), true, false, false, Map.of("x-single-active-consumer", true));
-    scene.ensure(1);
-    Subscription earlier = subscribe(scene.transport());
-    try (Subscription member = subscribe(scene.transport())) {
+    env.ensure(1);
+    Subscription earlier = subscribe(env.transport());
+    try (Subscription member = subscribe(env.transport())) {
       earlier.close();
       send(0, 1_010, 10);
       take(member, 1_000, lane -> 500);
@@ -134,10 +133,10 @@ final class RabbitLaneFlowIT {
 
   @Test
   void aLostConnectionIsAReadFailureUntilItIsBack() {
-    Assumptions.assumeTrue(scene.server().proxied().isPresent(), "needs a proxy");
-    Proxied way = scene.server().proxied().orElseThrow();
-    scene.ensure(1);
-    try (Subscription member = subscribe(scene.open(Patience.config(way.address())))) {
+    Assumptions.assumeTrue(env.server().proxied().isPresent(), "needs a proxy");
+    Proxied way = env.server().proxied().orElseThrow();
+    env.ensure(1);
+    try (Subscription member = subscribe(env.open(Patience.config(way.address())))) {
       assertEquals(Optional.empty(), member.readFailure());
       way.proxy().refuseConnections();
       way.proxy().cutAll();
@@ -149,22 +148,22 @@ final class RabbitLaneFlowIT {
 
   @Test
   void aQueueThatCannotBeConsumedIsAReadFailureOfItsLaneOnly() throws IOException {
-    scene.ensure(2);
-    try (Subscription member = subscribe(scene.transport())) {
+    env.ensure(2);
+    try (Subscription member = subscribe(env.transport())) {
       // Another connection's exclusive queue takes the name.
-      scene.plain().queueDelete(queue(1));
-      scene.plain().queueDeclare(queue(1), false, true, false, Map.of());
+      env.plain().queueDelete(queue(1));
+      env.plain().queueDeclare(queue(1), false, true, false, Map.of());
       awaitFailure(member, "lanes [1] cannot be consumed: 405");
       send(0, 1, 10);
       assertEquals(ids(0, 0, 1), ids(take(member, 1, lane -> 1)));
-      scene.plain().queueDelete(queue(1));
+      env.plain().queueDelete(queue(1));
       awaitFailure(member, "none");
     }
   }
 
   @Test
   void aChannelThatEndsWhileAnotherIsReopenedIsReportedAsLostToo() {
-    scene.ensure(2);
+    env.ensure(2);
     send(0, 1, 10);
     send(1, 1, 10);
     AtomicReference<Runnable> atFirstLoss = new AtomicReference<>();
@@ -182,15 +181,15 @@ final class RabbitLaneFlowIT {
             atFirstLoss.getAndSet(() -> {}).run();
           }
         };
-    SubscriptionSpec oneEach = new SubscriptionSpec(scene.topic(), "g", 1);
-    try (Subscription member = scene.transport().subscribe(oneEach, listener)) {
+    SubscriptionSpec oneEach = new SubscriptionSpec(env.topic(), "g", 1);
+    try (Subscription member = env.transport().subscribe(oneEach, listener)) {
       take(member, 2, lane -> 1);
       assertTrue(member.limitReached(1).isPresent());
       atFirstLoss.set(
           () -> {
             delete(1);
             Patience.until("its channel has ended", () -> member.limitReached(1).isEmpty());
-            scene.ensure(2);
+            env.ensure(2);
           });
       delete(0);
       Patience.until(
@@ -207,7 +206,7 @@ final class RabbitLaneFlowIT {
   void theConsumerTimeoutOfAStalledLaneEndsNoOtherLane() throws IOException {
     try (LocalRabbit server = LocalRabbit.startNewest()) {
       server.control("eval", "application:set_env(rabbit, channel_tick_interval, 500).");
-      try (RabbitScene own = new RabbitScene(server)) {
+      try (RabbitEnvironment own = new RabbitEnvironment(server)) {
         Map<String, Object> hasty =
             Map.of(
                 "x-queue-type",
@@ -228,7 +227,7 @@ final class RabbitLaneFlowIT {
               () -> member.poll(0, WAIT).isEmpty() && !diary.lanes("lost").isEmpty());
           assertEquals(Set.of(0), diary.lanes("lost"));
           assertTrue(member.accept(healthy));
-          assertEquals("stalled", RabbitScene.text(RabbitScene.next(member)));
+          assertEquals("stalled", RabbitEnvironment.text(RabbitEnvironment.next(member)));
         }
       }
     }
@@ -242,11 +241,11 @@ final class RabbitLaneFlowIT {
   }
 
   private boolean isRabbitMq3() {
-    return ConsumeChannel.server(scene.plain().getConnection()).major() < 4;
+    return ConsumeChannel.server(env.plain().getConnection()).major() < 4;
   }
 
   private Subscription subscribe(Transport transport) {
-    return transport.subscribe(new SubscriptionSpec(scene.topic(), "g", MAX_UNSETTLED), diary);
+    return transport.subscribe(new SubscriptionSpec(env.topic(), "g", MAX_UNSETTLED), diary);
   }
 
   /** Settles nothing, and checks the room at each poll. */
@@ -269,8 +268,8 @@ final class RabbitLaneFlowIT {
 
   private void send(int lane, int count, int bytes) {
     ids(lane, 0, count).stream()
-        .map(id -> new Outgoing(id, scene.topic(), lane, "k", Map.of(), new byte[bytes]))
-        .map(scene.transport()::send)
+        .map(id -> new Outgoing(id, env.topic(), lane, "k", Map.of(), new byte[bytes]))
+        .map(env.transport()::send)
         .toList()
         .forEach(CompletableFuture::join);
   }
@@ -284,12 +283,12 @@ final class RabbitLaneFlowIT {
   }
 
   private String queue(int lane) {
-    return RabbitNames.queue(scene.topic(), "g", lane);
+    return RabbitNames.queue(env.topic(), "g", lane);
   }
 
   private void delete(int lane) {
     try {
-      scene.plain().queueDelete(queue(lane));
+      env.plain().queueDelete(queue(lane));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -297,7 +296,7 @@ final class RabbitLaneFlowIT {
 
   private long ready(int lane) {
     try {
-      return scene.plain().messageCount(queue(lane));
+      return env.plain().messageCount(queue(lane));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -43,8 +43,8 @@ final class RabbitNeighboursIT {
 
   private static final LocalRabbit server = LocalRabbit.startNewest();
 
-  private final RabbitScene scene = new RabbitScene(server);
-  private final String topic = scene.topic();
+  private final RabbitEnvironment env = new RabbitEnvironment(server);
+  private final String topic = env.topic();
   private final String other = topic + "-other";
 
   @BeforeAll
@@ -62,7 +62,7 @@ final class RabbitNeighboursIT {
 
   @AfterEach
   void close() {
-    scene.close();
+    env.close();
   }
 
   @Test
@@ -82,13 +82,13 @@ final class RabbitNeighboursIT {
     }
     assertEquals(Map.of(), healthy.failures());
     faulty.forEach(send -> assertTrue(failure(send).isOfMessage(), failure(send).getMessage()));
-    scene.awaitStored(BURST, topic, 2);
-    scene.awaitStored(BURST, other, 1);
+    env.awaitStored(BURST, topic, 2);
+    env.awaitStored(BURST, other, 1);
   }
 
   @Test
   void headersAroundTheFrameSizeEndNoConnection() {
-    scene.ensure(1);
+    env.ensure(1);
     SentLedger ledger = new SentLedger(open(Map.of()));
     for (int length = 131_020; length < 131_072; length++) {
       Map<String, String> headers = Map.of("h", "x".repeat(length));
@@ -102,40 +102,41 @@ final class RabbitNeighboursIT {
   void aDeletedExchangeFailsNoSendToAnotherTopic() throws IOException {
     ensureBoth(2);
     Transport transport = open(Map.of());
-    RabbitScene.result(transport.send(message(topic, 0, 10)));
-    scene.plain().exchangeDelete(topic);
+    RabbitEnvironment.result(transport.send(message(topic, 0, 10)));
+    env.plain().exchangeDelete(topic);
     assertEquals(0, sendBesideHealthy(transport).confirmed());
   }
 
   @Test
   void aRefusedPermissionFailsNoSendToAnotherTopicAndSendingResumesWhenItIsGranted() {
     ensureBoth(2);
-    scene.management().addUser(topic, "secret", "-other");
-    Transport transport = scene.open(configOf(topic));
+    env.management().addUser(topic, "secret", "-other");
+    Transport transport = env.open(configOf(topic));
     assertEquals(Map.of(Verdict.REFUSED, BURST), sendBesideHealthy(transport).failures());
     assertFalse(failure(transport.send(message(topic, 0, 10))).isOfMessage());
-    scene.management().addUser(topic, "secret", ".*");
+    env.management().addUser(topic, "secret", ".*");
     awaitConfirmed(transport, 0);
   }
 
   @Test
   @Tag("long")
   void sendingResumesWhenARefusedLoginIsCorrected() {
-    scene.ensure(1);
-    scene.management().addUser(topic, "secret", ".*");
-    Transport transport = scene.open(configOf(topic).confirmTimeout(Duration.ofSeconds(3)));
+    env.ensure(1);
+    env.management().addUser(topic, "secret", ".*");
+    Transport transport = env.open(configOf(topic).confirmTimeout(Duration.ofSeconds(3)));
     awaitConfirmed(transport, 0);
-    scene.management().addUser(topic, "changed", ".*");
+    env.management().addUser(topic, "changed", ".*");
     server.control("close_all_user_connections", topic, "the password changed");
     Patience.until(
         "a send fails for the login",
         () -> {
-          TransportException e = RabbitScene.failureOf(() -> transport.send(message(topic, 0, 10)));
+          TransportException e =
+              RabbitEnvironment.failureOf(() -> transport.send(message(topic, 0, 10)));
           assertFalse(e.isOfMessage(), e.getMessage());
           return e.verdict() == Verdict.NOT_STORED
               && String.valueOf(e.getMessage()).contains("ACCESS_REFUSED");
         });
-    scene.management().addUser(topic, "secret", ".*");
+    env.management().addUser(topic, "secret", ".*");
     awaitConfirmed(transport, 0);
   }
 
@@ -143,7 +144,7 @@ final class RabbitNeighboursIT {
   void aQueueThatDoesNotAnswerDelaysNoOtherLaneOrTopic() {
     ensureBoth(3);
     Transport transport = open(Map.of("max.outstanding.messages", "" + 8 * BURST));
-    RabbitScene.result(transport.send(message(topic, 0, 10)));
+    RabbitEnvironment.result(transport.send(message(topic, 0, 10)));
     SentLedger stalled = new SentLedger(transport);
     // The broker waits in different places for a queue that a channel knows, and for a new one.
     queues("suspend", 0, 1);
@@ -162,14 +163,14 @@ final class RabbitNeighboursIT {
       queues("resume", 0, 1);
     }
     assertEquals(Map.of(Verdict.NOT_STORED, 4 * BURST), stalled.failures(), "beyond the limit");
-    scene.awaitStored(8 * BURST + 1, topic, 2);
+    env.awaitStored(8 * BURST + 1, topic, 2);
   }
 
   @Test
   @Tag("long")
   void aSendThatIsPassedOverTimesOutAndItsLaneResumesAfterTheLateAnswers() {
-    scene.ensure(2);
-    Transport transport = scene.open(scene.config().confirmTimeout(Duration.ofSeconds(3)));
+    env.ensure(2);
+    Transport transport = env.open(env.config().confirmTimeout(Duration.ofSeconds(3)));
     awaitConfirmed(transport, 0);
     queues("suspend", 0);
     try {
@@ -181,7 +182,7 @@ final class RabbitNeighboursIT {
         Patience.until(
             "they time out while later sends are confirmed",
             () ->
-                RabbitScene.isConfirmed(transport.send(message(topic, 1, 10)))
+                RabbitEnvironment.isConfirmed(transport.send(message(topic, 1, 10)))
                     && stalled.allEnded());
         assertEquals(0, stalled.confirmed());
       }
@@ -197,13 +198,14 @@ final class RabbitNeighboursIT {
     String full = topic + "-full";
     Map<String, Object> few =
         Map.of("x-queue-type", "classic", "x-max-length", 5, "x-overflow", "reject-publish");
-    scene.plain().queueDeclare(full, true, false, false, few);
-    scene.plain().queueBind(full, topic, "0");
+    env.plain().queueDeclare(full, true, false, false, few);
+    env.plain().queueBind(full, topic, "0");
     Transport transport = open(Map.of());
-    TransportException nack = RabbitScene.failureOf(() -> transport.send(message(topic, 0, 10)));
+    TransportException nack =
+        RabbitEnvironment.failureOf(() -> transport.send(message(topic, 0, 10)));
     assertEquals(Verdict.UNKNOWN, nack.verdict(), "the other group has it");
     assertTrue(String.valueOf(nack.getMessage()).contains("other groups"), nack.getMessage());
-    scene.awaitStored(6, topic, 1);
+    env.awaitStored(6, topic, 1);
 
     SentLedger refused = new SentLedger(transport);
     SentLedger healthy = new SentLedger(transport);
@@ -215,14 +217,14 @@ final class RabbitNeighboursIT {
     assertEquals(Map.of(), healthy.failures());
     int written = refused.failures().getOrDefault(Verdict.UNKNOWN, 0);
     assertEquals(BURST - written, refused.failures().getOrDefault(Verdict.NOT_STORED, 0));
-    scene.awaitStored(6 + written, topic, 1);
-    scene.plain().queuePurge(full);
+    env.awaitStored(6 + written, topic, 1);
+    env.plain().queuePurge(full);
     awaitConfirmed(transport, 0);
   }
 
   @Test
   void moreLanesThanChannelsTakeTurnsAndKeepTheirOrder() throws IOException {
-    scene.ensure(5);
+    env.ensure(5);
     Transport transport = open(Map.of("publishing.channels", "2"));
     SentLedger ledger = new SentLedger(transport);
     List<String> sent = new ArrayList<>();
@@ -235,8 +237,7 @@ final class RabbitNeighboursIT {
     }
     assertEquals(Map.of(), ledger.failures());
     List<String> read = new CopyOnWriteArrayList<>();
-    scene
-        .plain()
+    env.plain()
         .basicConsume(
             RabbitNames.queue(topic, "g", 4),
             true,
@@ -255,7 +256,7 @@ final class RabbitNeighboursIT {
       faulty.add(message(topic, i % 2, 10));
     }
     assertEquals(Map.of(), healthy.failures());
-    scene.awaitStored(BURST, other, 1);
+    env.awaitStored(BURST, other, 1);
     Patience.until("all sends ended", faulty::allEnded);
     return faulty;
   }
@@ -263,7 +264,7 @@ final class RabbitNeighboursIT {
   private void awaitConfirmed(Transport transport, int lane) {
     Patience.until(
         "a send is confirmed",
-        () -> RabbitScene.isConfirmed(transport.send(message(topic, lane, 10))));
+        () -> RabbitEnvironment.isConfirmed(transport.send(message(topic, lane, 10))));
   }
 
   /** Suspends or resumes the processes of queues; suspended, they act as without a majority. */
@@ -279,21 +280,21 @@ final class RabbitNeighboursIT {
   }
 
   private void ensureBoth(int lanes) {
-    scene.ensure(lanes);
-    scene.transport().admin().ensure(new TopicSpec(other, 1, List.of("g")));
+    env.ensure(lanes);
+    env.transport().admin().ensure(new TopicSpec(other, 1, List.of("g")));
   }
 
   private Transport open(Map<String, String> properties) {
-    return scene.open(scene.config().confirmTimeout(LONG).properties(properties));
+    return env.open(env.config().confirmTimeout(LONG).properties(properties));
   }
 
   private TransportConfig configOf(String user) {
-    String host = scene.config().address().hosts(5672).get(0);
+    String host = env.config().address().hosts(5672).get(0);
     return Patience.config("rabbitmq://%s:secret@%s".formatted(user, host)).confirmTimeout(LONG);
   }
 
   private static TransportException failure(CompletableFuture<Receipt> send) {
-    return assertThrows(TransportException.class, () -> RabbitScene.result(send));
+    return assertThrows(TransportException.class, () -> RabbitEnvironment.result(send));
   }
 
   private static Outgoing message(String to, int lane, int bytes) {

@@ -4,8 +4,8 @@ package io.bowline.rabbitmq;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.rabbitmq.RabbitEnvironment.Diary;
 import io.bowline.rabbitmq.RabbitManagement.Rights;
-import io.bowline.rabbitmq.RabbitScene.Diary;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Subscription;
@@ -20,43 +20,43 @@ import org.junit.jupiter.api.Test;
 final class RabbitPermissionsIT {
   private static final String NOTHING = "^$";
 
-  private final RabbitScene scene = new RabbitScene();
+  private final RabbitEnvironment env = new RabbitEnvironment();
 
   /** The topic's exchange and all that is named after it. */
-  private final String whole = "^" + scene.topic() + "([.]|$)";
+  private final String whole = "^" + env.topic() + "([.]|$)";
 
   @AfterEach
   void close() {
-    scene.close();
+    env.close();
   }
 
   private Transport openAs(String user, Rights rights) {
-    scene.management().addUser(user, "secret", rights);
-    String host = scene.config().address().hosts(5672).get(0);
+    env.management().addUser(user, "secret", rights);
+    String host = env.config().address().hosts(5672).get(0);
     String address = "rabbitmq://%s:secret@%s".formatted(user, host);
-    return scene.open(Patience.config(address));
+    return env.open(Patience.config(address));
   }
 
   @Test
   void producersOnlyWrite() {
-    scene.ensure(2);
-    String exchanges = "^" + scene.topic() + "([.]lanes|[.]lane-[0-9]+)?$";
+    env.ensure(2);
+    String exchanges = "^" + env.topic() + "([.]lanes|[.]lane-[0-9]+)?$";
     Transport sending = openAs("sending", new Rights(NOTHING, exchanges, NOTHING));
-    assertEquals(2, sending.lanes(scene.topic()));
-    RabbitScene.result(sending.send(scene.message(1, "sent")));
+    assertEquals(2, sending.lanes(env.topic()));
+    RabbitEnvironment.result(sending.send(env.message(1, "sent")));
   }
 
   @Test
   void consumersOnlyReadAndShareTheLanes() {
-    scene.ensure(2);
+    env.ensure(2);
     Transport reading = openAs("reading", new Rights(NOTHING, NOTHING, whole));
-    SubscriptionSpec spec = new SubscriptionSpec(scene.topic(), "g", 10);
+    SubscriptionSpec spec = new SubscriptionSpec(env.topic(), "g", 10);
     Diary first = new Diary();
     try (Subscription one = reading.subscribe(spec, first)) {
       assertTrue(one.holdsLanesAlone());
       for (int lane = 0; lane < 2; lane++) {
-        scene.confirmed(scene.message(lane, "m" + lane));
-        assertTrue(one.accept(RabbitScene.next(one)));
+        env.confirmed(env.message(lane, "m" + lane));
+        assertTrue(one.accept(RabbitEnvironment.next(one)));
       }
       try (Subscription other = reading.subscribe(spec, new Diary())) {
         Patience.until(
@@ -72,9 +72,9 @@ final class RabbitPermissionsIT {
   @Test
   void ensureNeedsAllThreeOnTheTopicAlone() {
     Transport ensuring = openAs("ensuring", new Rights(whole, whole, whole));
-    TopicSpec spec = TopicSpec.of(scene.topic()).lanes(2).groups("g");
+    TopicSpec spec = TopicSpec.of(env.topic()).lanes(2).groups("g");
     Provisioning made = ensuring.admin().ensure(spec);
     assertTrue(made.isAsAsked(), made::toString);
-    assertEquals(2, scene.transport().lanes(scene.topic()));
+    assertEquals(2, env.transport().lanes(env.topic()));
   }
 }

@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.BuiltinExchangeType;
 import com.rabbitmq.client.Channel;
-import io.bowline.rabbitmq.RabbitScene.Diary;
+import io.bowline.rabbitmq.RabbitEnvironment.Diary;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Subscription;
@@ -32,56 +32,56 @@ import org.junit.jupiter.api.Test;
 
 /** What RabbitMQ does to those who consume, beyond what every broker does. */
 final class RabbitReceivingIT {
-  private final RabbitScene scene = new RabbitScene();
+  private final RabbitEnvironment env = new RabbitEnvironment();
 
   @AfterEach
   void close() {
-    scene.close();
+    env.close();
   }
 
   @Test
   void oursReadsWhatAPlainClientWrote() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     BasicProperties named =
         new BasicProperties.Builder().messageId("theirs").headers(Map.of("n", 7)).build();
-    scene.plain().basicPublish(scene.topic(), "0", named, "one".getBytes(UTF_8));
-    scene.plain().basicPublish(scene.topic(), "0", null, "two".getBytes(UTF_8));
-    try (Subscription subscription = scene.subscribe(new Diary())) {
-      Delivery one = RabbitScene.next(subscription);
+    env.plain().basicPublish(env.topic(), "0", named, "one".getBytes(UTF_8));
+    env.plain().basicPublish(env.topic(), "0", null, "two".getBytes(UTF_8));
+    try (Subscription subscription = env.subscribe(new Diary())) {
+      Delivery one = RabbitEnvironment.next(subscription);
       assertEquals("theirs", one.nativeId());
       assertEquals(Map.of("n", "7"), one.headers());
       assertEquals(null, one.key());
-      Delivery two = RabbitScene.next(subscription);
-      assertEquals("two", RabbitScene.text(two));
-      assertEquals(scene.topic() + "/0/" + two.position(), two.nativeId());
+      Delivery two = RabbitEnvironment.next(subscription);
+      assertEquals("two", RabbitEnvironment.text(two));
+      assertEquals(env.topic() + "/0/" + two.position(), two.nativeId());
       assertTrue(subscription.accept(one) && subscription.accept(two));
     }
   }
 
   @Test
   void aForcedCloseMakesTagsStaleAndMessagesComeAgain() {
-    scene.ensure(2);
-    String name = "forced-" + scene.topic();
-    Transport mine = scene.open(Map.of("connection.name", name));
+    env.ensure(2);
+    String name = "forced-" + env.topic();
+    Transport mine = env.open(Map.of("connection.name", name));
     Diary diary = new Diary();
-    Subscription subscription = mine.subscribe(new SubscriptionSpec(scene.topic(), "g", 10), diary);
-    scene.confirmed(scene.message(1, "held"));
-    Delivery held = RabbitScene.next(subscription);
+    Subscription subscription = mine.subscribe(new SubscriptionSpec(env.topic(), "g", 10), diary);
+    env.confirmed(env.message(1, "held"));
+    Delivery held = RabbitEnvironment.next(subscription);
     assertTrue(subscription.release(held, Duration.ZERO));
-    Delivery second = RabbitScene.next(subscription);
+    Delivery second = RabbitEnvironment.next(subscription);
     assertTrue(subscription.release(second, Duration.ZERO));
-    Delivery third = RabbitScene.next(subscription);
+    Delivery third = RabbitEnvironment.next(subscription);
     assertEquals(List.of(1, 2, 3), List.of(held.attempt(), second.attempt(), third.attempt()));
     Patience.until(
         "the management API knows the connection",
-        () -> scene.management().closeConnections(name + " consuming") > 0);
+        () -> env.management().closeConnections(name + " consuming") > 0);
     Patience.until(
         "the lane is reported lost",
         () -> polledNone(subscription) && diary.entries.contains("lost [1]"));
     assertFalse(subscription.accept(third), "the tag means nothing on another channel");
     assertFalse(subscription.release(third, Duration.ZERO));
-    Delivery again = RabbitScene.next(subscription);
-    assertEquals("held", RabbitScene.text(again));
+    Delivery again = RabbitEnvironment.next(subscription);
+    assertEquals("held", RabbitEnvironment.text(again));
     assertFalse(subscription.accept(third), "a tag of the same number is now another delivery");
     assertTrue(again.attempt() >= 3, "attempt fell to " + again.attempt());
     assertTrue(subscription.accept(again));
@@ -95,7 +95,7 @@ final class RabbitReceivingIT {
 
   @Test
   void closingRightAfterAcceptingPutsBackTheUnsettledOnly() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     for (int round = 0; round < 15; round++) {
       closeWithOneUnsettled(99);
     }
@@ -103,7 +103,7 @@ final class RabbitReceivingIT {
 
   @Test
   void closingRightAfterAcceptingOneByOnePutsBackTheUnsettledOnly() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     for (int round = 0; round < 15; round++) {
       // Not one acknowledgement can cover another, since the lowest tag stays unsettled.
       closeWithOneUnsettled(0);
@@ -112,26 +112,26 @@ final class RabbitReceivingIT {
 
   /** Of 100 messages accepts all but this one, and leaves at once. */
   private void closeWithOneUnsettled(int unsettled) throws IOException {
-    String queue = RabbitNames.queue(scene.topic(), "g", 0);
+    String queue = RabbitNames.queue(env.topic(), "g", 0);
     List<CompletableFuture<?>> sends = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      sends.add(scene.transport().send(scene.message(0, "m" + i)));
+      sends.add(env.transport().send(env.message(0, "m" + i)));
     }
     CompletableFuture.allOf(sends.toArray(CompletableFuture[]::new)).join();
-    Subscription subscription = scene.subscribe(new Diary());
+    Subscription subscription = env.subscribe(new Diary());
     for (int i = 0; i < 100; i++) {
-      Delivery delivery = RabbitScene.next(subscription);
+      Delivery delivery = RabbitEnvironment.next(subscription);
       assertTrue(i == unsettled || subscription.accept(delivery));
     }
     subscription.close();
     Patience.until("the unsettled one is put back", () -> ready(queue) > 0);
     assertEquals(1, ready(queue));
-    scene.plain().queuePurge(queue);
+    env.plain().queuePurge(queue);
   }
 
   private long ready(String queue) {
     try {
-      return scene.plain().messageCount(queue);
+      return env.plain().messageCount(queue);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -139,38 +139,38 @@ final class RabbitReceivingIT {
 
   @Test
   void aMessageThatKillsItsConsumersIsNotDropped() throws IOException {
-    scene.ensure(1);
-    scene.confirmed(scene.message(0, "poison"));
+    env.ensure(1);
+    env.confirmed(env.message(0, "poison"));
     // RabbitMQ 4 drops a message at its 21st arrival, unless the queue says otherwise.
     for (int crash = 0; crash < 25; crash++) {
-      Channel doomed = scene.plain().getConnection().createChannel();
+      Channel doomed = env.plain().getConnection().createChannel();
       CompletableFuture<String> arrived = new CompletableFuture<>();
       doomed.basicConsume(
-          RabbitNames.queue(scene.topic(), "g", 0),
+          RabbitNames.queue(env.topic(), "g", 0),
           false,
           (tag, message) -> arrived.complete(tag),
           tag -> {});
       arrived.orTimeout(Patience.limit().toSeconds(), SECONDS).join();
       doomed.abort();
     }
-    try (Subscription subscription = scene.subscribe(new Diary())) {
-      Delivery poison = RabbitScene.next(subscription);
-      assertEquals("poison", RabbitScene.text(poison));
+    try (Subscription subscription = env.subscribe(new Diary())) {
+      Delivery poison = RabbitEnvironment.next(subscription);
+      assertEquals("poison", RabbitEnvironment.text(poison));
       assertTrue(poison.attempt() > 20, "attempt " + poison.attempt());
     }
   }
 
   @Test
   void aMemberGivesBackWhatIsTooMuchAndGetsItBackWhenTheOtherLeaves() {
-    scene.ensure(4);
+    env.ensure(4);
     Diary first = new Diary();
     Diary second = new Diary();
-    Subscription one = scene.subscribe(first);
+    Subscription one = env.subscribe(first);
     assertTrue(one.holdsLanesAlone());
     List<String> got = new ArrayList<>();
     sendToAllLanes("a");
     Patience.until("all lanes delivered", () -> got.addAll(accepted(one)) && got.size() == 4);
-    Subscription other = scene.subscribe(second);
+    Subscription other = env.subscribe(second);
     Patience.until(
         "two lanes are revoked",
         () ->
@@ -195,25 +195,25 @@ final class RabbitReceivingIT {
 
   private void sendToAllLanes(String text) {
     for (int lane = 0; lane < 4; lane++) {
-      scene.confirmed(scene.message(lane, text + lane));
+      env.confirmed(env.message(lane, text + lane));
     }
   }
 
   private static List<String> accepted(Subscription subscription) {
     List<Delivery> polled = subscription.poll(10, Duration.ofMillis(50));
     polled.forEach(subscription::accept);
-    return polled.stream().map(RabbitScene::text).toList();
+    return polled.stream().map(RabbitEnvironment::text).toList();
   }
 
   @Test
   void largeMessagesAreReadAFewAtATimeAndEachArrives() throws IOException {
-    scene.ensure(1);
+    env.ensure(1);
     byte[] body = new byte[4 << 20];
     for (int i = 0; i < 20; i++) {
-      scene.plain().basicPublish(scene.topic(), "0", RabbitScene.persistent("m" + i), body);
+      env.plain().basicPublish(env.topic(), "0", RabbitEnvironment.persistent("m" + i), body);
     }
     try (CapturedLog log = CapturedLog.begin();
-        Subscription subscription = scene.subscribe(new Diary())) {
+        Subscription subscription = env.subscribe(new Diary())) {
       Patience.until(
           "more was sent ahead than fits",
           () -> polledNone(subscription) && !log.with("it is smaller now").isEmpty());
@@ -233,38 +233,38 @@ final class RabbitReceivingIT {
 
   @Test
   void aQueueThatAnOperatorDeletedIsMadeAgain() throws IOException {
-    scene.ensure(2);
-    try (Subscription subscription = scene.subscribe(new Diary())) {
-      scene.confirmed(scene.message(0, "before"));
-      assertTrue(subscription.accept(RabbitScene.next(subscription)));
-      scene.plain().queueDelete(RabbitNames.queue(scene.topic(), "g", 1));
+    env.ensure(2);
+    try (Subscription subscription = env.subscribe(new Diary())) {
+      env.confirmed(env.message(0, "before"));
+      assertTrue(subscription.accept(RabbitEnvironment.next(subscription)));
+      env.plain().queueDelete(RabbitNames.queue(env.topic(), "g", 1));
       Patience.until(
           "the queue exists again",
           () ->
               polledNone(subscription)
-                  && RabbitScene.isConfirmed(scene.transport().send(scene.message(1, "after"))));
-      assertEquals("after", RabbitScene.text(RabbitScene.next(subscription)));
+                  && RabbitEnvironment.isConfirmed(env.transport().send(env.message(1, "after"))));
+      assertEquals("after", RabbitEnvironment.text(RabbitEnvironment.next(subscription)));
     }
   }
 
   @Test
   void membersShareQueuesThatHaveOnlyASingleActiveConsumerInCommonWithOurs() throws IOException {
-    scene.plain().exchangeDeclare(scene.topic(), BuiltinExchangeType.DIRECT, true);
+    env.plain().exchangeDeclare(env.topic(), BuiltinExchangeType.DIRECT, true);
     for (int lane = 0; lane < 2; lane++) {
-      String queue = RabbitNames.queue(scene.topic(), "g", lane);
+      String queue = RabbitNames.queue(env.topic(), "g", lane);
       Map<String, Object> theirs =
           Map.of("x-queue-type", "quorum", "x-single-active-consumer", true, "x-max-length", 1_000);
-      scene.plain().queueDeclare(queue, true, false, false, theirs);
-      scene.plain().queueBind(queue, scene.topic(), Integer.toString(lane));
+      env.plain().queueDeclare(queue, true, false, false, theirs);
+      env.plain().queueBind(queue, env.topic(), Integer.toString(lane));
     }
-    Transport two = scene.open(Map.of("lanes", "2"));
-    SubscriptionSpec spec = new SubscriptionSpec(scene.topic(), "g", 10);
+    Transport two = env.open(Map.of("lanes", "2"));
+    SubscriptionSpec spec = new SubscriptionSpec(env.topic(), "g", 10);
     Diary first = new Diary();
     try (Subscription one = two.subscribe(spec, first)) {
       assertTrue(one.holdsLanesAlone());
       for (int lane = 0; lane < 2; lane++) {
-        RabbitScene.result(two.send(scene.message(lane, "m" + lane)));
-        assertTrue(one.accept(RabbitScene.next(one)));
+        RabbitEnvironment.result(two.send(env.message(lane, "m" + lane)));
+        assertTrue(one.accept(RabbitEnvironment.next(one)));
       }
       try (Subscription other = two.subscribe(spec, new Diary())) {
         Patience.until(
@@ -279,12 +279,12 @@ final class RabbitReceivingIT {
 
   @Test
   void aDeletedQueueOfSomebodyElseIsNotMadeAgainWithBindingsThatItNeverHad() throws IOException {
-    String queue = RabbitNames.queue(scene.topic(), "g", 0);
-    scene.plain().exchangeDeclare(scene.topic(), BuiltinExchangeType.TOPIC, true);
+    String queue = RabbitNames.queue(env.topic(), "g", 0);
+    env.plain().exchangeDeclare(env.topic(), BuiltinExchangeType.TOPIC, true);
     declareForEurope(queue);
-    SubscriptionSpec spec = new SubscriptionSpec(scene.topic(), "g", 10);
-    try (Subscription subscription = scene.subscribe(new Diary())) {
-      scene.plain().queueDelete(queue);
+    SubscriptionSpec spec = new SubscriptionSpec(env.topic(), "g", 10);
+    try (Subscription subscription = env.subscribe(new Diary())) {
+      env.plain().queueDelete(queue);
       List<TransportException> ends = new ArrayList<>();
       Patience.until(
           "the subscription reports it",
@@ -298,43 +298,43 @@ final class RabbitReceivingIT {
           });
       assertTrue(String.valueOf(ends.get(0).getMessage()).contains("was deleted"));
       assertThrows(
-          TransportException.class, () -> scene.transport().subscribe(spec, new Diary()).close());
+          TransportException.class, () -> env.transport().subscribe(spec, new Diary()).close());
     }
     declareForEurope(queue);
-    try (Subscription again = scene.subscribe(new Diary())) {
-      scene.plain().basicPublish(scene.topic(), "us.1", null, "no".getBytes(UTF_8));
-      scene.plain().basicPublish(scene.topic(), "eu.1", null, "yes".getBytes(UTF_8));
-      assertEquals("yes", RabbitScene.text(RabbitScene.next(again)));
+    try (Subscription again = env.subscribe(new Diary())) {
+      env.plain().basicPublish(env.topic(), "us.1", null, "no".getBytes(UTF_8));
+      env.plain().basicPublish(env.topic(), "eu.1", null, "yes".getBytes(UTF_8));
+      assertEquals("yes", RabbitEnvironment.text(RabbitEnvironment.next(again)));
     }
   }
 
   private void declareForEurope(String queue) throws IOException {
-    scene.plain().queueDeclare(queue, true, false, false, Map.of("x-queue-type", "quorum"));
-    scene.plain().queueBind(queue, scene.topic(), "eu.*");
+    env.plain().queueDeclare(queue, true, false, false, Map.of("x-queue-type", "quorum"));
+    env.plain().queueBind(queue, env.topic(), "eu.*");
   }
 
   @Test
   void aQueueOfSomebodyElseIsUsedAsItIs() throws IOException {
-    String queue = RabbitNames.queue(scene.topic(), "g", 0);
-    scene.plain().exchangeDeclare(scene.topic(), BuiltinExchangeType.TOPIC, true);
-    scene.plain().queueDeclare(queue, true, false, false, Map.of());
-    scene.plain().queueBind(queue, scene.topic(), "eu.*");
-    try (Subscription subscription = scene.subscribe(new Diary())) {
+    String queue = RabbitNames.queue(env.topic(), "g", 0);
+    env.plain().exchangeDeclare(env.topic(), BuiltinExchangeType.TOPIC, true);
+    env.plain().queueDeclare(queue, true, false, false, Map.of());
+    env.plain().queueBind(queue, env.topic(), "eu.*");
+    try (Subscription subscription = env.subscribe(new Diary())) {
       assertFalse(subscription.holdsLanesAlone(), "it has no single active consumer");
-      scene.plain().basicPublish(scene.topic(), "us.1", null, "no".getBytes(UTF_8));
-      scene.plain().basicPublish(scene.topic(), "eu.1", null, "yes".getBytes(UTF_8));
-      assertEquals("yes", RabbitScene.text(RabbitScene.next(subscription)));
+      env.plain().basicPublish(env.topic(), "us.1", null, "no".getBytes(UTF_8));
+      env.plain().basicPublish(env.topic(), "eu.1", null, "yes".getBytes(UTF_8));
+      assertEquals("yes", RabbitEnvironment.text(RabbitEnvironment.next(subscription)));
     }
   }
 
   @Test
   void aGroupOnAnExchangeOfSomebodyElseGetsAllOfIt() throws IOException {
-    scene.plain().exchangeDeclare(scene.topic(), BuiltinExchangeType.TOPIC, true);
-    try (Subscription subscription = scene.subscribe(new Diary())) {
-      scene.plain().basicPublish(scene.topic(), "eu.1", null, "plain".getBytes(UTF_8));
-      assertEquals("plain", RabbitScene.text(RabbitScene.next(subscription)));
-      scene.confirmed(scene.message(0, "ours"));
-      assertEquals("ours", RabbitScene.text(RabbitScene.next(subscription)));
+    env.plain().exchangeDeclare(env.topic(), BuiltinExchangeType.TOPIC, true);
+    try (Subscription subscription = env.subscribe(new Diary())) {
+      env.plain().basicPublish(env.topic(), "eu.1", null, "plain".getBytes(UTF_8));
+      assertEquals("plain", RabbitEnvironment.text(RabbitEnvironment.next(subscription)));
+      env.confirmed(env.message(0, "ours"));
+      assertEquals("ours", RabbitEnvironment.text(RabbitEnvironment.next(subscription)));
     }
   }
 }

@@ -19,19 +19,19 @@ final class RabbitScaleOutIT {
   /** Without a move for this long, each member has compared its share several times. */
   private static final long AT_REST = Duration.ofSeconds(3).toNanos();
 
-  private final RabbitScene scene = new RabbitScene();
+  private final RabbitEnvironment env = new RabbitEnvironment();
   private final List<Member> members = new ArrayList<>();
   private long movedAt;
 
   @AfterEach
   void close() {
     members.forEach(member -> member.subscription.close());
-    scene.close();
+    env.close();
   }
 
   @Test
   void noMemberIsIdleWhileAnotherHasTwoLanes() {
-    scene.ensure(4);
+    env.ensure(4);
     awaitShares(4, List.of(2, 2));
     awaitShares(4, List.of(1, 1, 2));
   }
@@ -39,7 +39,7 @@ final class RabbitScaleOutIT {
   @Test
   @Tag("long")
   void sharesDifferByAtMostOneWhileMembersJoinAndLeave() {
-    scene.ensure(8);
+    env.ensure(8);
     awaitShares(8, List.of(2, 2, 2, 2));
     awaitShares(8, List.of(1, 1, 1, 1, 1, 1, 2));
     awaitShares(8, List.of(0, 1, 1, 1, 1, 1, 1, 1, 1));
@@ -61,7 +61,7 @@ final class RabbitScaleOutIT {
         "the lanes rest in shares of " + expected,
         () -> {
           for (int lane = 0; lane < lanes; lane++) {
-            scene.confirmed(scene.message(lane, "job"));
+            env.confirmed(env.message(lane, "job"));
           }
           members.forEach(Member::work);
           return shares().equals(expected) && System.nanoTime() - movedAt > AT_REST;
@@ -75,7 +75,7 @@ final class RabbitScaleOutIT {
 
   private final class Member implements LaneListener {
     final Set<Integer> lanes = new HashSet<>();
-    final Subscription subscription = scene.subscribe(this);
+    final Subscription subscription = env.subscribe(this);
 
     void work() {
       for (Delivery delivery : subscription.poll(100, Duration.ZERO)) {

@@ -152,7 +152,7 @@ final class RabbitSecurityIT {
       transport.admin().ensure(new TopicSpec("revoked", 1, List.of("g")));
       Patience.until(
           "a send is confirmed",
-          () -> RabbitScene.isConfirmed(transport.send(message("revoked", "before"))));
+          () -> RabbitEnvironment.isConfirmed(transport.send(message("revoked", "before"))));
       long revoked = System.nanoTime();
       management.addUser("leaver", "another-password", ".*");
       Patience.until(
@@ -160,7 +160,7 @@ final class RabbitSecurityIT {
       Patience.until(
           "the refused connection is logged", () -> !log.with("WARN Cannot connect").isEmpty());
       TransportException failure =
-          RabbitScene.failureOf(() -> transport.send(message("revoked", "while")));
+          RabbitEnvironment.failureOf(() -> transport.send(message("revoked", "while")));
       assertEquals(Verdict.NOT_STORED, failure.verdict(), reported(failure));
       assertTrue(reported(failure).contains("ACCESS_REFUSED"), reported(failure));
       long minutes = Duration.ofNanos(System.nanoTime() - revoked).toMinutes();
@@ -169,14 +169,14 @@ final class RabbitSecurityIT {
       management.addUser("leaver", SECRET, ".*");
       Patience.until(
           "a send is confirmed again",
-          () -> RabbitScene.isConfirmed(transport.send(message("revoked", "after"))));
+          () -> RabbitEnvironment.isConfirmed(transport.send(message("revoked", "after"))));
     }
   }
 
   private static void sends(String address, Map<String, String> properties) {
     try (Transport transport = Transports.open(config(address, properties))) {
       transport.admin().ensure(new TopicSpec("secured", 1, List.of("g")));
-      RabbitScene.result(transport.send(message("secured", "hello")));
+      RabbitEnvironment.result(transport.send(message("secured", "hello")));
     }
   }
 

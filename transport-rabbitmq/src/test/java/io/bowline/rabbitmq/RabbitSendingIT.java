@@ -33,36 +33,36 @@ import org.junit.jupiter.api.Test;
 
 /** What RabbitMQ does to those who publish, beyond what every broker does. */
 final class RabbitSendingIT {
-  private final RabbitScene scene = new RabbitScene();
+  private final RabbitEnvironment env = new RabbitEnvironment();
 
   @AfterEach
   void close() {
-    scene.close();
+    env.close();
   }
 
   @Test
   void unroutableIsNotStoredUntilAGroupHasAQueue() {
-    scene.transport().admin().ensure(TopicSpec.of(scene.topic()).lanes(2));
-    assertEquals(Verdict.NOT_STORED, failure(scene.message(1, "a")).verdict());
-    scene.ensure(2);
-    scene.confirmed(scene.message(1, "b"));
+    env.transport().admin().ensure(TopicSpec.of(env.topic()).lanes(2));
+    assertEquals(Verdict.NOT_STORED, failure(env.message(1, "a")).verdict());
+    env.ensure(2);
+    env.confirmed(env.message(1, "b"));
   }
 
   @Test
   void oneUnroutableAmongManyFailsAlone() throws IOException {
-    scene.ensure(2);
-    scene.plain().queueDelete(RabbitNames.queue(scene.topic(), "g", 1));
+    env.ensure(2);
+    env.plain().queueDelete(RabbitNames.queue(env.topic(), "g", 1));
     List<CompletableFuture<Receipt>> sends =
         IntStream.range(0, 200)
-            .mapToObj(i -> scene.transport().send(scene.message(i % 2, "m" + i)))
+            .mapToObj(i -> env.transport().send(env.message(i % 2, "m" + i)))
             .toList();
     for (int i = 0; i < 200; i++) {
       CompletableFuture<Receipt> send = sends.get(i);
       if (i % 2 == 0) {
-        RabbitScene.result(send);
+        RabbitEnvironment.result(send);
       } else {
         TransportException failure =
-            assertThrows(TransportException.class, () -> RabbitScene.result(send));
+            assertThrows(TransportException.class, () -> RabbitEnvironment.result(send));
         assertEquals(Verdict.NOT_STORED, failure.verdict(), failure.getMessage());
       }
     }
@@ -70,79 +70,82 @@ final class RabbitSendingIT {
 
   @Test
   void aTopicDeletedUnderWayEndsRefusedAndOthersGoOn() throws IOException {
-    scene.ensure(1);
-    scene.confirmed(scene.message(0, "known"));
-    scene.plain().exchangeDelete(scene.topic());
-    assertNotEquals(Verdict.NOT_STORED, failure(scene.message(0, "gone")).verdict());
+    env.ensure(1);
+    env.confirmed(env.message(0, "known"));
+    env.plain().exchangeDelete(env.topic());
+    assertNotEquals(Verdict.NOT_STORED, failure(env.message(0, "gone")).verdict());
     // What comes at the very moment of the failure may fail as having waited behind it.
     Patience.until(
         "the refused connection is logged",
-        () -> failure(scene.message(0, "still gone")).verdict() == Verdict.REFUSED);
-    scene.ensure(1);
-    scene.confirmed(scene.message(0, "back"));
+        () -> failure(env.message(0, "still gone")).verdict() == Verdict.REFUSED);
+    env.ensure(1);
+    env.confirmed(env.message(0, "back"));
   }
 
   @Test
   void noWritePermissionIsRefusedAndOthersGoOn() {
-    scene.ensure(1);
-    String other = scene.topic() + "-open";
-    scene.transport().admin().ensure(new TopicSpec(other, 1, List.of("g")));
-    scene.management().addUser("reader", "secret", ".*-open.*");
-    TransportConfig config = scene.config();
+    env.ensure(1);
+    String other = env.topic() + "-open";
+    env.transport().admin().ensure(new TopicSpec(other, 1, List.of("g")));
+    env.management().addUser("reader", "secret", ".*-open.*");
+    TransportConfig config = env.config();
     String host = config.address().hosts(5672).get(0);
-    Transport limited = scene.open(Patience.config("rabbitmq://reader:secret@" + host));
+    Transport limited = env.open(Patience.config("rabbitmq://reader:secret@" + host));
     Outgoing allowed = new Outgoing("id", other, 0, null, Map.of(), new byte[0]);
-    RabbitScene.result(limited.send(allowed));
+    RabbitEnvironment.result(limited.send(allowed));
     TransportException refused =
         assertThrows(
             TransportException.class,
-            () -> RabbitScene.result(limited.send(scene.message(0, "denied"))));
+            () -> RabbitEnvironment.result(limited.send(env.message(0, "denied"))));
     assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
     assertTrue(errorText(refused).contains("ACCESS_REFUSED"), refused.getMessage());
     assertFalse(refused.isOfMessage());
-    RabbitScene.result(limited.send(allowed));
+    RabbitEnvironment.result(limited.send(allowed));
     assertThrows(
         TransportException.class,
-        () -> RabbitScene.result(limited.send(scene.message(0, "denied again"))));
-    RabbitScene.result(limited.send(allowed));
+        () -> RabbitEnvironment.result(limited.send(env.message(0, "denied again"))));
+    RabbitEnvironment.result(limited.send(allowed));
   }
 
   @Test
   void whatTheBrokerFindsTooLargeIsRefusedAndLearnt() {
     Assumptions.assumeFalse(
-        scene.server().origin().contains("RabbitMQ 3"), "RabbitMQ 3 takes 128 MiB");
-    scene.ensure(1);
-    Transport generous = scene.open(Map.of("max.message.bytes", "33554432"));
+        env.server().origin().contains("RabbitMQ 3"), "RabbitMQ 3 takes 128 MiB");
+    env.ensure(1);
+    Transport generous = env.open(Map.of("max.message.bytes", "33554432"));
     byte[] body = new byte[RabbitSettings.MAX_MESSAGE_BYTES + 1];
-    Outgoing large = new Outgoing("large", scene.topic(), 0, null, Map.of(), body);
+    Outgoing large = new Outgoing("large", env.topic(), 0, null, Map.of(), body);
     TransportException first =
-        assertThrows(TransportException.class, () -> RabbitScene.result(generous.send(large)));
+        assertThrows(
+            TransportException.class, () -> RabbitEnvironment.result(generous.send(large)));
     assertEquals(Verdict.REFUSED, first.verdict(), first.getMessage());
     assertTrue(errorText(first).contains("PRECONDITION_FAILED"), first.getMessage());
     assertTrue(first.isOfMessage());
     TransportException second =
-        assertThrows(TransportException.class, () -> RabbitScene.result(generous.send(large)));
+        assertThrows(
+            TransportException.class, () -> RabbitEnvironment.result(generous.send(large)));
     assertFalse(
         errorText(second).contains("PRECONDITION_FAILED"), "it was sent: " + second.getMessage());
     byte[] most = new byte[RabbitSettings.MAX_MESSAGE_BYTES];
-    Outgoing taken = new Outgoing("most", scene.topic(), 0, null, Map.of(), most);
+    Outgoing taken = new Outgoing("most", env.topic(), 0, null, Map.of(), most);
     // What comes at the very moment of the failure may fail as having waited behind it.
-    Patience.until("the largest is taken", () -> RabbitScene.isConfirmed(generous.send(taken)));
+    Patience.until(
+        "the largest is taken", () -> RabbitEnvironment.isConfirmed(generous.send(taken)));
   }
 
   @Test
   void headersBeyondAFrameAreRefusedAndOthersGoOn() {
-    scene.ensure(1);
+    env.ensure(1);
     Map<String, String> headers = Map.of("long", "x".repeat(140_000));
-    Outgoing message = new Outgoing("id", scene.topic(), 0, null, headers, new byte[0]);
+    Outgoing message = new Outgoing("id", env.topic(), 0, null, headers, new byte[0]);
     assertEquals(Verdict.REFUSED, failure(message).verdict());
-    scene.confirmed(scene.message(0, "after"));
+    env.confirmed(env.message(0, "after"));
   }
 
   @Test
   void onlyAFaultOfTheMessageIsReportedAsItsOwn() {
-    scene.ensure(2);
-    String topic = scene.topic();
+    env.ensure(2);
+    String topic = env.topic();
     byte[] none = new byte[0];
     for (Outgoing own :
         List.of(
@@ -165,14 +168,12 @@ final class RabbitSendingIT {
 
   @Test
   void aPlainClientReadsOurs() throws IOException {
-    scene.ensure(1);
-    Outgoing message = scene.message(0, "hello");
-    scene.confirmed(message);
+    env.ensure(1);
+    Outgoing message = env.message(0, "hello");
+    env.confirmed(message);
     CompletableFuture<Delivery> arrived = new CompletableFuture<>();
-    String queue = RabbitNames.queue(scene.topic(), "g", 0);
-    scene
-        .plain()
-        .basicConsume(queue, true, (tag, delivery) -> arrived.complete(delivery), tag -> {});
+    String queue = RabbitNames.queue(env.topic(), "g", 0);
+    env.plain().basicConsume(queue, true, (tag, delivery) -> arrived.complete(delivery), tag -> {});
     Delivery got = arrived.join();
     BasicProperties properties = got.getProperties();
     assertEquals("hello", new String(got.getBody(), UTF_8));
@@ -185,21 +186,21 @@ final class RabbitSendingIT {
 
   @Test
   void anExchangeOfSomebodyElseHasOneLane() throws IOException {
-    scene.plain().exchangeDeclare(scene.topic(), BuiltinExchangeType.TOPIC, true);
-    assertEquals(1, scene.transport().lanes(scene.topic()));
-    TransportException refused = assertThrows(TransportException.class, () -> scene.ensure(4));
+    env.plain().exchangeDeclare(env.topic(), BuiltinExchangeType.TOPIC, true);
+    assertEquals(1, env.transport().lanes(env.topic()));
+    TransportException refused = assertThrows(TransportException.class, () -> env.ensure(4));
     assertEquals(Verdict.REFUSED, refused.verdict());
     assertTrue(errorText(refused).contains("is 1, not 4"), refused.getMessage());
-    scene.ensure(1);
-    scene.confirmed(scene.message(0, "ours"));
-    assertEquals(2, scene.open(Map.of("lanes", "2")).lanes(scene.topic()));
+    env.ensure(1);
+    env.confirmed(env.message(0, "ours"));
+    assertEquals(2, env.open(Map.of("lanes", "2")).lanes(env.topic()));
   }
 
   @Test
   void ofTwoWhoWantDifferentLanesOneIsRefused() {
     for (int round = 0; round < 5; round++) {
-      String topic = scene.topic() + "-" + round;
-      List<Transport> transports = List.of(scene.transport(), scene.open(Map.of()));
+      String topic = env.topic() + "-" + round;
+      List<Transport> transports = List.of(env.transport(), env.open(Map.of()));
       List<CompletableFuture<Void>> both =
           IntStream.of(3, 7)
               .mapToObj(
@@ -213,7 +214,7 @@ final class RabbitSendingIT {
               .toList();
       long refused = both.stream().filter(each -> !succeeded(each)).count();
       assertEquals(1, refused, "of two");
-      int lanes = scene.open(Map.of()).lanes(topic);
+      int lanes = env.open(Map.of()).lanes(topic);
       assertEquals(succeeded(both.get(0)) ? 3 : 7, lanes);
     }
   }
@@ -221,59 +222,60 @@ final class RabbitSendingIT {
   @Test
   void aHalfMadeTopicIsCompletedByItsOwnNumberOnly() throws IOException {
     // As a crash of ensure leaves it, or the other of two that run at once.
-    Map<String, Object> claim = Map.of("alternate-exchange", RabbitNames.marker(scene.topic(), 5));
-    declareInternal(RabbitNames.claim(scene.topic()), claim);
-    declareInternal(RabbitNames.marker(scene.topic(), 5), Map.of());
-    TransportException refused = assertThrows(TransportException.class, () -> scene.ensure(3));
+    Map<String, Object> claim = Map.of("alternate-exchange", RabbitNames.marker(env.topic(), 5));
+    declareInternal(RabbitNames.claim(env.topic()), claim);
+    declareInternal(RabbitNames.marker(env.topic(), 5), Map.of());
+    TransportException refused = assertThrows(TransportException.class, () -> env.ensure(3));
     assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
-    scene.ensure(6);
-    assertEquals(6, scene.transport().lanes(scene.topic()));
+    env.ensure(6);
+    assertEquals(6, env.transport().lanes(env.topic()));
   }
 
   private void declareInternal(String name, Map<String, Object> arguments) throws IOException {
-    scene.plain().exchangeDeclare(name, BuiltinExchangeType.FANOUT, true, false, true, arguments);
+    env.plain().exchangeDeclare(name, BuiltinExchangeType.FANOUT, true, false, true, arguments);
   }
 
   @Test
   void aMissingTopicDisturbsNoOther() {
-    scene.ensure(1);
+    env.ensure(1);
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      sends.add(scene.transport().send(scene.message(0, "m" + i)));
+      sends.add(env.transport().send(env.message(0, "m" + i)));
       if (i % 20 == 0) {
-        Outgoing lost = new Outgoing("x", scene.topic() + "x", 0, null, Map.of(), new byte[0]);
+        Outgoing lost = new Outgoing("x", env.topic() + "x", 0, null, Map.of(), new byte[0]);
         TransportException refused =
             assertThrows(
-                TransportException.class, () -> RabbitScene.result(scene.transport().send(lost)));
+                TransportException.class,
+                () -> RabbitEnvironment.result(env.transport().send(lost)));
         assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
       }
     }
-    sends.forEach(RabbitScene::result);
+    sends.forEach(RabbitEnvironment::result);
   }
 
   @Test
   @Tag("long")
   void whileNobodyAnswersSendsAreNotStoredAndLaterOnesGoOn() {
-    Assumptions.assumeTrue(scene.server().breakable(), "needs to end the broker");
-    scene.ensure(1);
-    Transport hasty = scene.open(scene.config().confirmTimeout(Duration.ofSeconds(2)));
+    Assumptions.assumeTrue(env.server().breakable(), "needs to end the broker");
+    env.ensure(1);
+    Transport hasty = env.open(env.config().confirmTimeout(Duration.ofSeconds(2)));
     Patience.until(
         "a send is confirmed",
-        () -> RabbitScene.isConfirmed(hasty.send(scene.message(0, "before"))));
-    scene.server().kill();
+        () -> RabbitEnvironment.isConfirmed(hasty.send(env.message(0, "before"))));
+    env.server().kill();
     try {
-      Patience.until("the cut is noticed", () -> isNotStored(hasty.send(scene.message(0, "down"))));
+      Patience.until("the cut is noticed", () -> isNotStored(hasty.send(env.message(0, "down"))));
     } finally {
-      scene.server().start();
+      env.server().start();
     }
     Patience.until(
         "a send is confirmed again",
-        () -> RabbitScene.isConfirmed(hasty.send(scene.message(0, "after"))));
+        () -> RabbitEnvironment.isConfirmed(hasty.send(env.message(0, "after"))));
   }
 
   @Test
   void wrongCredentialsAreRefusedWithoutShowingThem() {
-    String host = scene.config().address().hosts(5672).get(0);
+    String host = env.config().address().hosts(5672).get(0);
     TransportException refused = unopened("rabbitmq://guest:hunter2@" + host);
     assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
     assertFalse(errorText(refused).contains("hunter2"), refused.getMessage());
@@ -283,10 +285,10 @@ final class RabbitSendingIT {
 
   @Test
   void aDeadHostIsPassedOver() {
-    String host = scene.config().address().hosts(5672).get(0);
+    String host = env.config().address().hosts(5672).get(0);
     TransportConfig config = Patience.config("rabbitmq://127.0.0.1:1," + host);
-    scene.ensure(1);
-    RabbitScene.result(scene.open(config).send(scene.message(0, "a")));
+    env.ensure(1);
+    RabbitEnvironment.result(env.open(config).send(env.message(0, "a")));
   }
 
   private static String errorText(Throwable failure) {
@@ -300,12 +302,12 @@ final class RabbitSendingIT {
   }
 
   private TransportException failure(Outgoing message) {
-    return assertThrows(TransportException.class, () -> scene.confirmed(message));
+    return assertThrows(TransportException.class, () -> env.confirmed(message));
   }
 
   private static boolean isNotStored(CompletableFuture<Receipt> send) {
     try {
-      RabbitScene.result(send);
+      RabbitEnvironment.result(send);
       return false;
     } catch (TransportException e) {
       return e.verdict() == Verdict.NOT_STORED;

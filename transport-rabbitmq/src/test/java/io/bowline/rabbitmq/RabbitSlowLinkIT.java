@@ -23,20 +23,20 @@ final class RabbitSlowLinkIT {
   /** The proxy forwards at most 64 KiB in this time: 256 KiB a second. */
   private static final Duration SLOW = Duration.ofMillis(250);
 
-  private final RabbitScene scene = new RabbitScene();
-  private final Address broker = RabbitSettings.of(scene.config()).hosts().get(0);
+  private final RabbitEnvironment env = new RabbitEnvironment();
+  private final Address broker = RabbitSettings.of(env.config()).hosts().get(0);
   private final FaultProxy link = FaultProxy.to(broker.getHost(), broker.getPort());
 
   @AfterEach
   void close() {
     link.forward();
-    scene.close();
+    env.close();
     link.close();
   }
 
   @Test
   void aBurstThatTakesLongerThanTheConfirmTimeoutIsConfirmedAndStoredOnce() {
-    scene.ensure(1);
+    env.ensure(1);
     SentLedger ledger = new SentLedger(open(Map.of()));
     link.latency(SLOW);
     for (int i = 0; i < 450; i++) {
@@ -49,7 +49,7 @@ final class RabbitSlowLinkIT {
   @Test
   @Tag("long")
   void heartbeatsAndNewChannelsMayWaitBehindMessages() {
-    scene.ensure(8);
+    env.ensure(8);
     Map<String, String> hasty = Map.of("heartbeat", "4", "channel.rpc.timeout", "5000");
     SentLedger ledger = new SentLedger(open(hasty));
     link.latency(SLOW);
@@ -64,7 +64,7 @@ final class RabbitSlowLinkIT {
   @Test
   @Tag("long")
   void oneMessageMayTakeLongerThanTheTimeouts() {
-    scene.ensure(1);
+    env.ensure(1);
     Duration confirm = Duration.ofSeconds(30);
     Transport far = open(Map.of(), confirm);
     SentLedger ledger = new SentLedger(far);
@@ -77,7 +77,7 @@ final class RabbitSlowLinkIT {
   private void assertStoredOnce(SentLedger ledger, int lanes, int sends) {
     assertEquals(Map.of(), ledger.failures());
     assertEquals(2, link.connections(), "one for publishing, one for consuming");
-    scene.awaitStored(sends + 1, scene.topic(), lanes); // with the first one
+    env.awaitStored(sends + 1, env.topic(), lanes); // with the first one
   }
 
   private Transport open(Map<String, String> properties) {
@@ -86,14 +86,14 @@ final class RabbitSlowLinkIT {
 
   private Transport open(Map<String, String> properties, Duration confirm) {
     TransportConfig config = Patience.config("rabbitmq://127.0.0.1:" + link.port());
-    Transport far = scene.open(config.confirmTimeout(confirm).properties(properties));
-    far.lanes(scene.topic());
-    RabbitScene.result(far.send(sized(0, 1)));
+    Transport far = env.open(config.confirmTimeout(confirm).properties(properties));
+    far.lanes(env.topic());
+    RabbitEnvironment.result(far.send(sized(0, 1)));
     return far;
   }
 
   private Outgoing sized(int lane, int bytes) {
     return new Outgoing(
-        UUID.randomUUID().toString(), scene.topic(), lane, null, Map.of(), new byte[bytes]);
+        UUID.randomUUID().toString(), env.topic(), lane, null, Map.of(), new byte[bytes]);
   }
 }

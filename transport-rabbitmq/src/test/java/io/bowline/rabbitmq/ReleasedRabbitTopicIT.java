@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
-import io.bowline.rabbitmq.RabbitScene.Diary;
+import io.bowline.rabbitmq.RabbitEnvironment.Diary;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Part;
@@ -35,12 +35,12 @@ import org.junit.jupiter.api.Test;
 final class ReleasedRabbitTopicIT {
   private static final String GROUP = "billing.eu";
 
-  private final RabbitScene scene = new RabbitScene();
-  private final String topic = scene.topic();
+  private final RabbitEnvironment env = new RabbitEnvironment();
+  private final String topic = env.topic();
 
   @AfterEach
   void close() {
-    scene.close();
+    env.close();
   }
 
   /**
@@ -49,7 +49,7 @@ final class ReleasedRabbitTopicIT {
    * @param more arguments of the queues of its group
    */
   private void declare(Map<String, Object> more) throws IOException {
-    Channel plain = scene.plain();
+    Channel plain = env.plain();
     Map<String, Object> last = Map.of("alternate-exchange", topic + ".lane-1");
     plain.exchangeDeclare(topic + ".lanes", "fanout", true, false, true, last);
     plain.exchangeDeclare(topic + ".lane-0", "fanout", true, false, true, Map.of());
@@ -84,21 +84,21 @@ final class ReleasedRabbitTopicIT {
         Map.of("bowline-key", "user-7", "bowline-stamp", stamp, "tenant", "a");
     BasicProperties properties =
         new BasicProperties.Builder().deliveryMode(2).messageId("before").headers(headers).build();
-    scene.plain().basicPublish(topic, "1", properties, "before".getBytes(UTF_8));
+    env.plain().basicPublish(topic, "1", properties, "before".getBytes(UTF_8));
 
-    ensureChangesNothing(scene.transport());
-    scene.confirmed(scene.message(1, "after"));
+    ensureChangesNothing(env.transport());
+    env.confirmed(env.message(1, "after"));
     SubscriptionSpec spec = new SubscriptionSpec(topic, GROUP, 100);
-    try (Subscription subscription = scene.transport().subscribe(spec, new Diary())) {
+    try (Subscription subscription = env.transport().subscribe(spec, new Diary())) {
       assertTrue(subscription.holdsLanesAlone());
-      Delivery before = RabbitScene.next(subscription);
-      assertEquals("before", RabbitScene.text(before));
+      Delivery before = RabbitEnvironment.next(subscription);
+      assertEquals("before", RabbitEnvironment.text(before));
       assertEquals("before", before.nativeId());
       assertEquals("user-7", before.key());
       assertEquals(1, before.lane());
       assertEquals(Map.of("bowline-stamp", stamp, "tenant", "a"), before.headers());
-      Delivery after = RabbitScene.next(subscription);
-      assertEquals("after", RabbitScene.text(after));
+      Delivery after = RabbitEnvironment.next(subscription);
+      assertEquals("after", RabbitEnvironment.text(after));
       assertTrue(subscription.accept(before) && subscription.accept(after));
     }
   }
@@ -106,6 +106,6 @@ final class ReleasedRabbitTopicIT {
   @Test
   void queuesThatExpireAreUsedAsTheyAre() throws IOException {
     declare(Map.of("x-expires", 3_600_000L));
-    ensureChangesNothing(scene.open(Map.of("queues.expire", "3600000")));
+    ensureChangesNothing(env.open(Map.of("queues.expire", "3600000")));
   }
 }

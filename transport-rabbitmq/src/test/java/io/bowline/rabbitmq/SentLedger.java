@@ -47,7 +47,7 @@ final class SentLedger {
 
   long confirmed() {
     return sends.values().stream()
-        .filter(send -> send.isDone() && RabbitScene.isConfirmed(send))
+        .filter(send -> send.isDone() && RabbitEnvironment.isConfirmed(send))
         .count();
   }
 
@@ -56,7 +56,7 @@ final class SentLedger {
     Map<Verdict, Integer> counts = new EnumMap<>(Verdict.class);
     for (CompletableFuture<Receipt> send : sends.values()) {
       try {
-        RabbitScene.result(send);
+        RabbitEnvironment.result(send);
       } catch (TransportException e) {
         counts.merge(e.verdict(), 1, Integer::sum);
       }
@@ -88,7 +88,7 @@ final class SentLedger {
 
   private static void check(String id, CompletableFuture<Receipt> send, Set<String> stored) {
     try {
-      RabbitScene.result(send);
+      RabbitEnvironment.result(send);
       assertTrue(stored.contains(id), () -> id + " was confirmed and is lost");
     } catch (TransportException e) {
       boolean proven = e.verdict() != Verdict.UNKNOWN;

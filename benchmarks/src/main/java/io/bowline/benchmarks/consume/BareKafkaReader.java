@@ -34,7 +34,7 @@ final class BareKafkaReader implements Reader {
               "bootstrap.servers",
               hosts,
               "group.id",
-              task.place.group(),
+              task.source.group(),
               "enable.auto.commit",
               false,
               "auto.offset.reset",
@@ -48,7 +48,7 @@ final class BareKafkaReader implements Reader {
   }
 
   private void read() {
-    consumer.subscribe(List.of(task.place.topic()));
+    consumer.subscribe(List.of(task.source.topic()));
     while (!closed) {
       ConsumerRecords<String, byte[]> records = consumer.poll(WAIT);
       records.forEach(record -> task.handle());

@@ -24,7 +24,7 @@ final class BowlineReader implements Reader {
       return new BowlineReader(
           bowline,
           bowline
-              .consumer(task.place.topic(), task.place.group())
+              .consumer(task.source.topic(), task.source.group())
               .concurrency(concurrency)
               .start(message -> task.handle()));
     };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.consume;
 
+import io.bowline.benchmarks.consume.ReadFixture.Discipline;
 import io.bowline.benchmarks.consume.Reader.Entry;
-import io.bowline.benchmarks.consume.Shelf.Discipline;
 import io.bowline.benchmarks.measure.Medians;
 import io.bowline.benchmarks.measure.Options;
 import io.bowline.benchmarks.measure.Turn;
@@ -37,34 +37,35 @@ public final class Consuming {
 
   /** Measures on a broker. */
   public void run(String broker) throws Exception {
-    try (Shelf shelf = shelf(broker)) {
-      out.printf("%n## Consuming: %s%n", shelf.title());
-      for (Discipline discipline : shelf.disciplines()) {
+    try (ReadFixture fixture = fixture(broker)) {
+      out.printf("%n## Consuming: %s%n", fixture.title());
+      for (Discipline discipline : fixture.disciplines()) {
         List<Entry> chosen =
             discipline.entries().stream()
                 .filter(entry -> options.wants(discipline.name(), entry.name()))
                 .toList();
         if (!chosen.isEmpty()) {
-          play(shelf, discipline, chosen);
+          play(fixture, discipline, chosen);
         }
       }
     }
   }
 
-  private static Shelf shelf(String broker) throws Exception {
+  private static ReadFixture fixture(String broker) throws Exception {
     return switch (broker) {
-      case "kafka" -> new KafkaShelf();
-      case "rabbitmq" -> new RabbitShelf();
-      case "rocketmq" -> new RocketShelf();
+      case "kafka" -> new KafkaReadFixture();
+      case "rabbitmq" -> new RabbitReadFixture();
+      case "rocketmq" -> new RocketReadFixture();
       default -> throw new IllegalArgumentException("Nothing to be read from " + broker);
     };
   }
 
-  private void play(Shelf shelf, Discipline discipline, List<Entry> entries) throws Exception {
+  private void play(ReadFixture fixture, Discipline discipline, List<Entry> entries)
+      throws Exception {
     StringBuilder lines = new StringBuilder();
     for (int size : options.sizes()) {
       System.err.printf("%s, %,d bytes%n", discipline.name(), size);
-      Map<String, List<Turn>> turns = rounds(shelf, discipline, entries, size);
+      Map<String, List<Turn>> turns = rounds(fixture, discipline, entries, size);
       entries.forEach(entry -> lines.append(line(size, entry, turns)));
     }
     out.printf("%n### %s%n%n%s%s", discipline.name(), HEAD, lines);
@@ -73,13 +74,13 @@ public final class Consuming {
 
   /** The turns that count, of each by name; the order turns about each round. */
   private Map<String, List<Turn>> rounds(
-      Shelf shelf, Discipline discipline, List<Entry> entries, int size) throws Exception {
+      ReadFixture fixture, Discipline discipline, List<Entry> entries, int size) throws Exception {
     Map<String, List<Turn>> turns = new LinkedHashMap<>();
     List<Entry> order = new ArrayList<>(entries);
     for (int number = -options.warmUps(); number < options.rounds(); number++) {
       for (Entry entry : order) {
         List<Turn> own = turns.computeIfAbsent(entry.name(), name -> new ArrayList<>());
-        Turn turn = turn(shelf, discipline, entry, size);
+        Turn turn = turn(fixture, discipline, entry, size);
         counted(turn, number, entry).ifPresent(own::add);
       }
       Collections.reverse(order);
@@ -87,10 +88,11 @@ public final class Consuming {
     return turns;
   }
 
-  private Turn turn(Shelf shelf, Discipline discipline, Entry entry, int size) throws Exception {
+  private Turn turn(ReadFixture fixture, Discipline discipline, Entry entry, int size)
+      throws Exception {
     Fill fill = Fill.of(discipline, size, options.time());
-    Task.Place place = shelf.place(discipline, entry, fill);
-    Task task = new Task(place, fill.messages(), discipline.work());
+    Task.Source source = fixture.source(discipline, entry, fill);
+    Task task = new Task(source, fill.messages(), discipline.work());
     System.gc();
     Reader reader = entry.opener().open(task);
     try {

@@ -2,7 +2,7 @@
 package io.bowline.benchmarks.consume;
 
 import io.bowline.Bowline;
-import io.bowline.benchmarks.consume.Shelf.Discipline;
+import io.bowline.benchmarks.consume.ReadFixture.Discipline;
 import io.bowline.message.Message;
 import io.bowline.producer.Order;
 import io.bowline.producer.ReliableProducer;

@@ -27,8 +27,8 @@ final class RocketPushReader implements Reader {
           CLIENT
               .newPushConsumerBuilder()
               .setClientConfiguration(configuration)
-              .setConsumerGroup(task.place.group())
-              .setSubscriptionExpressions(Map.of(task.place.topic(), FilterExpression.SUB_ALL))
+              .setConsumerGroup(task.source.group())
+              .setSubscriptionExpressions(Map.of(task.source.topic(), FilterExpression.SUB_ALL))
               .setMessageListener(
                   message -> {
                     task.handle();

@@ -12,7 +12,7 @@ final class Task {
   private static final long CHECK_INTERVAL_NANOS = Duration.ofNanos(200_000).toNanos();
 
   /** The topic and the group. */
-  final Place place;
+  final Source source;
 
   /** How many messages there are. */
   final long messages;
@@ -21,15 +21,15 @@ final class Task {
   private final LongAdder handled = new LongAdder();
 
   /** The topic, which the group has not read yet. */
-  record Place(String topic, String group) {}
+  record Source(String topic, String group) {}
 
   /**
    * A task.
    *
    * @param work how long a handler waits, as for a database; zero for none
    */
-  Task(Place place, long messages, Duration work) {
-    this.place = place;
+  Task(Source source, long messages, Duration work) {
+    this.source = source;
     this.messages = messages;
     this.workNanos = work.toNanos();
   }
@@ -63,7 +63,7 @@ final class Task {
     while (handled.sum() < wanted) {
       if (System.nanoTime() - end > 0) {
         throw new IllegalStateException(
-            "%d of %d messages of %s were handled".formatted(handled.sum(), messages, place));
+            "%d of %d messages of %s were handled".formatted(handled.sum(), messages, source));
       }
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.effects;
 
+import io.bowline.benchmarks.harness.ScenarioRunner;
 import io.bowline.benchmarks.measure.Options;
-import io.bowline.benchmarks.stage.Stage;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
@@ -26,17 +26,17 @@ public final class Effects {
   /** Measures on all stores. */
   public void run() throws Exception {
     out.printf("%n## Effects once%n");
-    List<Stage.Opener> openers =
+    List<ScenarioRunner.Opener> openers =
         List.of(
-            () -> InboxScene.onPostgres(0),
-            () -> InboxScene.onPostgres(FEW_READS),
-            () -> InboxScene.onMariaDb(0),
-            () -> InboxScene.onMariaDb(FEW_READS),
-            RedisScene::new,
-            () -> new PurgeScene(oldRows()));
-    Stage stage = new Stage(options, out, "effects/s");
-    for (Stage.Opener opener : openers) {
-      stage.play(opener);
+            () -> InboxScenario.onPostgres(0),
+            () -> InboxScenario.onPostgres(FEW_READS),
+            () -> InboxScenario.onMariaDb(0),
+            () -> InboxScenario.onMariaDb(FEW_READS),
+            RedisScenario::new,
+            () -> new PurgeScenario(oldRows()));
+    ScenarioRunner runner = new ScenarioRunner(options, out, "effects/s");
+    for (ScenarioRunner.Opener opener : openers) {
+      runner.play(opener);
     }
   }
 

@@ -39,7 +39,7 @@ final class Arrivals implements AutoCloseable {
     try (KafkaConsumer<String, byte[]> consumer =
         new KafkaConsumer<>(settings, new StringDeserializer(), new ByteArrayDeserializer())) {
       List<TopicPartition> lanes =
-          IntStream.range(0, Place.LANES)
+          IntStream.range(0, OutboxFixture.LANES)
               .mapToObj(lane -> new TopicPartition(topic, lane))
               .toList();
       consumer.assign(lanes);

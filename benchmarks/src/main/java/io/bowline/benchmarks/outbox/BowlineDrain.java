@@ -17,22 +17,22 @@ final class BowlineDrain implements Drain {
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final String WAITING = "select 1 from bowline_outbox limit 1";
 
-  private final Place place;
+  private final OutboxFixture fixture;
   private final String topic;
   private final JdbcOutbox outbox;
   private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   private @Nullable OutboxRelay relay;
 
-  private BowlineDrain(Place place, String topic, boolean numbered) throws Exception {
-    this.place = place;
+  private BowlineDrain(OutboxFixture fixture, String topic, boolean numbered) throws Exception {
+    this.fixture = fixture;
     this.topic = topic;
-    JdbcOutbox plain = JdbcOutbox.in(place.database(), topic);
+    JdbcOutbox plain = JdbcOutbox.in(fixture.database(), topic);
     this.outbox = numbered ? plain.keySequences(topic) : plain;
-    place.execute("truncate bowline_outbox, bowline_key_sequence");
+    fixture.execute("truncate bowline_outbox, bowline_key_sequence");
   }
 
   static Opener numbered(boolean numbered) {
-    return (place, topic) -> new BowlineDrain(place, topic, numbered);
+    return (fixture, topic) -> new BowlineDrain(fixture, topic, numbered);
   }
 
   @Override
@@ -48,11 +48,11 @@ final class BowlineDrain implements Drain {
 
   @Override
   public void drain(int messages) throws Exception {
-    relay = OutboxRelay.of(outbox, place.bowline().producer(topic)).metrics(metrics).start();
+    relay = OutboxRelay.of(outbox, fixture.bowline().producer(topic)).metrics(metrics).start();
     while (metrics.get("bowline.outbox.sent").counter().count() < messages) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
-    place.awaitNone(WAITING);
+    fixture.awaitNone(WAITING);
   }
 
   @Override

@@ -16,6 +16,6 @@ interface Drain extends AutoCloseable {
   /** Opens one for a turn. */
   @FunctionalInterface
   interface Opener {
-    Drain open(Place place, String topic) throws Exception;
+    Drain open(OutboxFixture fixture, String topic) throws Exception;
   }
 }

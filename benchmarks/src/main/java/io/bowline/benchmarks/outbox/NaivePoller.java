@@ -33,25 +33,25 @@ final class NaivePoller implements Drain {
       "select id, key_name, body from bench_naive order by id limit ? for update skip locked";
   private static final String DELETE = "delete from bench_naive where id = any (?)";
 
-  private final Place place;
+  private final OutboxFixture fixture;
   private final String topic;
   private final KafkaProducer<String, byte[]> producer;
 
-  NaivePoller(Place place, String topic) throws SQLException {
-    this.place = place;
+  NaivePoller(OutboxFixture fixture, String topic) throws SQLException {
+    this.fixture = fixture;
     this.topic = topic;
     this.producer =
         new KafkaProducer<>(
-            Map.of("bootstrap.servers", place.kafkaHosts(), "acks", "all"),
+            Map.of("bootstrap.servers", fixture.kafkaHosts(), "acks", "all"),
             new StringSerializer(),
             new ByteArraySerializer());
-    place.execute(TABLE);
-    place.execute("truncate bench_naive");
+    fixture.execute(TABLE);
+    fixture.execute("truncate bench_naive");
   }
 
   @Override
   public void fill(int messages) throws SQLException {
-    try (Connection connection = place.database().getConnection();
+    try (Connection connection = fixture.database().getConnection();
         PreparedStatement fill = connection.prepareStatement(FILL)) {
       fill.setInt(1, Load.KEYS);
       fill.setBytes(2, Load.body());
@@ -63,7 +63,7 @@ final class NaivePoller implements Drain {
 
   @Override
   public void drain(int messages) throws Exception {
-    try (Connection connection = place.database().getConnection()) {
+    try (Connection connection = fixture.database().getConnection()) {
       connection.setAutoCommit(false);
       int sent = BATCH;
       while (sent > 0) {

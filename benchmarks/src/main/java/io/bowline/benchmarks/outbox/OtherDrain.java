@@ -18,10 +18,11 @@ final class OtherDrain implements Drain {
   }
 
   static Opener of(String name) {
-    return (place, topic) -> {
+    return (fixture, topic) -> {
       ModuleApart module = new ModuleApart("outboxes");
       Map<String, String> settings =
-          Map.of("hosts", place.kafkaHosts(), "topic", topic, "database", place.databaseAddress());
+          Map.of(
+              "hosts", fixture.kafkaHosts(), "topic", topic, "database", fixture.databaseAddress());
       Class<?> type = module.load("io.bowline.benchmarks.outboxes." + name);
       return new OtherDrain(
           module, module.within(() -> type.getConstructor(Map.class).newInstance(settings)));

@@ -27,25 +27,25 @@ final class BareRabbit implements Contestant {
   private long id;
 
   /** Where to publish: lane {@code n} has the routing key {@code n}. */
-  record Place(String uri, int lanes) {}
+  record Source(String uri, int lanes) {}
 
-  private BareRabbit(Place place, int window, Tally tally) throws Exception {
+  private BareRabbit(Source source, int window, Tally tally) throws Exception {
     ConnectionFactory factory = new ConnectionFactory();
-    factory.setUri(place.uri);
+    factory.setUri(source.uri);
     factory.setAutomaticRecoveryEnabled(false);
     this.connection = factory.newConnection("bare");
     this.channel = connection.createChannel();
     this.window = new Window(window);
     this.tally = tally;
-    this.lanes = place.lanes;
+    this.lanes = source.lanes;
     channel.confirmSelect();
     channel.addConfirmListener(this::acked, (number, multiple) -> nacked(number));
     channel.addReturnListener(
         back -> tally.failed(new IOException("returned: " + back.getReplyText())));
   }
 
-  static Opener opener(Place place, int window) {
-    return tally -> new BareRabbit(place, window, tally);
+  static Opener opener(Source source, int window) {
+    return tally -> new BareRabbit(source, window, tally);
   }
 
   @Override

@@ -4,7 +4,7 @@ package io.bowline.benchmarks.send;
 import io.bowline.benchmarks.measure.Options;
 import io.bowline.benchmarks.send.Contestant.Entry;
 import io.bowline.benchmarks.send.Round.Result;
-import io.bowline.benchmarks.send.Venue.Discipline;
+import io.bowline.benchmarks.send.SendFixture.Discipline;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -19,13 +19,13 @@ final class Match {
   /** The most bytes in flight: Bowline's default, and the same for all. */
   static final long WINDOW_BYTES = 16L << 20;
 
-  private final Venue venue;
+  private final SendFixture fixture;
   private final Discipline discipline;
   private final Options options;
   private final Map<String, List<Result>> results = new LinkedHashMap<>();
 
-  Match(Venue venue, Discipline discipline, Options options) {
-    this.venue = venue;
+  Match(SendFixture fixture, Discipline discipline, Options options) {
+    this.fixture = fixture;
     this.discipline = discipline;
     this.options = options;
   }
@@ -72,7 +72,7 @@ final class Match {
   }
 
   private Result turn(Player player) throws Exception {
-    String topic = venue.freshTopic(discipline);
+    String topic = fixture.freshTopic(discipline);
     return discipline.oneByOne() ? player.round.oneByOne(topic) : player.round.pipelined(topic);
   }
 }

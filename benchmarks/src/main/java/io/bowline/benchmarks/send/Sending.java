@@ -3,7 +3,7 @@ package io.bowline.benchmarks.send;
 
 import io.bowline.benchmarks.measure.Options;
 import io.bowline.benchmarks.send.Contestant.Entry;
-import io.bowline.benchmarks.send.Venue.Discipline;
+import io.bowline.benchmarks.send.SendFixture.Discipline;
 import java.io.PrintStream;
 import java.util.List;
 
@@ -20,21 +20,21 @@ public final class Sending {
 
   /** Measures on a broker; with {@code none} only the cost of Bowline's own code. */
   public void run(String broker) throws Exception {
-    try (Venue venue = venue(broker)) {
-      out.printf("%n## Sending: %s%n", venue.title());
-      for (Discipline discipline : venue.disciplines()) {
-        play(venue, chosen(discipline));
+    try (SendFixture fixture = fixture(broker)) {
+      out.printf("%n## Sending: %s%n", fixture.title());
+      for (Discipline discipline : fixture.disciplines()) {
+        play(fixture, chosen(discipline));
       }
     }
   }
 
-  private static Venue venue(String broker) throws Exception {
+  private static SendFixture fixture(String broker) throws Exception {
     return switch (broker) {
-      case "kafka" -> new KafkaVenue();
-      case "rabbitmq" -> new RabbitVenue();
-      case "rocketmq" -> new RocketVenue();
-      case "none" -> new NoVenue();
-      default -> throw new IllegalArgumentException("No venue for " + broker);
+      case "kafka" -> new KafkaSendFixture();
+      case "rabbitmq" -> new RabbitSendFixture();
+      case "rocketmq" -> new RocketSendFixture();
+      case "none" -> new NoBrokerFixture();
+      default -> throw new IllegalArgumentException("No fixture for " + broker);
     };
   }
 
@@ -46,7 +46,7 @@ public final class Sending {
     return new Discipline(discipline.name(), discipline.oneByOne(), discipline.window(), entries);
   }
 
-  private void play(Venue venue, Discipline discipline) throws Exception {
+  private void play(SendFixture fixture, Discipline discipline) throws Exception {
     if (discipline.entries().isEmpty()) {
       return;
     }
@@ -54,7 +54,7 @@ public final class Sending {
     StringBuilder lines = new StringBuilder();
     for (int size : options.sizes()) {
       System.err.printf("%s, %,d bytes%n", discipline.name(), size);
-      lines.append(table.lines(size, new Match(venue, discipline, options).play(size)));
+      lines.append(table.lines(size, new Match(fixture, discipline, options).play(size)));
     }
     out.printf("%n### %s%n%n%s%s", discipline.name(), table.head(), lines);
     out.flush();

@@ -20,9 +20,9 @@ final class SpringRabbit implements Contestant {
   private final int lanes;
   private long id;
 
-  private SpringRabbit(BareRabbit.Place place, int window, Tally tally) throws Exception {
+  private SpringRabbit(BareRabbit.Source source, int window, Tally tally) throws Exception {
     ConnectionFactory factory = new ConnectionFactory();
-    factory.setUri(place.uri());
+    factory.setUri(source.uri());
     factory.setAutomaticRecoveryEnabled(false);
     this.connections = new CachingConnectionFactory(factory);
     connections.setPublisherConfirmType(ConfirmType.CORRELATED);
@@ -31,11 +31,11 @@ final class SpringRabbit implements Contestant {
     template.setMandatory(true);
     this.window = new Window(window);
     this.tally = tally;
-    this.lanes = place.lanes();
+    this.lanes = source.lanes();
   }
 
-  static Opener opener(BareRabbit.Place place, int window) {
-    return tally -> new SpringRabbit(place, window, tally);
+  static Opener opener(BareRabbit.Source source, int window) {
+    return tally -> new SpringRabbit(source, window, tally);
   }
 
   @Override

@@ -5,7 +5,7 @@ import io.bowline.benchmarks.measure.Medians;
 import io.bowline.benchmarks.measure.Turn;
 import io.bowline.benchmarks.send.Contestant.Entry;
 import io.bowline.benchmarks.send.Round.Result;
-import io.bowline.benchmarks.send.Venue.Discipline;
+import io.bowline.benchmarks.send.SendFixture.Discipline;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.uneven;
 
-import io.bowline.benchmarks.uneven.Site.Peer;
-import io.bowline.benchmarks.uneven.Site.Place;
 import io.bowline.benchmarks.uneven.Traffic.Kind;
+import io.bowline.benchmarks.uneven.UnevenFixture.Peer;
+import io.bowline.benchmarks.uneven.UnevenFixture.Source;
 import io.bowline.producer.Order;
 import io.bowline.producer.ReliableProducer;
 import java.time.Duration;
@@ -20,13 +20,13 @@ final class LiveTurn {
 
   private static final Duration SETTLING = Duration.ofSeconds(2);
 
-  private final Site site;
+  private final UnevenFixture fixture;
   private final Traffic live;
   private final Duration time;
   private final AtomicLongArray handled;
 
-  LiveTurn(Site site, int size, Duration time, boolean failing) {
-    this.site = site;
+  LiveTurn(UnevenFixture fixture, int size, Duration time, boolean failing) {
+    this.fixture = fixture;
     this.time = time.plus(SETTLING);
     this.live = Traffic.even((int) (RATE * this.time.toMillis() / 1_000), size, failing);
     this.handled = new AtomicLongArray(live.keys().size());
@@ -37,21 +37,22 @@ final class LiveTurn {
    * the end counts with the time that it has waited by then.
    */
   double percentile(Peer peer, Traffic backlog) throws Exception {
-    Place place = site.place(backlog, true);
+    Source source = fixture.source(backlog, true);
     Work work = new Work(this::handled);
     int[] measured =
         IntStream.range(0, handled.length())
             .filter(i -> Kind.of(live.keys().get(i)) == Kind.OTHER_LANE)
             .toArray();
-    AutoCloseable consumer = peer.opener().open(place, work);
+    AutoCloseable consumer = peer.opener().open(source, work);
     try (consumer;
-        ReliableProducer producer = site.bowline().producer("live").order(Order.PIPELINED).open()) {
-      producer.send(live.message(place.topic(), measured[0])).join();
+        ReliableProducer producer =
+            fixture.bowline().producer("live").order(Order.PIPELINED).open()) {
+      producer.send(live.message(source.topic(), measured[0])).join();
       work.await(1, time.multipliedBy(2)); // the consumer has joined its group
       long start = System.nanoTime();
       for (int i = measured[0] + 1; i < handled.length(); i++) {
         Work.waitUntil(start + due(i));
-        var unused = producer.send(live.message(place.topic(), i));
+        var unused = producer.send(live.message(source.topic(), i));
       }
       work.await(measured.length, time);
       long end = System.nanoTime();

@@ -2,7 +2,7 @@
 package io.bowline.benchmarks.uneven;
 
 import io.bowline.benchmarks.measure.Options;
-import io.bowline.benchmarks.uneven.Site.Peer;
+import io.bowline.benchmarks.uneven.UnevenFixture.Peer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -20,9 +20,9 @@ final class Rounds {
   }
 
   /** The results after the warm-ups, by the name of the consumer. */
-  static <T> Map<String, List<T>> of(Options options, Site site, String scenario, Play<T> play)
-      throws Exception {
-    List<Peer> order = new ArrayList<>(site.peers());
+  static <T> Map<String, List<T>> of(
+      Options options, UnevenFixture fixture, String scenario, Play<T> play) throws Exception {
+    List<Peer> order = new ArrayList<>(fixture.peers());
     order.removeIf(peer -> !options.wants(scenario, peer.name()));
     Map<String, List<T>> results = new LinkedHashMap<>();
     for (int round = -options.warmUps(); round < options.rounds(); round++) {

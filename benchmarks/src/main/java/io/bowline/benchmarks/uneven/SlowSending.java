@@ -44,10 +44,10 @@ final class SlowSending {
   }
 
   void run(PrintStream out) {
-    BrokerServer.Proxied way = server.proxied().orElseThrow();
-    FaultProxy link = way.proxy();
+    BrokerServer.Proxied operation = server.proxied().orElseThrow();
+    FaultProxy link = operation.proxy();
     try (Bowline direct = Patience.connect(server.address());
-        Bowline far = Bowline.at(way.address()).connectTimeout(Patience.limit()).connect()) {
+        Bowline far = Bowline.at(operation.address()).connectTimeout(Patience.limit()).connect()) {
       direct.admin().ensure(TopicSpec.of(topic).lanes(Traffic.LANES).groups(GROUP));
       ReliableProducer producer = far.producer("far").open();
       producer.send(Message.to(topic).key("first").text("first")).join();

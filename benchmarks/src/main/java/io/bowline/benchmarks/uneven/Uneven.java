@@ -21,9 +21,10 @@ public final class Uneven {
   /** Measures on a broker. */
   public void run(String broker) throws Exception {
     if (!broker.equals("rocketmq")) {
-      try (Site site = broker.equals("kafka") ? new KafkaSite() : new RabbitSite()) {
+      try (UnevenFixture fixture =
+          broker.equals("kafka") ? new KafkaUnevenFixture() : new RabbitUnevenFixture()) {
         for (int size : options.sizes()) {
-          new UnevenReading(options, out, site, size).run();
+          new UnevenReading(options, out, fixture, size).run();
         }
       }
     }

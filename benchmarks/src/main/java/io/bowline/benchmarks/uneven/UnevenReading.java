@@ -4,8 +4,8 @@ package io.bowline.benchmarks.uneven;
 import io.bowline.benchmarks.measure.Medians;
 import io.bowline.benchmarks.measure.Options;
 import io.bowline.benchmarks.measure.Turn;
-import io.bowline.benchmarks.uneven.Site.Peer;
 import io.bowline.benchmarks.uneven.Traffic.Kind;
+import io.bowline.benchmarks.uneven.UnevenFixture.Peer;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +25,7 @@ final class UnevenReading {
 
   private final Options options;
   private final PrintStream out;
-  private final Site site;
+  private final UnevenFixture fixture;
   private final int size;
 
   private record Rate(Turn turn) {
@@ -38,15 +38,15 @@ final class UnevenReading {
   /** A figure without the failing key, and with it. */
   private record Pair(double without, double with) {}
 
-  UnevenReading(Options options, PrintStream out, Site site, int size) {
+  UnevenReading(Options options, PrintStream out, UnevenFixture fixture, int size) {
     this.options = options;
     this.out = out;
-    this.site = site;
+    this.fixture = fixture;
     this.size = size;
   }
 
   void run() throws Exception {
-    out.printf("%n## Uneven traffic, %,d bytes: %s%n", size, site.title());
+    out.printf("%n## Uneven traffic, %,d bytes: %s%n", size, fixture.title());
     Traffic runs = Traffic.runs(messages(BACKLOG_PER_SECOND), size);
     rates("runs of 250 messages per key", peer -> rate(peer, runs, body -> true));
     Traffic zipf = Traffic.zipf(messages(ZIPF_PER_SECOND), size);
@@ -75,7 +75,7 @@ final class UnevenReading {
 
   private double latency(Peer peer, boolean failing) throws Exception {
     Traffic backlog = Traffic.even(0, size, false).behindFailing(failing ? STALLED : 0);
-    return new LiveTurn(site, size, options.time(), failing).percentile(peer, backlog);
+    return new LiveTurn(fixture, size, options.time(), failing).percentile(peer, backlog);
   }
 
   private Rate rate(Peer peer, Traffic backlog, Predicate<byte[]> counts) throws Exception {
@@ -85,10 +85,10 @@ final class UnevenReading {
   private Rate turn(
       Peer peer, Traffic backlog, Predicate<byte[]> counts, Function<Work, Turn> measure)
       throws Exception {
-    Site.Place place = site.place(backlog, false);
+    UnevenFixture.Source source = fixture.source(backlog, false);
     Work work = new Work(counts);
     System.gc();
-    AutoCloseable consumer = peer.opener().open(place, work);
+    AutoCloseable consumer = peer.opener().open(source, work);
     try {
       return new Rate(measure.apply(work));
     } finally {
@@ -98,7 +98,7 @@ final class UnevenReading {
   }
 
   private void rates(String scenario, Rounds.Play<Rate> play) throws Exception {
-    Map<String, List<Rate>> rates = Rounds.of(options, site, scenario, play);
+    Map<String, List<Rate>> rates = Rounds.of(options, fixture, scenario, play);
     head(rates, scenario, "handled/s | ratio (least to most) | CPU us");
     rates.forEach(
         (name, own) ->
@@ -106,7 +106,7 @@ final class UnevenReading {
                 "| %s | %,.0f | %s | %.1f |%n",
                 name,
                 Medians.of(turns(own), Turn::perSecond),
-                Medians.ratio(turns(own), turns(rates.getOrDefault(Site.PLAIN, own))),
+                Medians.ratio(turns(own), turns(rates.getOrDefault(UnevenFixture.PLAIN, own))),
                 Medians.of(turns(own), Turn::cpu)));
   }
 
@@ -115,7 +115,7 @@ final class UnevenReading {
   }
 
   private void pairs(String scenario, String format, Rounds.Play<Pair> play) throws Exception {
-    Map<String, List<Pair>> pairs = Rounds.of(options, site, scenario, play);
+    Map<String, List<Pair>> pairs = Rounds.of(options, fixture, scenario, play);
     head(pairs, scenario, "without the key | with it | ratio");
     pairs.forEach(
         (name, own) ->

@@ -95,9 +95,9 @@ class LaneRoomsTest {
       }
       fill(lanes, size, lanes - 1);
       long reserve = Math.min(most, bytes / (size + 1)) / (2L * lanes);
-      String story = "round " + round + ", reserve " + reserve;
-      assertTrue(held.lane(lanes - 1).messages >= Math.max(1, reserve * 3 / 4), story);
-      assertTrue(held.messages() <= most && held.bytes() <= bytes, story);
+      String trace = "round " + round + ", reserve " + reserve;
+      assertTrue(held.lane(lanes - 1).messages >= Math.max(1, reserve * 3 / 4), trace);
+      assertTrue(held.messages() <= most && held.bytes() <= bytes, trace);
     }
   }
 

@@ -25,7 +25,7 @@ final class ContainersDatabases {
             .withCommand("postgres", "-c", "max_connections=200");
     ContainersPorts.publish(container, host, Map.of(port, POSTGRES));
     String address = "jdbc:postgresql://%s:%d/postgres?user=postgres".formatted(host, port);
-    BooleanSupplier serves = () -> DatabaseQuestion.POSTGRES.answered(host, port);
+    BooleanSupplier serves = () -> DatabaseProbe.POSTGRES.answered(host, port);
     return new ContainersServer(container, image, address, "listening on IPv4 address").and(serves);
   }
 
@@ -38,7 +38,7 @@ final class ContainersDatabases {
             .withCommand("mariadbd", "--skip-name-resolve", "--max-connections=200");
     ContainersPorts.publish(container, host, Map.of(port, MARIADB));
     String address = "jdbc:mariadb://%s:%d/bowline?user=root&sslMode=disable".formatted(host, port);
-    BooleanSupplier serves = () -> DatabaseQuestion.MARIADB.answered(host, port);
+    BooleanSupplier serves = () -> DatabaseProbe.MARIADB.answered(host, port);
     return new ContainersServer(container, image, address, "port: " + MARIADB).and(serves);
   }
 
@@ -63,7 +63,7 @@ final class ContainersDatabases {
             .withEnv("JVMFLAGS", "-Dznode.container.checkIntervalMs=1000");
     ContainersPorts.publish(container, host, Map.of(port, ZOOKEEPER));
     String address = "zookeeper://%s:%d".formatted(host, port);
-    BooleanSupplier serves = () -> DatabaseQuestion.ZOOKEEPER.answered(host, port);
+    BooleanSupplier serves = () -> DatabaseProbe.ZOOKEEPER.answered(host, port);
     return new ContainersServer(container, image, address, "binding to port").and(serves);
   }
 }

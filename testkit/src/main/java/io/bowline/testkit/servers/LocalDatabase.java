@@ -34,7 +34,7 @@ final class LocalDatabase implements BrokerServer {
    * @param question checks whether it serves clients on a port
    */
   record Recipe(
-      String version, String addressOfPort, List<String> command, DatabaseQuestion question) {}
+      String version, String addressOfPort, List<String> command, DatabaseProbe question) {}
 
   LocalDatabase(ServerFolder folder, int port, Recipe recipe) {
     this.folder = folder;

@@ -21,7 +21,8 @@ public final class LocalKafka implements BrokerServer {
   private final LocalKafkaNode node;
   private final int port;
   private final FaultProxy proxy;
-  private final Map<LocalKafkaDoor, Integer> doors = new EnumMap<>(LocalKafkaDoor.class);
+  private final Map<LocalKafkaListener, Integer> securedPorts =
+      new EnumMap<>(LocalKafkaListener.class);
 
   private LocalKafka(boolean secured) {
     List<Integer> ports = FreePorts.take(4);
@@ -36,13 +37,13 @@ public final class LocalKafka implements BrokerServer {
     listeners.add(new Listener("PROXIED", "PLAINTEXT", behindProxy, proxied));
     Map<String, String> settings = new LinkedHashMap<>(LocalKafkaNode.replicated(1));
     if (secured) {
-      for (LocalKafkaDoor door : LocalKafkaDoor.values()) {
+      for (LocalKafkaListener listener : LocalKafkaListener.values()) {
         int at = FreePorts.take(1).get(0);
-        doors.put(door, at);
-        listeners.add(new Listener(door.listener(), door.protocol(), at, at));
-        settings.putAll(door.settings());
+        securedPorts.put(listener, at);
+        listeners.add(new Listener(listener.listener(), listener.protocol(), at, at));
+        settings.putAll(listener.settings());
       }
-      settings.putAll(LocalKafkaDoor.RIGHTS);
+      settings.putAll(LocalKafkaListener.RIGHTS);
     }
     node = new LocalKafkaNode(1, "1@127.0.0.1:" + controller, listeners, settings);
     proxy = FaultProxy.on(proxied, "127.0.0.1", behindProxy);
@@ -58,8 +59,8 @@ public final class LocalKafka implements BrokerServer {
   }
 
   /**
-   * Starts a new node with all listeners of {@link LocalKafkaDoor} and with access control: clients
-   * at {@link #address()} may do everything, all others only what an ACL grants them.
+   * Starts a new node with all listeners of {@link LocalKafkaListener} and with access control:
+   * clients at {@link #address()} may do everything, all others only what an ACL grants them.
    *
    * @throws IllegalStateException as {@link #startNew()}
    */
@@ -87,12 +88,24 @@ public final class LocalKafka implements BrokerServer {
    *
    * @throws IllegalStateException if the node is not secured
    */
-  public String hostOf(LocalKafkaDoor door) {
-    Integer at = doors.get(door);
+  public String hostOf(LocalKafkaListener listener) {
+    Integer at = securedPorts.get(listener);
     if (at == null) {
-      throw new IllegalStateException("This node has no doors: use startSecured()");
+      throw new IllegalStateException("This node has no secured listeners: use startSecured()");
     }
     return "localhost:" + at;
+  }
+
+  /**
+   * The host and port of a listener of a secured node.
+   *
+   * @deprecated use {@link #hostOf(LocalKafkaListener)}
+   * @hidden
+   */
+  @Deprecated
+  @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+  public String hostOf(LocalKafkaDoor listener) {
+    return hostOf(LocalKafkaListener.valueOf(listener.name()));
   }
 
   @Override

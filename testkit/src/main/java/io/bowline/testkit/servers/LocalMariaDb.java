@@ -47,7 +47,7 @@ public final class LocalMariaDb {
               "MariaDB " + version(folder),
               "jdbc:mariadb://127.0.0.1:%d/bowline?user=root&sslMode=disable",
               server(folder.path(), port, settings),
-              DatabaseQuestion.MARIADB);
+              DatabaseProbe.MARIADB);
       return new LocalDatabase(folder, port, recipe).started();
     } catch (RuntimeException e) {
       folder.close();

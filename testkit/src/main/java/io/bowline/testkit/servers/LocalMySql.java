@@ -70,7 +70,7 @@ final class LocalMySql {
               "jdbc:mysql://127.0.0.1:%d/bowline?user=root&sslMode=DISABLED"
                   + "&allowPublicKeyRetrieval=true",
               root.command(server(inside, port, settings)),
-              DatabaseQuestion.MARIADB);
+              DatabaseProbe.MARIADB);
       return new LocalDatabase(folder, port, recipe).started();
     } catch (RuntimeException e) {
       folder.close();

@@ -49,7 +49,7 @@ public final class LocalPostgres {
               "PostgreSQL " + installed.getFileName(),
               "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres",
               as(server(installed, data, port, settings)),
-              DatabaseQuestion.POSTGRES);
+              DatabaseProbe.POSTGRES);
       return new LocalDatabase(folder, port, recipe).started();
     } catch (RuntimeException e) {
       folder.close();

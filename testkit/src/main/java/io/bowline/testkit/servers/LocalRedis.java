@@ -60,7 +60,7 @@ public final class LocalRedis {
               what + " " + version(folder),
               address,
               command.apply(folder.path(), port),
-              DatabaseQuestion.REDIS);
+              DatabaseProbe.REDIS);
       return new LocalDatabase(folder, port, recipe).started();
     } catch (RuntimeException e) {
       folder.close();

@@ -49,7 +49,7 @@ public final class LocalZooKeeper {
               "ZooKeeper " + classpath.version("zookeeper"),
               "zookeeper://127.0.0.1:%d",
               classpath.java(folder, JVM, MAIN, List.of(settings)).get(),
-              DatabaseQuestion.ZOOKEEPER);
+              DatabaseProbe.ZOOKEEPER);
       return new LocalDatabase(folder, port, recipe).started();
     } catch (RuntimeException e) {
       folder.close();

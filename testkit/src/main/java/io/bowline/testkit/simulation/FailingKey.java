@@ -27,7 +27,7 @@ import java.util.function.BooleanSupplier;
  */
 final class FailingKey {
   private static final String KEY = "failing";
-  private static final int LANE = Lanes.of(KEY, World.LANES);
+  private static final int LANE = Lanes.of(KEY, SimulatedSystem.LANES);
   private static final String PRODUCER = "beside-failing";
   private static final Duration STUCK_AFTER = Duration.ofSeconds(4);
   private static final Duration LONGEST = Duration.ofMinutes(1);
@@ -36,7 +36,7 @@ final class FailingKey {
   /** Most of the size of a message is this header. */
   private static final String NOTE = "n".repeat(1_000);
 
-  private final World world;
+  private final SimulatedSystem system;
   private final VirtualTime time;
 
   /** About how many messages a member can hold, by its limit of messages or of bytes. */
@@ -59,10 +59,10 @@ final class FailingKey {
   private boolean fails = true;
   private boolean over;
 
-  FailingKey(World world) {
-    this.world = world;
-    this.time = world.time;
-    memory = 2 * World.LANES + time.random().nextInt(40);
+  FailingKey(SimulatedSystem system) {
+    this.system = system;
+    this.time = system.time;
+    memory = 2 * SimulatedSystem.LANES + time.random().nextInt(40);
     boolean byBytes = time.chance(0.3);
     messages = byBytes ? 1_000 : memory;
     bytes = byBytes ? (long) memory * NOTE.length() : 1 << 20;
@@ -71,26 +71,26 @@ final class FailingKey {
   }
 
   void play() {
-    world.ledger.episode("failing keys");
-    world.broker.boundBytes(bytes);
+    system.ledger.episode("failing keys");
+    system.broker.boundBytes(bytes);
     for (int count = 1 + time.random().nextInt(2), i = 0; i < count; i++) {
       run("patient" + i, this::consume);
     }
     run(PRODUCER, this::produce);
-    world.later(HEALTH_EVERY, this::watchHealth);
+    system.later(HEALTH_EVERY, this::watchHealth);
     if (must(() -> allSent && ofOtherLanes.isEmpty(), "the other lanes finish while a key fails")) {
       time.run(() -> false, STUCK_AFTER.multipliedBy(2));
       checkHealth();
     }
     fails = false;
-    must(world::isDrained, "all is processed when the key works again");
+    must(system::isDrained, "all is processed when the key works again");
     must(this::areAllUp, "health is UP when the key works again");
     over = true;
     must(() -> running == 0, "all are closed after the failing key");
   }
 
   private boolean must(BooleanSupplier holds, String what) {
-    return world.must(holds, LONGEST, what);
+    return system.must(holds, LONGEST, what);
   }
 
   private interface Service {
@@ -98,8 +98,9 @@ final class FailingKey {
   }
 
   private void run(String name, Service service) {
-    SimulatedMachine on = world.machine(name);
-    Connected broker = world.connected(new SimulatedTransport(world.broker, on, world.chaos), on);
+    SimulatedMachine on = system.machine(name);
+    Connected broker =
+        system.connected(new SimulatedTransport(system.broker, on, system.faultRates), on);
     running++;
     on.start(
         () -> {
@@ -132,7 +133,7 @@ final class FailingKey {
     if (fails && message.key().filter(KEY::equals).isPresent()) {
       throw new IllegalStateException("fails for long, on purpose");
     }
-    world.ledger.effect(message.id(), on.name);
+    system.ledger.effect(message.id(), on.name);
     ofOtherLanes.remove(message.id());
   }
 
@@ -153,8 +154,8 @@ final class FailingKey {
 
   private void send(ReliableProducer producer, String key) {
     String id = PRODUCER + "-" + ++sent;
-    world.ledger.sent(id, new Ledger.Sent(PRODUCER, key, numbers.merge(key, 1, Integer::sum)));
-    if (Lanes.of(key, World.LANES) != LANE) {
+    system.ledger.sent(id, new Ledger.Sent(PRODUCER, key, numbers.merge(key, 1, Integer::sum)));
+    if (Lanes.of(key, SimulatedSystem.LANES) != LANE) {
       ofOtherLanes.add(id);
     }
     var unused =
@@ -162,7 +163,7 @@ final class FailingKey {
             .send(Message.to(SimulatedBroker.TOPIC).id(id).key(key).header("note", NOTE).text("a"))
             .whenComplete(
                 (receipt, failure) -> {
-                  world.ledger.ended(id, ProducerLife.outcome(failure));
+                  system.ledger.ended(id, SimulatedProducer.outcome(failure));
                   ended++;
                 });
   }
@@ -174,18 +175,18 @@ final class FailingKey {
   private void watchHealth() {
     List<Health> all = health();
     if (all.stream().anyMatch(one -> one.status() == Status.STUCK)) {
-      world.ledger.wrong("health is STUCK for a back-off: " + all);
+      system.ledger.wrong("health is STUCK for a back-off: " + all);
     } else if (!over) {
-      world.later(HEALTH_EVERY, this::watchHealth);
+      system.later(HEALTH_EVERY, this::watchHealth);
     }
   }
 
   private void checkHealth() {
     List<Health> all = health();
     if (areAllUp()) {
-      world.ledger.wrong("health is UP while a key stands still");
+      system.ledger.wrong("health is UP while a key stands still");
     } else if (fills && all.stream().noneMatch(FailingKey::namesKeyAndLane)) {
-      world.ledger.wrong("health does not name the key that its lane waits for: " + all);
+      system.ledger.wrong("health does not name the key that its lane waits for: " + all);
     }
   }
 

@@ -66,7 +66,7 @@ final class Ledger {
 
   /** An episode of this kind begins. */
   void episode(String kind) {
-    note("the world", "continues with one of the " + kind);
+    note("the simulation", "continues with one of the " + kind);
     episodes.merge(kind, 1, Integer::sum);
   }
 

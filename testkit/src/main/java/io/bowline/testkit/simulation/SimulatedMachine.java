@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A process of the simulated world, from its start to its end or crash. */
+/** A process of the simulated system, from its start to its end or crash. */
 final class SimulatedMachine implements Machine {
   /** The start of the simulated time, an arbitrary instant. */
   private static final Instant BEGIN = Instant.parse("2026-01-01T00:00:00Z");

@@ -25,7 +25,7 @@ final class SimulatedTransport implements Transport {
   private final SimulatedBroker broker;
   private final SimulatedMachine machine;
   private final VirtualTime time;
-  private final Chaos chaos;
+  private final FaultRates faultRates;
   private final Map<String, Long> lastArrivals = new HashMap<>();
   private final List<Sending> inFlight = new ArrayList<>();
 
@@ -39,11 +39,11 @@ final class SimulatedTransport implements Transport {
     }
   }
 
-  SimulatedTransport(SimulatedBroker broker, SimulatedMachine machine, Chaos chaos) {
+  SimulatedTransport(SimulatedBroker broker, SimulatedMachine machine, FaultRates faultRates) {
     this.broker = broker;
     this.machine = machine;
     this.time = machine.time();
-    this.chaos = chaos;
+    this.faultRates = faultRates;
   }
 
   @Override
@@ -61,7 +61,7 @@ final class SimulatedTransport implements Transport {
     Sending sending = new Sending(message);
     inFlight.add(sending);
     String lane = message.topic() + "/" + message.lane();
-    long arrival = time.nanos() + time.upTo(chaos.latencyMillis()).toNanos();
+    long arrival = time.nanos() + time.upTo(faultRates.latencyMillis()).toNanos();
     arrival = Math.max(arrival, lastArrivals.getOrDefault(lane, 0L) + 1);
     lastArrivals.put(lane, arrival);
     Duration delay = Duration.ofNanos(arrival - time.nanos());
@@ -74,7 +74,7 @@ final class SimulatedTransport implements Transport {
     if (sending.answer.isDone()) {
       return; // cut off meanwhile: it was lost, or stored then
     }
-    if (broker.isDown() && chaos.onlyCuts()) {
+    if (broker.isDown() && faultRates.onlyCuts()) {
       cut();
       return;
     }
@@ -83,10 +83,10 @@ final class SimulatedTransport implements Transport {
       return;
     }
     sending.arrived = true;
-    meet(chaos.fate(), sending);
+    meet(faultRates.fate(), sending);
   }
 
-  private void meet(Chaos.Fate fate, Sending sending) {
+  private void meet(FaultRates.Fate fate, Sending sending) {
     switch (fate) {
       case STORED -> {
         store(sending);
@@ -126,7 +126,7 @@ final class SimulatedTransport implements Transport {
     Receipt receipt = new Receipt(message.messageId(), message.topic(), message.lane(), "?");
     time.after(
         machine,
-        time.upTo(chaos.latencyMillis()),
+        time.upTo(faultRates.latencyMillis()),
         () -> {
           inFlight.remove(sending);
           sending.answer.complete(receipt);
@@ -160,7 +160,7 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public boolean keepsPipelinedOrder() {
-    return chaos.onlyCuts();
+    return faultRates.onlyCuts();
   }
 
   @Override

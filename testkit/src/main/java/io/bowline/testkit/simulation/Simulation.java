@@ -57,9 +57,9 @@ public record Simulation(
    */
   public SimulationResult run() {
     try {
-      return new World(this).play();
+      return new SimulatedSystem(this).play();
     } catch (RuntimeException | Error failure) {
-      throw new IllegalStateException("The world of seed " + seed + " ended early", failure);
+      throw new IllegalStateException("The simulation of seed " + seed + " ended early", failure);
     }
   }
 }

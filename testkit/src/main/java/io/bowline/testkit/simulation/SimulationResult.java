@@ -32,7 +32,7 @@ public record SimulationResult(
     if (!wrongs.isEmpty()) {
       List<String> last = events.subList(Math.max(0, events.size() - 40), events.size());
       throw new AssertionError(
-          "In the world of seed "
+          "In the simulation of seed "
               + seed
               + ": "
               + String.join("; ", wrongs)

@@ -32,7 +32,7 @@ final class SlowBroker implements Transport {
   private static final TransportConfig CONFIG =
       TransportConfig.of(BrokerAddress.parse("memory://slow"));
 
-  private final World world;
+  private final SimulatedSystem system;
   private final VirtualTime time;
   private final SimulatedMachine machine;
   private final long nanosPerSend;
@@ -43,18 +43,18 @@ final class SlowBroker implements Transport {
   private long busyUntil;
   private boolean over;
 
-  SlowBroker(World world) {
-    this.world = world;
-    this.time = world.time;
-    this.machine = world.machine("bursting");
+  SlowBroker(SimulatedSystem system) {
+    this.system = system;
+    this.time = system.time;
+    this.machine = system.machine("bursting");
     this.nanosPerSend = time.upTo(100).plusMillis(100).toNanos();
     this.pipelines = time.chance(0.5);
   }
 
   void play() {
-    world.ledger.episode("slow brokers");
+    system.ledger.episode("slow brokers");
     machine.start(this::burst, machine.name);
-    world.must(() -> over, Duration.ofMinutes(3), "the burst to a slow broker ends");
+    system.must(() -> over, Duration.ofMinutes(3), "the burst to a slow broker ends");
   }
 
   private void burst() {
@@ -74,12 +74,12 @@ final class SlowBroker implements Transport {
     time.await(() -> ended == count, Duration.ofDays(1));
     SendReport report = producer.close(Duration.ofSeconds(1));
     if (report.confirmed() != count) {
-      world.ledger.wrong(
+      system.ledger.wrong(
           "%d sends are UNKNOWN and %d REJECTED while the broker is only slow"
               .formatted(report.unknown(), report.rejected()));
     }
     if (copies > 0) {
-      world.ledger.wrong(copies + " messages are sent again while the broker is only slow");
+      system.ledger.wrong(copies + " messages are sent again while the broker is only slow");
     }
     over = true;
   }
@@ -89,11 +89,11 @@ final class SlowBroker implements Transport {
     CompletableFuture<Receipt> answer = new CompletableFuture<>();
     busyUntil = Math.max(busyUntil, time.nanos()) + nanosPerSend;
     Duration wait = Duration.ofNanos(busyUntil - time.nanos());
-    world.ledger.note(machine.name, "hands over " + message.messageId() + ", to wait " + wait);
+    system.ledger.note(machine.name, "hands over " + message.messageId() + ", to wait " + wait);
     copies += stored.add(message.messageId()) ? 0 : 1;
     Receipt receipt = new Receipt(message.messageId(), message.topic(), message.lane(), "?");
     time.after(machine, wait, () -> answer.complete(receipt));
-    boolean hasty = world.broker.has(IsolationFlaw.TIMES_OUT_WHILE_IT_ANSWERS);
+    boolean hasty = system.broker.has(IsolationFlaw.TIMES_OUT_WHILE_IT_ANSWERS);
     Duration timeout = hasty ? Duration.ofNanos(2 * nanosPerSend) : CONFIG.confirmTimeout();
     if (wait.compareTo(timeout) > 0) {
       TransportException late = new TransportException(Verdict.UNKNOWN, "no confirm in time");
@@ -109,7 +109,7 @@ final class SlowBroker implements Transport {
 
   @Override
   public int lanes(String topic) {
-    return World.LANES;
+    return SimulatedSystem.LANES;
   }
 
   @Override

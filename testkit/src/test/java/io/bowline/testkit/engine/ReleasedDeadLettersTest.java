@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 final class ReleasedDeadLettersTest {
   private static final String STAMP = "bowline-stamp";
 
-  private final ReplayStage stage = new ReplayStage();
+  private final ReplayFixture fixture = new ReplayFixture();
   private final Map<String, Outgoing> letters = new LinkedHashMap<>();
 
   @BeforeEach
@@ -41,7 +41,7 @@ final class ReleasedDeadLettersTest {
     String name = "released/" + ReleasedDeadLettersWriter.FILE;
     try (InputStream in = getClass().getClassLoader().getResourceAsStream(name);
         Transport transport =
-            Transports.open(TransportConfig.of(BrokerAddress.parse(stage.broker.address())))) {
+            Transports.open(TransportConfig.of(BrokerAddress.parse(fixture.broker.address())))) {
       String text = new String(Objects.requireNonNull(in, name).readAllBytes(), UTF_8);
       for (String letter : text.strip().split("\n\n", -1)) {
         Outgoing read = read(letter);
@@ -53,7 +53,7 @@ final class ReleasedDeadLettersTest {
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   private static Outgoing read(String text) {
@@ -82,7 +82,7 @@ final class ReleasedDeadLettersTest {
   @Test
   void eachIsListedWithAllThatItReports() {
     List<Received> listed = new ArrayList<>();
-    ReplayReport report = stage.replay().where(listed::add).dryRun().run(ReplayStage.LONG);
+    ReplayReport report = fixture.replay().where(listed::add).dryRun().run(ReplayFixture.LONG);
     assertEquals(
         Set.of(
             new Entry("twice", Optional.of("orders"), Fate.REPLAYED),
@@ -101,10 +101,10 @@ final class ReleasedDeadLettersTest {
 
   @Test
   void eachIsReplayedToItsTopicAndKnowsItsFirstStamp() {
-    assertEquals(3, stage.replay().all().run(ReplayStage.LONG).replayed());
-    assertEquals(0, stage.deadLetters());
+    assertEquals(3, fixture.replay().all().run(ReplayFixture.LONG).replayed());
+    assertEquals(0, fixture.deadLetters());
     Map<String, Map<String, String>> replayed = new HashMap<>();
-    for (Outgoing message : stage.broker.stored("orders")) {
+    for (Outgoing message : fixture.broker.stored("orders")) {
       assertFalse(message.headers().keySet().stream().anyMatch(n -> n.startsWith("bowline-dead-")));
       replayed.put(message.messageId(), message.headers());
     }

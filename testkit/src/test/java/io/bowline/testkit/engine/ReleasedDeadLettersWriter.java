@@ -28,23 +28,23 @@ final class ReleasedDeadLettersWriter {
 
   @Test
   void write() throws IOException {
-    try (ReplayStage stage = new ReplayStage();
+    try (ReplayFixture fixture = new ReplayFixture();
         ReliableConsumer consumer =
-            stage.consumer(
+            fixture.consumer(
                 message -> {
                   throw new Unprocessable("no bean: 7", new IOException("the store is closed"));
                 })) {
-      stage.send(Message.to("orders").id("twice").key("user-7").text("100"));
-      Patience.until("it is dead", () -> stage.deadLetters() == 1);
-      assertEquals(1, stage.replay().all().run(ReplayStage.LONG).replayed());
-      stage.send(
+      fixture.send(Message.to("orders").id("twice").key("user-7").text("100"));
+      Patience.until("it is dead", () -> fixture.deadLetters() == 1);
+      assertEquals(1, fixture.replay().all().run(ReplayFixture.LONG).replayed());
+      fixture.send(
           Message.to("orders").id("once").key("key-\u00e4").header("tenant", "a: b").text("200"),
           Message.to("orders").id("keyless").header("empty", "").text("300"));
-      Patience.until("all are dead", () -> stage.deadLetters() == 3);
+      Patience.until("all are dead", () -> fixture.deadLetters() == 3);
       assertEquals("billing", consumer.group());
 
       Map<String, Outgoing> last = new LinkedHashMap<>();
-      stage.broker.stored("dead").forEach(letter -> last.put(letter.messageId(), letter));
+      fixture.broker.stored("dead").forEach(letter -> last.put(letter.messageId(), letter));
       Path folder = Files.createDirectories(Path.of("target", "released"));
       Files.writeString(folder.resolve(FILE), text(last.values()));
     }

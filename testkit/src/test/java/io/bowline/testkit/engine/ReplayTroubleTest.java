@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.engine;
 
-import static io.bowline.testkit.engine.ReplayStage.LONG;
-import static io.bowline.testkit.engine.ReplayStage.dead;
+import static io.bowline.testkit.engine.ReplayFixture.LONG;
+import static io.bowline.testkit.engine.ReplayFixture.dead;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -23,73 +23,73 @@ import org.junit.jupiter.api.Test;
 
 /** Replays that meet letters, topics and ends that they cannot help. */
 class ReplayTroubleTest {
-  private final ReplayStage stage = new ReplayStage();
+  private final ReplayFixture fixture = new ReplayFixture();
 
   @AfterEach
   void close() {
-    stage.close();
+    fixture.close();
   }
 
   @Test
   void whatItsTopicRefusesStaysAndLaterOnesOfItsKeyWait() {
     Message gone = dead("a", "k").header("bowline-dead-topic", "gone");
-    stage.send(gone, dead("b", "k"), dead("c", "other"));
-    ReplayReport report = stage.replay().all().run(LONG);
+    fixture.send(gone, dead("b", "k"), dead("c", "other"));
+    ReplayReport report = fixture.replay().all().run(LONG);
     assertEquals(End.DONE, report.end());
     assertEquals(Map.of(Fate.REFUSED, 1L, Fate.KEY_WAITS, 1L, Fate.REPLAYED, 1L), report.counts());
-    assertEquals(List.of("c"), stage.ids("orders"));
-    stage.bowline.admin().ensure(TopicSpec.of("gone").lanes(1).groups("billing"));
-    assertEquals(2, stage.replay().all().run(LONG).replayed());
-    assertEquals(List.of("a"), stage.ids("gone"));
-    assertEquals(0, stage.deadLetters());
+    assertEquals(List.of("c"), fixture.ids("orders"));
+    fixture.bowline.admin().ensure(TopicSpec.of("gone").lanes(1).groups("billing"));
+    assertEquals(2, fixture.replay().all().run(LONG).replayed());
+    assertEquals(List.of("a"), fixture.ids("gone"));
+    assertEquals(0, fixture.deadLetters());
   }
 
   @Test
   void whatDoesNotSayWhereItCameFromStays() {
-    stage.send(Message.to("dead").id("stranger").key("k").text("?"), dead("a", "k"));
-    ReplayReport report = stage.replay().all().run(LONG);
+    fixture.send(Message.to("dead").id("stranger").key("k").text("?"), dead("a", "k"));
+    ReplayReport report = fixture.replay().all().run(LONG);
     assertEquals(Map.of(Fate.NO_ORIGIN, 1L, Fate.REPLAYED, 1L), report.counts());
-    assertEquals(1, stage.deadLetters());
+    assertEquals(1, fixture.deadLetters());
   }
 
   @Test
   void theLettersOfAnotherGroupAreLeftToItsOwnReplay() {
-    stage.send(dead("a", "k").header("bowline-dead-group", "shipping"), dead("b", "k"));
-    ReplayReport ours = stage.replay().all().run(LONG);
+    fixture.send(dead("a", "k").header("bowline-dead-group", "shipping"), dead("b", "k"));
+    ReplayReport ours = fixture.replay().all().run(LONG);
     assertEquals(Map.of(Fate.OTHER_GROUP, 1L, Fate.REPLAYED, 1L), ours.counts());
     ReplayReport theirs =
-        stage.bowline.replay("dead", "shipping").quiet(ReplayStage.QUIET).all().run(LONG);
+        fixture.bowline.replay("dead", "shipping").quiet(ReplayFixture.QUIET).all().run(LONG);
     assertEquals(Map.of(Fate.OTHER_GROUP, 1L, Fate.REPLAYED, 1L), theirs.counts());
-    assertEquals(Set.of("a", "b"), Set.copyOf(stage.ids("orders")));
+    assertEquals(Set.of("a", "b"), Set.copyOf(fixture.ids("orders")));
   }
 
   /** As after a crash between the confirmation and the acknowledgement. */
   @Test
   void whatCouldNotBeAcknowledgedIsReplayedAgainUnderTheSameId() {
-    stage.send(dead("a", "k"));
+    fixture.send(dead("a", "k"));
     AtomicBoolean dropped = new AtomicBoolean();
     ReplayReport report =
-        stage
+        fixture
             .replay()
             .where(
                 letter -> {
                   if (dropped.compareAndSet(false, true)) {
-                    stage.broker.expireMembers("dead", "billing.replay");
+                    fixture.broker.expireMembers("dead", "billing.replay");
                   }
                   return true;
                 })
             .run(LONG);
     assertEquals(1, report.comesAgain());
     assertEquals(2, report.replayed());
-    assertEquals(List.of("a", "a"), stage.ids("orders"));
-    assertEquals(0, stage.deadLetters());
+    assertEquals(List.of("a", "a"), fixture.ids("orders"));
+    assertEquals(0, fixture.deadLetters());
   }
 
   @Test
   void aChoiceThatThrowsEndsItAndChangesNothing() {
-    stage.send(dead("a", "k"));
+    fixture.send(dead("a", "k"));
     ReplayReport report =
-        stage
+        fixture
             .replay()
             .where(
                 letter -> {
@@ -98,18 +98,18 @@ class ReplayTroubleTest {
             .run(LONG);
     assertEquals(End.TROUBLE, report.end());
     assertTrue(String.valueOf(report.trouble()).contains("no choice"));
-    assertEquals(1, stage.deadLetters());
-    assertEquals(1, stage.broker.stored("dead").size());
+    assertEquals(1, fixture.deadLetters());
+    assertEquals(1, fixture.broker.stored("dead").size());
   }
 
   @Test
   void aLimitEndsItAndTheRestIsUntouched() {
-    stage.send(dead("a", "k"), dead("b", "k"), dead("c", "k"));
-    ReplayReport report = stage.replay().all().limit(2).run(LONG);
+    fixture.send(dead("a", "k"), dead("b", "k"), dead("c", "k"));
+    ReplayReport report = fixture.replay().all().limit(2).run(LONG);
     assertEquals(End.LIMIT, report.end());
-    assertEquals(List.of("a", "b"), stage.ids("orders"));
-    assertEquals(1, stage.deadLetters());
-    assertEquals(3, stage.broker.stored("dead").size());
+    assertEquals(List.of("a", "b"), fixture.ids("orders"));
+    assertEquals(1, fixture.deadLetters());
+    assertEquals(3, fixture.broker.stored("dead").size());
   }
 
   @Test
@@ -118,13 +118,13 @@ class ReplayTroubleTest {
     Thread replaying =
         new Thread(
             () -> {
-              ReplayReport report = stage.replay().all().quiet(LONG).run(LONG);
+              ReplayReport report = fixture.replay().all().quiet(LONG).run(LONG);
               interrupted.set(
                   report.end() == End.TROUBLE && Thread.currentThread().isInterrupted());
             });
-    stage.send(dead("a", "k"));
+    fixture.send(dead("a", "k"));
     replaying.start();
-    Patience.until("it replays", () -> stage.deadLetters() == 0);
+    Patience.until("it replays", () -> fixture.deadLetters() == 0);
     replaying.interrupt();
     replaying.join();
     assertTrue(interrupted.get());
@@ -132,11 +132,11 @@ class ReplayTroubleTest {
 
   @Test
   void itIsRefusedWithoutAChoiceAndWithoutATopic() {
-    assertThrows(IllegalStateException.class, () -> stage.replay().run(LONG));
+    assertThrows(IllegalStateException.class, () -> fixture.replay().run(LONG));
     TransportException missing =
         assertThrows(
             TransportException.class,
-            () -> stage.bowline.replay("nowhere", "billing").all().run(LONG));
+            () -> fixture.bowline.replay("nowhere", "billing").all().run(LONG));
     assertTrue(String.valueOf(missing.getMessage()).contains("nowhere"));
   }
 }

@@ -19,14 +19,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LocalDatabasesIT {
 
   enum Database {
-    POSTGRES(DatabaseQuestion.POSTGRES),
-    MARIADB(DatabaseQuestion.MARIADB),
-    REDIS(DatabaseQuestion.REDIS),
-    ZOOKEEPER(DatabaseQuestion.ZOOKEEPER);
+    POSTGRES(DatabaseProbe.POSTGRES),
+    MARIADB(DatabaseProbe.MARIADB),
+    REDIS(DatabaseProbe.REDIS),
+    ZOOKEEPER(DatabaseProbe.ZOOKEEPER);
 
-    private final DatabaseQuestion question;
+    private final DatabaseProbe question;
 
-    Database(DatabaseQuestion question) {
+    Database(DatabaseProbe question) {
       this.question = question;
     }
 

@@ -23,15 +23,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * A hundred worlds from fixed seeds; with {@code -Dbowline.long=true} 2,000 from new seeds. {@code
- * -Dbowline.seed=… -Dbowline.seeds=1} replays one and logs all its events.
+ * A hundred simulations from fixed seeds; with {@code -Dbowline.long=true} 2,000 from new seeds.
+ * {@code -Dbowline.seed=… -Dbowline.seeds=1} replays one and logs all its events.
  */
 @ExtendWith(Seed.class)
 @Isolated("sets log levels")
 final class SimulationTest {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
 
-  /** Each flaw shows in most worlds; if not in one of so many, it is not seen. */
+  /** Each flaw shows in most simulations; if not in one of so many, it is not seen. */
   private static final int ENOUGH = 30;
 
   /** The same for flaws that show only in some settings of one episode. */
@@ -61,7 +61,7 @@ final class SimulationTest {
     for (long seed : Seed.series(seeds)) {
       SimulationResult result = Simulation.of(seed).run();
       if (seeds == 1) {
-        logger("io.bowline.seed").info("The story:\n{}", String.join("\n", result.events()));
+        logger("io.bowline.seed").info("The scenario:\n{}", String.join("\n", result.events()));
       }
       result.check();
       result.counts().forEach((what, count) -> counts.merge(what, count, Integer::sum));
@@ -74,7 +74,7 @@ final class SimulationTest {
   }
 
   @Test
-  void theSameSeedIsTheSameStory() {
+  void theSameSeedGivesTheSameEvents() {
     for (long seed = 1; seed <= 20; seed++) {
       List<String> first = Simulation.of(seed).run().events();
       assertEquals(first, Simulation.of(seed).run().events(), "seed " + seed);
@@ -106,7 +106,7 @@ final class SimulationTest {
           case POLLS_LONG_WHILE_UNSETTLED -> "health is STUCK for a back-off";
           default -> "sent again while the broker is only slow";
         };
-    seen(wrong, ENOUGH_FOR_EPISODES, seed -> new World(Simulation.of(seed)).play(flaw));
+    seen(wrong, ENOUGH_FOR_EPISODES, seed -> new SimulatedSystem(Simulation.of(seed)).play(flaw));
   }
 
   @Test
@@ -128,17 +128,17 @@ final class SimulationTest {
         seed -> Simulation.of(seed).members(EarlyMember::new));
   }
 
-  private static void seen(String wrong, LongFunction<Simulation> worlds) {
-    seen(wrong, ENOUGH, seed -> worlds.apply(seed).run());
+  private static void seen(String wrong, LongFunction<Simulation> runs) {
+    seen(wrong, ENOUGH, seed -> runs.apply(seed).run());
   }
 
-  private static void seen(String wrong, int enough, LongFunction<SimulationResult> worlds) {
+  private static void seen(String wrong, int enough, LongFunction<SimulationResult> runs) {
     for (long seed = 1; seed <= enough; seed++) {
-      List<String> wrongs = worlds.apply(seed).wrongs();
+      List<String> wrongs = runs.apply(seed).wrongs();
       if (wrongs.stream().anyMatch(one -> one.contains(wrong))) {
         return;
       }
     }
-    fail("Not seen in " + enough + " worlds: " + wrong);
+    fail("Not seen in " + enough + " simulations: " + wrong);
   }
 }

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Outboxes of others, to be drained beside Bowline's; what passes their door is of the JDK alone.
- */
+/** Outboxes of other libraries, compared with Bowline's. Their signatures use only JDK types. */
 @NullMarked
 package io.bowline.benchmarks.outboxes;
 

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Scheduler and bounds against a simple model, through any order of arrivals, completions, failures
- * and lanes that come and go. The worlds begin small, so that the first that fails is short; its
- * seed replays it.
+ * and lanes that come and go. The runs begin small, so that the first that fails is short; its seed
+ * replays it.
  */
 @ExtendWith(Seed.class)
 final class SchedulerPropertiesTest {
@@ -16,11 +16,11 @@ final class SchedulerPropertiesTest {
 
   @Test
   void keysKeepTheirOrderAndAllIsDrainedWhateverHappensToTheLanes() {
-    int worlds = LONG ? 10_000 : 300;
+    int runs = LONG ? 10_000 : 300;
     for (int steps = 8; steps <= 512; steps *= 2) {
-      for (long seed : Seed.series(worlds)) {
+      for (long seed : Seed.series(runs)) {
         String name = "-Dbowline.seed=" + seed + ", steps " + steps;
-        new SchedulerWorld(seed, name, Math.min(40, steps / 4)).play(steps);
+        new SchedulerModel(seed, name, Math.min(40, steps / 4)).play(steps);
       }
     }
   }

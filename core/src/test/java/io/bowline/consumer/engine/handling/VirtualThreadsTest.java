@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.handling;
 
-import static io.bowline.consumer.Scene.awaitAccepted;
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.consumer.ConsumerFixture;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.consumer.Scene;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import java.time.Duration;
@@ -21,11 +21,11 @@ import org.junit.jupiter.api.Test;
 class VirtualThreadsTest {
   private static final int JAVA = Runtime.version().feature();
 
-  private final Scene scene = new Scene();
+  private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   private static boolean isVirtual(Thread thread) {
@@ -39,8 +39,8 @@ class VirtualThreadsTest {
   private Thread handlersThread() throws InterruptedException {
     AtomicReference<Thread> thread = new AtomicReference<>();
     try (ReliableConsumer consumer =
-        scene.builder.start(message -> thread.set(Thread.currentThread()))) {
-      ScriptedSubscription member = scene.broker.nextSubscription();
+        fixture.builder.start(message -> thread.set(Thread.currentThread()))) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");
       awaitAccepted(member, "a");
       assertEquals("orders", consumer.topic());
@@ -58,43 +58,43 @@ class VirtualThreadsTest {
   @Test
   void theyAreUsedWhereSaid() throws InterruptedException {
     if (JAVA >= 21) {
-      scene.builder.virtualThreads(true);
+      fixture.builder.virtualThreads(true);
       assertTrue(isVirtual(handlersThread()));
     } else {
       IllegalStateException error =
-          assertThrows(IllegalStateException.class, () -> scene.builder.virtualThreads(true));
+          assertThrows(IllegalStateException.class, () -> fixture.builder.virtualThreads(true));
       assertTrue(String.valueOf(error.getMessage()).contains("JDK 21"));
     }
   }
 
   @Test
   void theyAreNotUsedWhereRefused() throws InterruptedException {
-    scene.builder.virtualThreads(false);
+    fixture.builder.virtualThreads(false);
     assertFalse(isVirtual(handlersThread()));
   }
 
   @Test
   void concurrencyBoundsThemToo() throws InterruptedException {
-    scene.builder.concurrency(3);
+    fixture.builder.concurrency(3);
     List<String> keys = List.of("a", "b", "c", "d", "e");
-    keys.forEach(scene::hold);
-    ScriptedSubscription member = scene.start();
+    keys.forEach(fixture::hold);
+    ScriptedSubscription member = fixture.start();
     keys.forEach(key -> member.deliver(key, key));
-    Await.until("three are at work", () -> scene.atWork.get() == 3);
-    Scene.turns(member, 3);
-    assertEquals(3, scene.atWork.get());
-    keys.forEach(scene::release);
+    Await.until("three are at work", () -> fixture.atWork.get() == 3);
+    ConsumerFixture.turns(member, 3);
+    assertEquals(3, fixture.atWork.get());
+    keys.forEach(fixture::release);
     Await.until("all are accepted", () -> member.accepted().size() == keys.size());
-    assertEquals(3, scene.mostAtWork.get());
+    assertEquals(3, fixture.mostAtWork.get());
   }
 
   @Test
   void aHungOneIsInterruptedAtTheClosing() throws InterruptedException {
-    scene.hold("a");
-    ScriptedSubscription member = scene.start();
+    fixture.hold("a");
+    ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    scene.awaitBegun("a");
-    Scene.assertLeft(0, 1, 1, scene.consumer().close(Duration.ofMillis(20)));
-    scene.interrupted.await();
+    fixture.awaitBegun("a");
+    ConsumerFixture.assertLeft(0, 1, 1, fixture.consumer().close(Duration.ofMillis(20)));
+    fixture.interrupted.await();
   }
 }

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.consume;
+
+import io.bowline.benchmarks.consume.Reader.Entry;
+import java.time.Duration;
+import java.util.List;
+
+/** A broker with messages, and the readers under test. */
+interface ReadFixture extends AutoCloseable {
+
+  /** The name and version of the broker. */
+  String title();
+
+  /** The disciplines, each with settings that all its readers share. */
+  List<Discipline> disciplines();
+
+  /** Provides the messages for the next turn of this reader. */
+  Task.Source source(Discipline discipline, Entry reader, Fill fill) throws Exception;
+
+  @Override
+  void close();
+
+  /**
+   * One comparison.
+   *
+   * @param name the title of the table
+   * @param perSecond the number of messages for each second of a turn
+   * @param keys the number of keys
+   * @param work how long a handler waits
+   */
+  record Discipline(String name, long perSecond, int keys, Duration work, List<Entry> entries) {}
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.effects;
+
+import io.bowline.benchmarks.harness.Entry;
+import io.bowline.benchmarks.harness.Operation;
+import io.bowline.benchmarks.harness.Scenario;
+import io.bowline.benchmarks.harness.Workers;
+import io.bowline.consumer.BatchHandler;
+import io.bowline.consumer.Handler;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.message.Received;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.LocalMariaDb;
+import io.bowline.testkit.servers.LocalPostgres;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.LongStream;
+
+/** A business transaction without and with an inbox. */
+final class InboxScenario implements Scenario {
+  private static final int WORKERS = 8;
+  private static final int BATCH = 10;
+  private static final String ALONE = "the transaction alone";
+
+  private final Workers workers = new Workers(WORKERS);
+  private final String name;
+  private final int statements;
+  private final BrokerServer server;
+  private final BeanDatabase database;
+  private final JdbcInbox inbox;
+
+  private InboxScenario(String name, BrokerServer server, int reads) throws SQLException {
+    this.name = name;
+    this.statements = 2 + reads;
+    this.server = server;
+    this.database = new BeanDatabase(server.address(), WORKERS, reads);
+    this.inbox = JdbcInbox.in(database.source(), database.group()).purgeByHand().open();
+  }
+
+  /** Uses a server that waits for its disk at each commit. */
+  static InboxScenario onPostgres(int reads) throws SQLException {
+    return new InboxScenario("PostgreSQL", LocalPostgres.startNew("fsync=on"), reads);
+  }
+
+  /** The same. */
+  static InboxScenario onMariaDb(int reads) throws SQLException {
+    String durably = "--innodb-flush-log-at-trx-commit=1";
+    return new InboxScenario("MariaDB", LocalMariaDb.startNew(durably), reads);
+  }
+
+  @Override
+  public String title() {
+    return "Inbox on %s, a transaction of %d statements, %d at once"
+        .formatted(name, statements, WORKERS);
+  }
+
+  @Override
+  public List<Entry> entries() {
+    return List.of(
+        Entry.yardstick(ALONE, workers.turner(() -> database::transact)),
+        new Entry("Bowline's inbox", ALONE, workers.turner(() -> through(inbox))),
+        new Entry(
+            "Bowline's inbox, %d messages in a transaction".formatted(BATCH),
+            ALONE,
+            workers.turner(() -> inBatches(inbox))));
+  }
+
+  private Operation through(JdbcInbox inbox) {
+    Handler handler =
+        inbox.handler(
+            (message, connection) ->
+                database.deduct(connection, Long.parseLong(message.origin().position())));
+    return number -> handler.handle(database.message(number));
+  }
+
+  /** Batches whose rows are changed in the same order by all workers, to prevent deadlocks. */
+  private Operation inBatches(JdbcInbox inbox) {
+    BatchHandler handler =
+        inbox.batchHandler(
+            (messages, connection) -> {
+              for (Received message : messages) {
+                database.deduct(connection, Long.parseLong(message.origin().position()));
+              }
+            });
+    return new Operation() {
+      @Override
+      public void effect(long number) throws Exception {
+        handler.handle(
+            LongStream.range(-(number + 1) * BATCH, -number * BATCH) // used by no other worker
+                .boxed()
+                .sorted(Comparator.comparing(BeanDatabase::account))
+                .map(database::message)
+                .toList());
+      }
+
+      @Override
+      public int messages() {
+        return BATCH;
+      }
+    };
+  }
+
+  @Override
+  public void close() {
+    workers.close();
+    inbox.close();
+    database.close();
+    server.close();
+  }
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.harness;
+
+/** One way to process an item. Thread-safe. */
+public interface Operation extends AutoCloseable {
+
+  /** Processes an item, for example applies the effect of a message; each number is used once. */
+  void effect(long number) throws Exception;
+
+  /** How many messages an item is. */
+  default int messages() {
+    return 1;
+  }
+
+  @Override
+  default void close() {}
+
+  /** Opens a way for a turn. */
+  @FunctionalInterface
+  interface Opener {
+
+    /** Opens it. */
+    Operation open() throws Exception;
+  }
+}

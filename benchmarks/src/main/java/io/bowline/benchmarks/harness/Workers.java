@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.harness;
+
+import io.bowline.benchmarks.measure.Meter;
+import io.bowline.benchmarks.measure.Turn;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Threads that process one item after another, like the handlers of a consumer. */
+public final class Workers implements AutoCloseable {
+  private final int count;
+  private final ExecutorService threads;
+  private final AtomicLong numbers = new AtomicLong();
+
+  /** With this many threads. */
+  public Workers(int count) {
+    this.count = count;
+    this.threads = Executors.newFixedThreadPool(count);
+  }
+
+  /** Creates turns that use this way of working. */
+  public Entry.Turner turner(Operation.Opener opener) {
+    return time -> {
+      try (Operation operation = opener.open()) {
+        return measure(operation, time);
+      }
+    };
+  }
+
+  private Turn measure(Operation operation, Duration time) throws Exception {
+    Meter meter = new Meter();
+    long end = System.nanoTime() + time.toNanos();
+    Callable<Long> work =
+        () -> {
+          long done = 0;
+          while (System.nanoTime() - end < 0) {
+            operation.effect(numbers.incrementAndGet());
+            done += operation.messages();
+          }
+          return done;
+        };
+    List<Future<Long>> works = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      works.add(threads.submit(work));
+    }
+    long done = 0;
+    for (Future<Long> each : works) {
+      done += each.get();
+    }
+    return new Turn(done, meter.read());
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+  }
+}

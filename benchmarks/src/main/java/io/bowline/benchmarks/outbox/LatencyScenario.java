@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.outbox;
+
+import io.bowline.benchmarks.measure.Options;
+import io.bowline.benchmarks.outbox.Delays.Delay;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.OutboxRelay;
+import java.io.PrintStream;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The delay from the commit to a plain Kafka consumer, at 1,500 transactions a second. Each
+ * transaction has a scheduled time, so that a pause counts for all messages that were due
+ * meanwhile.
+ */
+final class LatencyScenario {
+  static final int PER_SECOND = 1_500;
+  private static final String HEAD =
+      """
+      | who | from | p50 ms | p95 ms | p99 ms | most ms |
+      |---|---|--:|--:|--:|--:|
+      """;
+  private static final String BUSINESS = "insert into bench_trade (trade) values (?)";
+
+  private final Options options;
+  private final PrintStream out;
+
+  LatencyScenario(Options options, PrintStream out) {
+    this.options = options;
+    this.out = out;
+  }
+
+  private record Entry(String name, boolean numbered) {}
+
+  /** Measures, and prints. */
+  void run() throws Exception {
+    String title = "From commit to consumer, %,d transactions a second".formatted(PER_SECOND);
+    List<Entry> chosen = new ArrayList<>();
+    for (Entry one :
+        List.of(new Entry("Bowline", false), new Entry("Bowline, key sequences", true))) {
+      if (options.wants(title, one.name)) {
+        chosen.add(one);
+      }
+    }
+    if (!chosen.isEmpty()) {
+      System.err.println(title);
+      out.printf("%n### %s%n%n%s", title, HEAD);
+      try (OutboxFixture fixture = new OutboxFixture()) {
+        fixture.execute("create table bench_trade (trade bigint not null)");
+        for (Entry one : chosen) {
+          measure(fixture, one);
+        }
+      }
+    }
+  }
+
+  /** The delays of all messages in all rounds of one contestant. */
+  private void measure(OutboxFixture fixture, Entry one) throws Exception {
+    List<Delays> rounds = new ArrayList<>();
+    for (int number = -options.warmUps(); number < options.rounds(); number++) {
+      Delays round = round(fixture, one.numbered);
+      System.err.printf("  %-9s %-28s %s%n", number < 0 ? "warm-up" : number + 1, one.name, round);
+      if (number >= 0) {
+        rounds.add(round);
+      }
+    }
+    for (Delay from : Delay.values()) {
+      out.printf("| %s | %s | %s |%n", one.name, from, Delays.line(rounds, from));
+    }
+    out.flush();
+  }
+
+  private Delays round(OutboxFixture fixture, boolean numbered) throws Exception {
+    String topic = fixture.freshTopic();
+    fixture.execute("truncate bowline_outbox, bowline_key_sequence, bench_trade");
+    fixture.tidy();
+    JdbcOutbox plain = JdbcOutbox.in(fixture.database(), topic);
+    JdbcOutbox outbox = numbered ? plain.keySequences(topic) : plain;
+    int messages = (int) Math.max(100, options.time().toMillis() * PER_SECOND / 1_000);
+    Delays delays = new Delays(messages);
+    try (Arrivals arrivals = new Arrivals(fixture.kafkaHosts(), topic, delays);
+        OutboxRelay relay = OutboxRelay.of(outbox, fixture.bowline().producer(topic)).start();
+        Schedule schedule = new Schedule(PER_SECOND)) {
+      while (relay.lanes() < outbox.lanes()) {
+        Thread.onSpinWait();
+      }
+      schedule.run(delays, number -> trade(outbox, topic, number));
+      arrivals.awaitAll();
+    }
+    return delays;
+  }
+
+  private static void trade(JdbcOutbox outbox, String topic, int number) throws Exception {
+    outbox.inTransaction(
+        connection -> {
+          insert(connection, number);
+          return outbox.append(
+              connection, Load.message(topic, number).header("number", "" + number));
+        });
+  }
+
+  private static void insert(Connection connection, int number) throws SQLException {
+    try (PreparedStatement insert = connection.prepareStatement(BUSINESS)) {
+      insert.setLong(1, number);
+      insert.executeUpdate();
+    }
+  }
+}

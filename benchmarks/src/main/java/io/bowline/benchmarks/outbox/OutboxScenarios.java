@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.outbox;
+
+import io.bowline.benchmarks.harness.ScenarioRunner;
+import io.bowline.benchmarks.measure.Options;
+import java.io.PrintStream;
+
+/** Measures the outbox on PostgreSQL and Kafka, and prints its tables as Markdown. */
+public final class OutboxScenarios {
+  /**
+   * The number of selects in a medium-sized transaction, in addition to an update and an insert.
+   */
+  private static final int FEW_READS = 3;
+
+  private final Options options;
+  private final PrintStream out;
+
+  /** Prints to this. */
+  public OutboxScenarios(Options options, PrintStream out) {
+    this.options = options;
+    this.out = out;
+  }
+
+  /** Measures the cost of appending, the throughput of one relay, and its delay. */
+  public void run() throws Exception {
+    out.printf("%n## The outbox%n");
+    ScenarioRunner appends = new ScenarioRunner(options, out, "transactions/s");
+    appends.play(() -> new AppendScenario(0));
+    appends.play(() -> new AppendScenario(FEW_READS));
+    new ScenarioRunner(options, out, "messages/s").play(DrainScenario::new);
+    new LatencyScenario(options, out).run();
+  }
+}

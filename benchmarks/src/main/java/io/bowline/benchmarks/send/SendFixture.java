@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.send;
+
+import java.util.List;
+
+/** A broker and its contestants. */
+interface SendFixture extends AutoCloseable {
+
+  /** The name and version of the broker. */
+  String title();
+
+  /** The disciplines, each with settings that all its contestants share. */
+  List<Discipline> disciplines();
+
+  /** Creates an empty topic for the next turn. */
+  String freshTopic(Discipline discipline) throws Exception;
+
+  @Override
+  void close();
+
+  /**
+   * One comparison.
+   *
+   * @param name the title of the table
+   * @param oneByOne whether the sender waits for each confirm
+   * @param window the most messages in flight
+   */
+  record Discipline(String name, boolean oneByOne, int window, List<Contestant.Entry> entries) {}
+}

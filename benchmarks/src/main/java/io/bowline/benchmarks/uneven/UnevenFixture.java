@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.uneven;
+
+import io.bowline.Bowline;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.testkit.Patience;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/** A broker with topics of 16 lanes, and the consumers under test. */
+interface UnevenFixture extends AutoCloseable {
+  /** The handlers of Bowline and of the Parallel Consumer. */
+  int HANDLERS = 64;
+
+  /** The name of the consumer to which the others are compared. */
+  String PLAIN = "a plain consumer thread per lane";
+
+  /** The name and version of the broker. */
+  String title();
+
+  /** For sending. */
+  Bowline bowline();
+
+  /** The consumers, the plain one first. */
+  List<Peer> peers();
+
+  /**
+   * A place whose group has these messages to read, and no others.
+   *
+   * @param written whether the turn will send more to it
+   */
+  Source source(Traffic backlog, boolean written) throws Exception;
+
+  @Override
+  void close();
+
+  /** A topic and a group. */
+  record Source(String topic, String group) {}
+
+  /** A named consumer. */
+  record Peer(String name, Opener opener) {}
+
+  /** Starts a consumer. */
+  @FunctionalInterface
+  interface Opener {
+    AutoCloseable open(Source source, Consumer<byte[]> handler) throws Exception;
+  }
+
+  /** Bowline with its default settings, except the concurrency. */
+  static Peer bowlineAt(String address) {
+    return new Peer(
+        "Bowline, 64 handlers",
+        (source, handler) -> {
+          Bowline bowline = Patience.connect(address);
+          ReliableConsumer consumer =
+              bowline
+                  .consumer(source.topic(), source.group())
+                  .concurrency(HANDLERS)
+                  .start(message -> handler.accept(message.body()));
+          return () -> {
+            consumer.close(Patience.limit());
+            bowline.close();
+          };
+        });
+  }
+
+  /** As a plain consumer keeps the order: it retries in its thread. */
+  static void handleWithRetries(Consumer<byte[]> handler, byte[] body) {
+    while (true) {
+      try {
+        handler.accept(body);
+        return;
+      } catch (IllegalStateException failed) {
+        LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+      }
+    }
+  }
+}
