@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox;
 
-import io.bowline.producer.Order;
+import io.bowline.outbox.engine.RelayEngine;
+import io.bowline.outbox.engine.RelaySettings;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.retry.Retry;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -34,16 +35,13 @@ public final class OutboxRelayBuilder {
 
   private static final int MOST_THREADS = 64;
 
-  /** A message of an outbox is never given up: as long as a deadline can be. */
-  private static final Duration NO_DEADLINE = Duration.ofDays(3_650);
-
-  final OutboxStore store;
-  Duration lease = DEFAULT_LEASE;
-  int threads = DEFAULT_THREADS;
-  Duration warnAfter = DEFAULT_WARN_AFTER;
-  Retry retry = Retry.forever().backoff(DEFAULT_FIRST_BACKOFF, DEFAULT_LONGEST_BACKOFF);
-  @Nullable MeterRegistry registry;
-  final ProducerBuilder producer;
+  private final OutboxStore store;
+  private Duration lease = DEFAULT_LEASE;
+  private int threads = DEFAULT_THREADS;
+  private Duration warnAfter = DEFAULT_WARN_AFTER;
+  private Retry retry = Retry.forever().backoff(DEFAULT_FIRST_BACKOFF, DEFAULT_LONGEST_BACKOFF);
+  private @Nullable MeterRegistry registry;
+  private final ProducerBuilder producer;
 
   OutboxRelayBuilder(OutboxStore store, ProducerBuilder producer) {
     this.store = Objects.requireNonNull(store);
@@ -115,11 +113,8 @@ public final class OutboxRelayBuilder {
    * @throws RuntimeException if the producer cannot be opened
    */
   public OutboxRelay start() {
-    RowNumbers numbers = new RowNumbers();
-    producer.order(Order.STRICT).retry(retry).deadline(NO_DEADLINE);
-    ProducerBuilder ready = store.numbered() ? producer.keySequences(numbers) : producer;
-    RelayEngine engine = new RelayEngine(this, ready.open(), numbers);
-    engine.start();
-    return new OutboxRelay(engine);
+    return new OutboxRelay(
+        RelayEngine.start(
+            new RelaySettings(store, producer, lease, threads, warnAfter, retry, registry)));
   }
 }

@@ -34,24 +34,4 @@ public record OutboxRow(long id, long number, Message message, boolean again) {
           "Row " + id + " of an outbox has a message id, and no negative number: " + message);
     }
   }
-
-  /** What waits for it, and for which it waits: its key in its topic, or it alone without key. */
-  Object line() {
-    return message.key().<Object>map(key -> new Line(message.topic(), key)).orElse(id);
-  }
-
-  /** The same, marked as sent before under its number. */
-  OutboxRow sentBefore() {
-    return new OutboxRow(id, number, message, true);
-  }
-
-  String messageId() {
-    return message.id().orElseThrow();
-  }
-
-  int size() {
-    return message.body().length;
-  }
-
-  private record Line(String topic, String key) {}
 }

@@ -74,7 +74,7 @@ public interface OutboxStore {
     for (LaneLease lease : leases) {
       if (ready.contains(lease.lane())) {
         List<OutboxRow> rows = left > 0 ? read(lease, most, left) : List.of();
-        left -= rows.stream().mapToLong(OutboxRow::size).sum();
+        left -= rows.stream().mapToLong(row -> row.message().body().length).sum();
         first.put(lease, rows);
       }
     }

@@ -2,6 +2,10 @@
 package io.bowline.jdbc;
 
 import io.bowline.LateStart;
+import io.bowline.jdbc.engine.durable.BrokerLink;
+import io.bowline.jdbc.engine.durable.DurableWriter;
+import io.bowline.jdbc.engine.durable.H2File;
+import io.bowline.jdbc.engine.outbox.AppendObservations;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Pending;

@@ -3,7 +3,11 @@ package io.bowline.jdbc;
 
 import io.bowline.attempt.AttemptKey;
 import io.bowline.attempt.AttemptStore;
-import io.bowline.jdbc.JdbcSchema.Table;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;

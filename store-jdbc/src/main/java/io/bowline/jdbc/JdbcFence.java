@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.lock.FencedOff;
 import io.bowline.lock.HeldLock;
 import io.bowline.message.Names;

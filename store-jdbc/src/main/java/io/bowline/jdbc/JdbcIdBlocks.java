@@ -3,7 +3,10 @@ package io.bowline.jdbc;
 
 import io.bowline.id.IdBlock;
 import io.bowline.id.IdBlocks;
-import io.bowline.jdbc.JdbcSchema.Table;
+import io.bowline.jdbc.engine.sql.ShortName;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;

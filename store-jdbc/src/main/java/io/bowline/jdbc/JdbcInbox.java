@@ -6,6 +6,11 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.OfOneGroup;
 import io.bowline.dedupe.Remembers;
+import io.bowline.jdbc.engine.inbox.InboxPurge;
+import io.bowline.jdbc.engine.inbox.InboxRows;
+import io.bowline.jdbc.engine.inbox.InboxRun;
+import io.bowline.jdbc.engine.inbox.ServedGroups;
+import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Received;
 import java.time.Duration;
 import java.util.List;
@@ -24,12 +29,11 @@ import javax.sql.DataSource;
  *     (message, connection) -> beans.deduct(connection, message.text())));
  * }</pre>
  *
- * <p>If two members receive the same message, one processes it; the other waits up to {@value
- * Transactions#QUERY_SECONDS} s for the result, and processes it itself if the first one failed. A
- * transaction that was aborted by the database, whose connection failed or whose commit got no
- * answer is repeated as a whole, at most {@value InboxVerdict#ATTEMPTS} times in one call: its row
- * shows whether it had been committed. While the database is down, full or read-only, the message
- * is {@link Postponed}, which uses up no attempt.
+ * <p>If two members receive the same message, one processes it; the other waits up to 5 s for the
+ * result, and processes it itself if the first one failed. A transaction that was aborted by the
+ * database, whose connection failed or whose commit got no answer is repeated as a whole, at most 5
+ * times in one call: its row shows whether it had been committed. While the database is down, full
+ * or read-only, the message is {@link Postponed}, which uses up no attempt.
  *
  * <p>A message is identified by topic, group and {@linkplain Received#id id}. {@code
  * docs/effects-once.md} describes the consequences and the limits. Thread-safe.
@@ -49,7 +53,9 @@ public final class JdbcInbox implements AutoCloseable {
     this.run = new InboxRun(transactions(settings), MEMORY, settings.timeout, settings.manager);
     this.remembers = settings.remembers;
     this.groups = new ServedGroups(MEMORY, settings.group);
-    this.purge = new InboxPurge(transactions(settings), rows, settings);
+    this.purge =
+        new InboxPurge(
+            transactions(settings), rows, settings.group, remembers, settings.purgeEvery);
   }
 
   private static Transactions transactions(JdbcInboxBuilder settings) {
@@ -88,9 +94,9 @@ public final class JdbcInbox implements AutoCloseable {
   }
 
   /**
-   * Deletes rows of the group that are older than it remembers, {@value InboxPurge#ROWS_AT_ONCE} in
-   * a transaction, and returns their number. This happens in the background too, unless {@link
-   * JdbcInboxBuilder#purgeByHand} is set.
+   * Deletes rows of the group that are older than it remembers, 1,000 in a transaction, and returns
+   * their number. This happens in the background too, unless {@link JdbcInboxBuilder#purgeByHand}
+   * is set.
    *
    * @throws JdbcStoreException if the database fails; rows deleted before stay deleted
    */

@@ -28,8 +28,7 @@ public final class JdbcInboxBuilder {
   final String group;
   Duration remembers = DEFAULT_REMEMBERS;
   Duration timeout = DEFAULT_TIMEOUT;
-  Duration purgeEvery = DEFAULT_PURGE_EVERY;
-  boolean purgesItself = true;
+  @Nullable Duration purgeEvery = DEFAULT_PURGE_EVERY;
   @Nullable ManagedTransactions manager;
 
   JdbcInboxBuilder(DataSource database, String group) {
@@ -77,13 +76,13 @@ public final class JdbcInboxBuilder {
    */
   public JdbcInboxBuilder purgeEvery(Duration pause) {
     this.purgeEvery = positive("purgeEvery", pause);
-    this.purgesItself = true;
+
     return this;
   }
 
   /** Disables the purge in the background: call {@link JdbcInbox#purge}, or drop partitions. */
   public JdbcInboxBuilder purgeByHand() {
-    this.purgesItself = false;
+    this.purgeEvery = null;
     return this;
   }
 

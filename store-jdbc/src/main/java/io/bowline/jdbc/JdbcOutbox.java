@@ -3,15 +3,24 @@ package io.bowline.jdbc;
 
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
-import io.bowline.jdbc.OutboxParking.Part;
+import io.bowline.jdbc.engine.outbox.AppendObservations;
+import io.bowline.jdbc.engine.outbox.OutboxAppend;
+import io.bowline.jdbc.engine.outbox.OutboxBound;
+import io.bowline.jdbc.engine.outbox.OutboxParking;
+import io.bowline.jdbc.engine.outbox.OutboxParking.Part;
+import io.bowline.jdbc.engine.outbox.OutboxRows;
+import io.bowline.jdbc.engine.outbox.OutboxSettings;
+import io.bowline.jdbc.engine.outbox.OutboxTransaction;
+import io.bowline.jdbc.engine.sql.CallersTransaction;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.ShortName;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
 import io.bowline.message.Names;
-import io.bowline.outbox.LaneLease;
-import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
-import io.bowline.outbox.SeekableOutboxStore;
-import io.bowline.outbox.Standing;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
 import java.sql.Connection;
@@ -44,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * JdbcStoreException} if the database fails. Thread-safe; methods that change a setting return a
  * new object for the same rows.
  */
-public final class JdbcOutbox implements SeekableOutboxStore {
+public final class JdbcOutbox extends RelayOperations {
   /** The default limit of {@link #mostPending}: 1,000,000 messages. */
   public static final long DEFAULT_MOST_PENDING = 1_000_000;
 
@@ -52,45 +61,21 @@ public final class JdbcOutbox implements SeekableOutboxStore {
   public static final Duration DEFAULT_LOCK_TIMEOUT = LockWait.DEFAULT;
 
   private static final String LOCK_TIMEOUT = "lockTimeout of the outbox";
-  private static final Duration PURGED_EVERY = Duration.ofMinutes(1);
+
   private static final Duration ID_WITHIN = Duration.ofSeconds(5);
   private static final MessageIds IDS = UuidV7Ids.system();
-
-  private final DataSource database;
-  private final String name;
-  private final Transactions transactions;
 
   /** For appends, which may have no permission on the other tables. */
   private final Transactions appends;
 
-  private final Set<Runnable> listeners;
-  private final OutboxSettings settings;
-
-  private JdbcOutbox(JdbcOutbox other, OutboxSettings settings) {
-    this.database = other.database;
-    this.name = other.name;
-    this.listeners = other.listeners;
-    this.settings = settings;
+  private JdbcOutbox(
+      DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
+    super(database, name, listeners, settings);
     this.appends = new Transactions(database, settings.appendedTo());
-    this.transactions = new Transactions(database, settings.tables());
   }
 
-  private JdbcOutbox(DataSource database, String name) {
-    this.database = CallersTransaction.bypassed(Objects.requireNonNull(database));
-    this.name = ShortName.checked("an outbox", name);
-    this.listeners = ConcurrentHashMap.newKeySet();
-    OutboxBound bound = new OutboxBound(name, DEFAULT_MOST_PENDING, true);
-    this.settings =
-        new OutboxSettings(
-            bound,
-            null,
-            null,
-            null,
-            LockWait.of(LOCK_TIMEOUT, DEFAULT_LOCK_TIMEOUT),
-            Telemetry.NONE,
-            Map.of());
-    this.appends = new Transactions(this.database, settings.appendedTo());
-    this.transactions = new Transactions(this.database, settings.tables());
+  private JdbcOutbox with(OutboxSettings changed) {
+    return new JdbcOutbox(database, name, listeners, changed);
   }
 
   /**
@@ -102,7 +87,15 @@ public final class JdbcOutbox implements SeekableOutboxStore {
    *     without spaces
    */
   public static JdbcOutbox in(DataSource database, String name) {
-    return new JdbcOutbox(database, name);
+    DataSource pool = CallersTransaction.bypassed(Objects.requireNonNull(database));
+    OutboxBound bound =
+        new OutboxBound(ShortName.checked("an outbox", name), DEFAULT_MOST_PENDING, true);
+    LockWait wait = LockWait.of(LOCK_TIMEOUT, DEFAULT_LOCK_TIMEOUT);
+    return new JdbcOutbox(
+        pool,
+        name,
+        ConcurrentHashMap.newKeySet(),
+        new OutboxSettings(bound, null, null, null, wait, Telemetry.NONE, Map.of()));
   }
 
   /**
@@ -114,7 +107,7 @@ public final class JdbcOutbox implements SeekableOutboxStore {
    * @param source the source of the relay's producer, to which the numbers belong
    */
   public JdbcOutbox keySequences(String source) {
-    return new JdbcOutbox(this, settings.numbered(Names.required("source", source)));
+    return with(settings.numbered(Names.required("source", source)));
   }
 
   /**
@@ -131,7 +124,7 @@ public final class JdbcOutbox implements SeekableOutboxStore {
    * @throws IllegalStateException without {@link #keySequences}
    */
   public JdbcOutbox forgetKeys(String topic, Duration idle) {
-    return new JdbcOutbox(this, settings.forgetting(Names.required("topic", topic), idle));
+    return with(settings.forgetting(Names.required("topic", topic), idle));
   }
 
   /**
@@ -140,7 +133,7 @@ public final class JdbcOutbox implements SeekableOutboxStore {
    * default.
    */
   public JdbcOutbox observations(ObservationRegistry registry) {
-    return new JdbcOutbox(this, settings.observed(Telemetry.NONE.observations(registry)));
+    return with(settings.observed(Telemetry.NONE.observations(registry)));
   }
 
   /**
@@ -154,7 +147,7 @@ public final class JdbcOutbox implements SeekableOutboxStore {
    */
   public JdbcOutbox mostPending(long messages, boolean refuse) {
     OutboxBound.check(messages);
-    return new JdbcOutbox(this, settings.bounded(new OutboxBound(name, messages, refuse)));
+    return with(settings.bounded(new OutboxBound(name, messages, refuse)));
   }
 
   /**
@@ -166,7 +159,7 @@ public final class JdbcOutbox implements SeekableOutboxStore {
    * @throws IllegalArgumentException unless it is above 0
    */
   public JdbcOutbox keepSent(Duration atLeast) {
-    return new JdbcOutbox(this, settings.keeping(atLeast));
+    return with(settings.keeping(atLeast));
   }
 
   /**
@@ -178,7 +171,7 @@ public final class JdbcOutbox implements SeekableOutboxStore {
    * @throws IllegalArgumentException unless it is above 0 and at most a day
    */
   public JdbcOutbox lockTimeout(Duration longest) {
-    return new JdbcOutbox(this, settings.waiting(LockWait.of(LOCK_TIMEOUT, longest)));
+    return with(settings.waiting(LockWait.of(LOCK_TIMEOUT, longest)));
   }
 
   /**
@@ -186,7 +179,7 @@ public final class JdbcOutbox implements SeekableOutboxStore {
    * transaction if the manager allows that. By default it uses a transaction of its own.
    */
   public JdbcOutbox transactions(ManagedTransactions by) {
-    return new JdbcOutbox(this, settings.managed(Objects.requireNonNull(by)));
+    return with(settings.managed(Objects.requireNonNull(by)));
   }
 
   /**
@@ -194,11 +187,7 @@ public final class JdbcOutbox implements SeekableOutboxStore {
    * #keepSent}.
    */
   public OutboxLedger sent() {
-    return new OutboxLedger(
-        new Transactions(database, OutboxTables.ROWS, OutboxTables.SENT),
-        name,
-        settings.source(),
-        this::wake);
+    return ledger();
   }
 
   /**
@@ -294,128 +283,8 @@ public final class JdbcOutbox implements SeekableOutboxStore {
   }
 
   @Override
-  public Listening listen(Runnable woken) {
-    Runnable own = () -> woken.run(); // a separate object for each relay
-    listeners.add(own);
-    Duration kept = settings.kept();
-    Listening purge = kept == null ? () -> {} : sent().purging(kept, PURGED_EVERY)::close;
-    String source = settings.source();
-    Listening forgetting =
-        source == null || settings.forgotten().isEmpty()
-            ? () -> {}
-            : IdleKeys.purging(transactions, name, source, settings.forgotten())::close;
-    return () -> {
-      listeners.remove(own);
-      purge.close();
-      forgetting.close();
-    };
-  }
-
-  @Override
   public String name() {
     return name;
-  }
-
-  @Override
-  public int lanes() {
-    return OutboxTables.LANES;
-  }
-
-  @Override
-  public boolean numbered() {
-    return settings.source() != null;
-  }
-
-  @Override
-  public Standing beat(String relay, Duration lease) {
-    return transactions.run(
-        "Renewing the lanes of outbox " + name, t -> new OutboxLanes(t, name).beat(relay, lease));
-  }
-
-  @Override
-  public List<LaneLease> take(String relay, int most, Duration lease) {
-    return transactions.run(
-        "Taking lanes of outbox " + name, t -> new OutboxLanes(t, name).take(relay, most, lease));
-  }
-
-  @Override
-  public void giveBack(List<LaneLease> leases) {
-    transactions.run(
-        "Releasing lanes of outbox " + name, t -> new OutboxLanes(t, name).giveBack(leases));
-  }
-
-  @Override
-  public void leave(String relay) {
-    transactions.run("Leaving outbox " + name, t -> new OutboxLanes(t, name).leave(relay));
-  }
-
-  /** Ends all leases: their owners cannot be running any more. */
-  void freeLanes() {
-    transactions.run("Freeing outbox " + name, t -> new OutboxLanes(t, name).freeAll());
-  }
-
-  @Override
-  public List<Integer> ready(String relay) {
-    return transactions.run("Querying outbox " + name, t -> new OutboxRows(t, name).ready(relay));
-  }
-
-  @Override
-  public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-    return transactions.run(
-        "Reading lane " + lease.lane() + " of outbox " + name,
-        t -> new OutboxRows(t, name).read(lease, most, bytes));
-  }
-
-  @Override
-  public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
-    return transactions.run(
-        "Reading outbox " + name,
-        t -> new OutboxRows(t, name).readFirst(leases, Map.of(), most, bytes));
-  }
-
-  @Override
-  public Map<LaneLease, List<OutboxRow>> readAfter(
-      Map<LaneLease, Long> positions, int most, long bytes) {
-    List<LaneLease> leases = List.copyOf(positions.keySet());
-    return transactions.run(
-        "Reading outbox " + name,
-        t -> new OutboxRows(t, name).readFirst(leases, positions, most, bytes));
-  }
-
-  @Override
-  public long sumOfIds(LaneLease lease, long last) {
-    return transactions.run(
-        "Checking lane " + lease.lane() + " of outbox " + name,
-        t -> new OutboxRows(t, name).sumOfIds(lease.lane(), last));
-  }
-
-  @Override
-  public boolean finish(LaneLease lease, List<Long> ids) {
-    return finishAll(Map.of(lease, ids)).isEmpty();
-  }
-
-  @Override
-  public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
-    return transactions.run(
-        "Deleting sent messages of outbox " + name,
-        t -> new OutboxRows(t, name).finish(confirmed, settings.kept() != null));
-  }
-
-  @Override
-  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
-    return transactions.run(
-        "Deleting sent messages of outbox " + name,
-        t -> {
-          OutboxRows rows = new OutboxRows(t, name);
-          return rows.finish(rows.unchanged(confirmed), settings.kept() != null);
-        });
-  }
-
-  @Override
-  public boolean park(LaneLease lease, OutboxRow row, String reason) {
-    return transactions.run(
-        "Parking row " + row.id() + " of outbox " + name,
-        t -> new OutboxParking(t, name).park(lease, row, reason));
   }
 
   @Override

@@ -3,6 +3,9 @@ package io.bowline.jdbc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.jdbc.engine.sql.CallersTransaction;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -98,39 +101,4 @@ public final class JdbcSchema {
           "Cannot create Bowline's tables: " + failure.getMessage(), failure, false);
     }
   }
-
-  /**
-   * Checks that a table exists and has these columns.
-   *
-   * @throws IllegalStateException if not; it names the statements to run
-   */
-  static void check(Connection connection, Dialect dialect, Table table) throws SQLException {
-    String question = "select " + table.columns() + " from " + table.name() + " where 1 = 0";
-    try (Statement statement = connection.createStatement()) {
-      statement.executeQuery(question).close();
-    } catch (SQLException failure) {
-      if (!String.valueOf(failure.getSQLState()).startsWith("42")) {
-        throw failure; // the failure is not about the table
-      }
-      throw new IllegalStateException(
-          "Table %s with columns %s cannot be read at %s (%s): run the statements of %s, which lies"
-                  .formatted(
-                      table.name(),
-                      table.columns(),
-                      RedactedAddress.of(connection),
-                      failure.getMessage(),
-                      dialect.schema())
-              + " in the jar of bowline-store-jdbc, or, in development,"
-              + " JdbcSchema.of(dataSource).create()",
-          failure);
-    }
-  }
-
-  /**
-   * A table that a store needs.
-   *
-   * @param name its name
-   * @param columns the columns that the store uses, with commas
-   */
-  record Table(String name, String columns) {}
 }

@@ -7,7 +7,12 @@ public final class JdbcStoreException extends RuntimeException {
 
   private final boolean unknown;
 
-  JdbcStoreException(String message, Throwable cause, boolean unknown) {
+  /**
+   * A failure with its cause.
+   *
+   * @param unknown whether the operation may have succeeded all the same
+   */
+  public JdbcStoreException(String message, Throwable cause, boolean unknown) {
     super(message, cause);
     this.unknown = unknown;
   }

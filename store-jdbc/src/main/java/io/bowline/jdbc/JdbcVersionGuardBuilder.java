@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import io.bowline.jdbc.VersionRule.Epochs;
+import io.bowline.jdbc.engine.version.VersionRule;
+import io.bowline.jdbc.engine.version.VersionRule.Epochs;
 import java.time.Duration;
 import java.util.Objects;
 import javax.sql.DataSource;

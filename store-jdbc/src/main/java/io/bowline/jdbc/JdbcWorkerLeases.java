@@ -5,7 +5,10 @@ import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerLeases;
 import io.bowline.id.WorkerRange;
-import io.bowline.jdbc.JdbcSchema.Table;
+import io.bowline.jdbc.engine.lease.LeaseRows;
+import io.bowline.jdbc.engine.sql.ShortName;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.Transactions;
 import java.util.Optional;
 import javax.sql.DataSource;
 

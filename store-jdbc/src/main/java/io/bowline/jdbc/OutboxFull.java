@@ -8,12 +8,13 @@ package io.bowline.jdbc;
 public final class OutboxFull extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  OutboxFull(String outbox, long most) {
+  /** A refusal by the outbox of this name, in which at most {@code max} messages may wait. */
+  public OutboxFull(String outbox, long max) {
     super(
         "Appending to outbox "
             + outbox
             + " was refused, since "
-            + most
+            + max
             + " messages or more are waiting: check that a relay is running and the broker is"
             + " available, or raise mostPending");
   }

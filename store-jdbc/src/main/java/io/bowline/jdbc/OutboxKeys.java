@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.jdbc.engine.outbox.OutboxLanes;
+import io.bowline.jdbc.engine.outbox.OutboxParking;
+import io.bowline.jdbc.engine.outbox.OutboxRows;
+import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.sql.ShortName;
+import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Names;
 import java.util.Objects;
 import javax.sql.DataSource;

@@ -3,6 +3,10 @@ package io.bowline.jdbc;
 
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.jdbc.engine.outbox.SentRows;
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.PurgeThread;
+import io.bowline.jdbc.engine.sql.Transactions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -174,9 +178,8 @@ public final class OutboxLedger {
   }
 
   /**
-   * Deletes messages that were sent longer ago than this, {@value PurgeThread#ROWS_AT_ONCE} in a
-   * transaction, and returns their number. Relays of an outbox with {@link JdbcOutbox#keepSent} do
-   * so in the background.
+   * Deletes messages that were sent longer ago than this, 1,000 in a transaction, and returns their
+   * number. Relays of an outbox with {@link JdbcOutbox#keepSent} do so in the background.
    *
    * @throws IllegalArgumentException if it is negative
    * @throws JdbcStoreException if the database fails; rows deleted before stay deleted

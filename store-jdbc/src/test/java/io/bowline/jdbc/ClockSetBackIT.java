@@ -10,6 +10,8 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerRange;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.ResultSet;

@@ -4,6 +4,8 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.testkit.servers.Servers;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -4,6 +4,8 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.jdbc.engine.durable.H2File;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.testkit.Patience;

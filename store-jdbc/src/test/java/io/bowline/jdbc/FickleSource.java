@@ -10,7 +10,7 @@ import java.sql.Statement;
 import javax.sql.DataSource;
 
 /** A real database whose connections fail in the ways that are set. Thread-safe. */
-final class FickleSource {
+public final class FickleSource {
   private final DataSource database;
   volatile boolean away;
   volatile boolean readOnly;
@@ -19,13 +19,13 @@ final class FickleSource {
   volatile boolean losesAnswer;
 
   /** A rollback fails, and the connection stays as it is. */
-  volatile boolean cannotRollBack;
+  public volatile boolean cannotRollBack;
 
-  FickleSource(DataSource database) {
+  public FickleSource(DataSource database) {
     this.database = database;
   }
 
-  DataSource source() {
+  public DataSource source() {
     return (DataSource)
         Proxy.newProxyInstance(
             FickleSource.class.getClassLoader(),

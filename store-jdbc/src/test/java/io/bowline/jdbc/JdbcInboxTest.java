@@ -10,6 +10,9 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
+import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.PurgeThread;
+import io.bowline.jdbc.engine.sql.SqlFailure;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
@@ -176,7 +179,7 @@ final class JdbcInboxTest {
   @Test
   void aPurgeDeletesWhatIsOlderThanItRemembersOfItsGroupAlone() throws Exception {
     JdbcInbox shipping = JdbcInbox.in(fixture.database, "shipping").purgeByHand().open();
-    int old = InboxPurge.ROWS_AT_ONCE + 5;
+    int old = PurgeThread.ROWS_AT_ONCE + 5;
     BatchHandler many = inbox.batchHandler((messages, connection) -> {});
     many.handle(messages(ids(old)));
     shipping.handler((message, connection) -> {}).handle(fixture.message("m"));

@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.sequence.KeySequences;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.KeySequencesConformance;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.jdbc.engine.outbox.OutboxCodec;
 import io.bowline.message.Message;
 import io.bowline.outbox.Parked;
 import java.sql.Connection;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
+import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.sequence.SequenceKey;

@@ -4,6 +4,9 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
@@ -26,7 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class SchemaCreationIT {
   private static final int ROUNDS = Boolean.getBoolean("bowline.long") ? 10 : 1;
   private static final int INSTANCES = 4;
-  private static final JdbcSchema.Table LAST = new JdbcSchema.Table("bowline_outbox_sent", "*");
+  private static final Table LAST = new Table("bowline_outbox_sent", "*");
 
   @ParameterizedTest
   @EnumSource
@@ -52,7 +55,7 @@ final class SchemaCreationIT {
       try (Connection connection = database.getConnection()) {
         together.await();
         JdbcSchema.of(database).create();
-        JdbcSchema.check(connection, Dialects.of(connection.getMetaData()), LAST);
+        LAST.check(connection, Dialects.of(connection.getMetaData()));
       }
       return null;
     };

@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.RedactedAddress;
+import io.bowline.jdbc.engine.sql.Transactions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.sql.Connection;
@@ -20,7 +24,7 @@ final class SchemaTest {
 
   /** Who changes a schema writes down in docs/decisions how users come from one to the other. */
   @ParameterizedTest
-  @MethodSource("io.bowline.jdbc.Dialects#all")
+  @MethodSource("io.bowline.jdbc.engine.sql.Dialects#all")
   void theStatementsAreThoseThatUsersRan(Dialect dialect) throws IOException {
     String golden = dialect.schema().replace("bowline/", "golden-");
     try (InputStream in = SchemaTest.class.getClassLoader().getResourceAsStream(golden)) {
@@ -30,7 +34,7 @@ final class SchemaTest {
   }
 
   @ParameterizedTest
-  @MethodSource("io.bowline.jdbc.Dialects#all")
+  @MethodSource("io.bowline.jdbc.engine.sql.Dialects#all")
   void everyStatementMayBeRunAgainAndHasBowlinesPrefix(Dialect dialect) {
     SqlScript.definitions(dialect)
         .forEach(
@@ -47,7 +51,7 @@ final class SchemaTest {
     schema.create();
     assertEquals(JdbcSchema.ddl(Dialects.H2), schema.ddl());
     try (Connection connection = database.getConnection()) {
-      JdbcSchema.check(connection, Dialects.H2, TestDatabases.LANES);
+      TestDatabases.LANES.check(connection, Dialects.H2);
     }
   }
 

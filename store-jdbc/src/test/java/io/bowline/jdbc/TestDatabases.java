@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import java.util.Map;
@@ -15,14 +16,14 @@ import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 
 /** Databases for tests. */
-enum TestDatabases {
+public enum TestDatabases {
   POSTGRESQL,
   MARIADB,
   H2;
 
   private static final Map<TestDatabases, HikariDataSource> POOLS = new ConcurrentHashMap<>();
 
-  static final JdbcSchema.Table LANES = new JdbcSchema.Table("bowline_gap_lane", "lane_key, claim");
+  public static final Table LANES = new Table("bowline_gap_lane", "lane_key, claim");
 
   /** The servers under which whole processes are killed: MariaDB in the long tier only. */
   static Stream<TestDatabases> toBreak() {
@@ -32,7 +33,7 @@ enum TestDatabases {
   }
 
   /** A source without a pool: each connection is a new one. */
-  DataSource source() {
+  public DataSource source() {
     return this == H2 ? h2() : source(server());
   }
 
@@ -57,7 +58,7 @@ enum TestDatabases {
     return pool(kind.server().address(), 60);
   }
 
-  static DataSource source(BrokerServer server) {
+  public static DataSource source(BrokerServer server) {
     return new UrlDataSource(server.address());
   }
 
@@ -90,7 +91,7 @@ enum TestDatabases {
   }
 
   /** A new empty database in memory, which lives as long as somebody has it open, and longer. */
-  static JdbcDataSource h2() {
+  public static JdbcDataSource h2() {
     JdbcDataSource source = new JdbcDataSource();
     source.setURL("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
     return source;

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.retry.Retry;
+import io.bowline.retry.SteadyClock;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A part of the broker that can fail alone: a lane of a topic, or a topic for its messages without
+ * a key. It is paused if it fails for several keys or stops answering. Then one message at a time
+ * probes it, with back-off, until one is confirmed. Times are nanoseconds of one steady clock.
+ * Thread-safe.
+ */
+final class Destination {
+  /** After this time without a confirm, a destination or a message counts as stalled: 2 s. */
+  static final long STALLED_AFTER = TimeUnit.SECONDS.toNanos(2);
+
+  /** The lane of messages for which the producer chooses one. */
+  static final int ANY_LANE = -1;
+
+  /** The lane of messages whose topic was not looked up yet. They are not sent. */
+  static final int UNKNOWN_LANE = -2;
+
+  /** Fewer unanswered messages than this may be the trouble of their keys alone. */
+  private static final int SATURATED = 64;
+
+  private final String topic;
+  private final int lane;
+  private final Retry retry;
+  private final RandomGenerator random;
+  private final HandOvers handOvers;
+
+  private int inFlight;
+
+  /** The last confirm, or the first send after a time without any in flight. */
+  private long progress;
+
+  /** Whether the last result was a confirm. */
+  private boolean proven;
+
+  private boolean paused;
+  private long pausedSince;
+  private int failedProbes;
+  private long probeAt;
+  private @Nullable Object probe;
+  private @Nullable Object lastFailed;
+
+  /** The last failure since the last confirm. */
+  private @Nullable String cause;
+
+  Destination(String topic, int lane, Retry retry, RandomGenerator random, HandOvers handOvers) {
+    this.topic = topic;
+    this.lane = lane;
+    this.retry = retry;
+    this.random = random;
+    this.handOvers = handOvers;
+  }
+
+  String topic() {
+    return topic;
+  }
+
+  boolean isLookedUp() {
+    return lane != UNKNOWN_LANE;
+  }
+
+  HandOvers handOvers() {
+    return handOvers;
+  }
+
+  /** Whether a message of this key may be sent now; if so, it counts as in flight. */
+  synchronized boolean admit(Object line, long now) {
+    if (paused) {
+      if (now - probeAt < 0 || handOvers.isBusy()) {
+        return false;
+      }
+      probe = line;
+      probeAt = now + SteadyClock.nanos(retry.longest()); // for a probe that is not answered
+    }
+    if (inFlight++ == 0) {
+      progress = now;
+    }
+    return true;
+  }
+
+  /** Whether an admitted message is still to be sent. */
+  synchronized boolean accepts(Object line) {
+    return !paused || line.equals(probe);
+  }
+
+  /** Whether the producer has nothing else for it, so that an admitted message will not wait. */
+  synchronized boolean isFree() {
+    return proven && inFlight == 1;
+  }
+
+  synchronized void confirmed(long now) {
+    inFlight--;
+    progress = now;
+    proven = true;
+    paused = false;
+    failedProbes = 0;
+    probe = null;
+    lastFailed = null;
+    cause = null;
+  }
+
+  /** An admitted message failed. Failures of one key alone pause nothing. */
+  synchronized void failed(Object line, String why, long now) {
+    inFlight--;
+    proven = false;
+    cause = why;
+    if (paused ? line.equals(probe) : lastFailed != null && !lastFailed.equals(line)) {
+      pause(now);
+    }
+    lastFailed = line;
+  }
+
+  /** An admitted message ended in a way that says nothing about the destination. */
+  synchronized void released(Object line, long now) {
+    inFlight--;
+    if (line.equals(probe)) {
+      probe = null;
+      probeAt = now;
+    }
+  }
+
+  private void pause(long now) {
+    pausedSince = paused ? pausedSince : now - silence(now);
+    paused = true;
+    probe = null;
+    failedProbes = Math.min(failedProbes, Integer.MAX_VALUE - 1) + 1;
+    probeAt = now + backOff(failedProbes);
+  }
+
+  /** The wait after this many failures. */
+  long backOff(int failures) {
+    return SteadyClock.nanos(retry.delayAfter(failures, random));
+  }
+
+  /** Whether it is paused. It pauses now if it is silent while many messages wait for it. */
+  synchronized boolean isStalled(long now) {
+    if (!paused && silence(now) > STALLED_AFTER && (inFlight >= SATURATED || handOvers.isBusy())) {
+      pause(now);
+      probeAt = now; // nothing has failed that a back-off could follow
+    }
+    return paused;
+  }
+
+  /** For how long messages are in flight without any confirm. */
+  synchronized long silence(long now) {
+    return inFlight == 0 ? 0 : now - progress;
+  }
+
+  /** Since when and why it is paused. */
+  synchronized Stall stall() {
+    return new Stall(this, null, pausedSince, cause);
+  }
+
+  /** Ends the back-off. */
+  synchronized void retryNow(long now) {
+    probeAt = now;
+  }
+
+  @Override
+  public String toString() {
+    return lane < 0 ? "topic " + topic : "lane " + lane + " of topic " + topic;
+  }
+}

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.message.Lanes;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.retry.Retry;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.ToIntFunction;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The destinations of a relay. As in the producer, the number of lanes of a topic is looked up once
+ * and then kept. Thread-safe.
+ */
+final class Destinations {
+  private final Map<String, Topic> topics = new ConcurrentHashMap<>();
+  private final ToIntFunction<String> lanesOf;
+  private final Retry retry;
+  private final RandomGenerator random;
+  private final Executor threads;
+  private final LongSupplier nanos;
+
+  /**
+   * @param lanesOf asks the broker for the number of lanes of a topic, and may block
+   * @param threads for calls that may block
+   */
+  Destinations(
+      ToIntFunction<String> lanesOf,
+      Retry retry,
+      RandomGenerator random,
+      Executor threads,
+      LongSupplier nanos) {
+    this.lanesOf = lanesOf;
+    this.retry = retry;
+    this.random = random;
+    this.threads = threads;
+    this.nanos = nanos;
+  }
+
+  private final class Topic {
+    final Destination unknown;
+    final Destination any;
+    volatile Destination @Nullable [] lanes;
+
+    Topic(String name) {
+      unknown = destination(name, Destination.UNKNOWN_LANE);
+      any = destination(name, Destination.ANY_LANE);
+    }
+  }
+
+  private Destination destination(String topic, int lane) {
+    return new Destination(topic, lane, retry, random, new HandOvers(threads));
+  }
+
+  private Topic topic(String name) {
+    Topic known = topics.get(name);
+    return known == null ? topics.computeIfAbsent(name, Topic::new) : known;
+  }
+
+  /** The destination of a row; {@link #beforeLookup} until its topic is looked up. */
+  Destination of(OutboxRow row) {
+    Topic topic = topic(row.message().topic());
+    Destination[] lanes = topic.lanes;
+    if (lanes == null) {
+      return topic.unknown;
+    }
+    Optional<String> key = row.message().key();
+    return key.isEmpty() ? topic.any : lanes[Lanes.of(key.get(), lanes.length)];
+  }
+
+  /** The destination that all rows of its topic have until the topic is looked up. */
+  Destination beforeLookup(OutboxRow row) {
+    return topic(row.message().topic()).unknown;
+  }
+
+  /**
+   * Starts the lookup of a topic, unless one is running or its back-off is not over.
+   *
+   * @param failed receives the failure of this lookup
+   * @param found is called after it succeeded
+   */
+  void lookUp(Destination unknown, long now, Consumer<Throwable> failed, Runnable found) {
+    // Each attempt has a name of its own, so that repeated failures pause the destination.
+    Object attempt = new Object();
+    Topic topic = topic(unknown.topic());
+    synchronized (topic) {
+      if (topic.lanes != null || unknown.handOvers().isBusy() || !unknown.admit(attempt, now)) {
+        return;
+      }
+      unknown.handOvers().add(new Lookup(topic, attempt, failed, found));
+    }
+  }
+
+  private final class Lookup implements HandOvers.HandOver {
+    private final Topic topic;
+    private final Object attempt;
+    private final Consumer<Throwable> failed;
+    private final Runnable found;
+
+    Lookup(Topic topic, Object attempt, Consumer<Throwable> failed, Runnable found) {
+      this.topic = topic;
+      this.attempt = attempt;
+      this.failed = failed;
+      this.found = found;
+    }
+
+    @Override
+    public boolean isWanted() {
+      return true;
+    }
+
+    @Override
+    public void send() {
+      String name = topic.unknown.topic();
+      try {
+        Destination[] lanes = new Destination[Math.max(1, lanesOf.applyAsInt(name))];
+        for (int lane = 0; lane < lanes.length; lane++) {
+          lanes[lane] = lanes.length == 1 ? topic.any : destination(name, lane);
+        }
+        topic.lanes = lanes;
+      } catch (RuntimeException | Error failure) {
+        topic.unknown.failed(attempt, Stall.causeOf(failure), nanos.getAsLong());
+        failed.accept(failure);
+        return;
+      }
+      topic.unknown.confirmed(nanos.getAsLong());
+      found.run();
+    }
+
+    @Override
+    public void giveBack() {
+      topic.unknown.released(attempt, nanos.getAsLong());
+    }
+  }
+
+  /** Ends all back-offs. */
+  void retryNow() {
+    long now = nanos.getAsLong();
+    for (Topic topic : topics.values()) {
+      topic.unknown.retryNow(now);
+      topic.any.retryNow(now);
+      Destination[] lanes = topic.lanes;
+      for (int lane = 0; lanes != null && lane < lanes.length; lane++) {
+        lanes[lane].retryNow(now);
+      }
+    }
+  }
+}

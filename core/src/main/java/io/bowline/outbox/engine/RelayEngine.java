@@ -1,0 +1,411 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.machine.Machine;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxHealth;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.OutboxStore.Listening;
+import io.bowline.outbox.Pending;
+import io.bowline.outbox.Standing;
+import io.bowline.producer.Order;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.retry.LeaseMargin;
+import io.bowline.retry.SteadyClock;
+import io.bowline.transport.OncePerMinute;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The threads of a relay: one renews leases and shares lanes, one reads new messages, some process
+ * lanes, and others wait for the producer on behalf of one destination each.
+ */
+public final class RelayEngine {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** Leases are renewed, and the lanes shared, after this part of a lease. */
+  private static final int BEATS = 10;
+
+  /** The interval of turns for lanes with messages that are not deleted yet. */
+  private static final long BUSY_MILLIS = 100;
+
+  private static final long COUNTED_NANOS = OutboxRelay.COUNTED_EVERY.toNanos();
+
+  /** The shortest time between two queries, however often the relay is woken. */
+  private static final long LEAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+  /** The most threads that wait for a destination; beyond that the threads of the lanes wait. */
+  private static final int MOST_WAITING = 512;
+
+  /** How long such a thread is kept without work, in seconds. */
+  private static final int IDLE_SECONDS = 10;
+
+  /** A message of an outbox is never given up: as long as a deadline can be. */
+  private static final Duration NO_DEADLINE = Duration.ofDays(3_650);
+
+  private static final Pending NOTHING = new Pending(0, Duration.ZERO, 0);
+
+  private final OutboxStore store;
+  private final ReliableProducer producer;
+  private final Duration lease;
+  private final Duration warnAfter;
+  private final String relay = UUID.randomUUID().toString();
+  private final SteadyClock clock = new SteadyClock(Clock.systemUTC());
+  private final ExecutorService turns;
+  private final ScheduledExecutorService keeper;
+  private final ExecutorService reader;
+  private final ExecutorService senders;
+  private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
+  private final OutboxMeters meters;
+  private final RelayWork work;
+  private final List<RelayLane> lanes = new ArrayList<>();
+  private final OncePerMinute warnings = new OncePerMinute();
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private volatile boolean closing;
+  private volatile boolean beats;
+  private volatile Pending pending = NOTHING;
+  private @Nullable Listening listening;
+
+  private RelayEngine(RelaySettings settings, ReliableProducer producer, RowNumbers numbers) {
+    this.store = settings.store();
+    this.producer = producer;
+    this.lease = settings.lease();
+    this.warnAfter = settings.warnAfter();
+    this.turns = Executors.newFixedThreadPool(settings.threads(), named("lane"));
+    this.keeper = Machine.REAL.timer(named("leases"), true);
+    this.reader = Executors.newSingleThreadExecutor(named("asker"));
+    this.meters = new OutboxMeters(settings.registry(), store.name());
+    this.senders =
+        new ThreadPoolExecutor(
+            0,
+            MOST_WAITING,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            named("sender"),
+            (task, pool) -> task.run());
+    Runnable lookedUp = () -> lanes.forEach(RelayLane::lookedUp);
+    this.work = new RelayWork(settings, producer, numbers, clock, turns, senders, lookedUp, meters);
+    for (int lane = 0; lane < store.lanes(); lane++) {
+      lanes.add(new RelayLane(lane, work));
+    }
+  }
+
+  private ThreadFactory named(String what) {
+    return task -> {
+      Thread thread = new Thread(task, "bowline-outbox-" + what + "-" + store.name());
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+
+  /** Opens the producer and starts the threads. */
+  public static RelayEngine start(RelaySettings settings) {
+    RowNumbers numbers = new RowNumbers();
+    ProducerBuilder producer = settings.producer();
+    producer.order(Order.STRICT).retry(settings.retry()).deadline(NO_DEADLINE);
+    ProducerBuilder ready = settings.store().numbered() ? producer.keySequences(numbers) : producer;
+    RelayEngine engine = new RelayEngine(settings, ready.open(), numbers);
+    engine.start();
+    return engine;
+  }
+
+  private void start() {
+    meters.shows("rows", "messages", () -> pending.rows());
+    meters.shows("oldest", "seconds", () -> pending.oldest().toMillis() / 1_000.0);
+    meters.shows("keys.parked", "keys", () -> pending.parked());
+    listening = store.listen(this::wake);
+    long every = lease.dividedBy(BEATS).toNanos();
+    var unused = keeper.scheduleWithFixedDelay(this::beat, 0, every, TimeUnit.NANOSECONDS);
+    reader.execute(this::readLoop);
+    log.info("Relay {} of outbox {} started", relay, store.name());
+  }
+
+  private void wake() {
+    wakeUps.offer(true);
+  }
+
+  // Leases.
+
+  private void beat() {
+    try {
+      long begun = clock.nanos();
+      Standing standing = store.beat(relay, lease);
+      work.heldUntil(begun + LeaseMargin.usableNanos(lease));
+      beats = true;
+      compare(standing);
+      if (!closing) {
+        share(standing);
+      }
+    } catch (RuntimeException | Error failure) {
+      beats = false;
+      if (warnings.allows("beat")) {
+        log.warn(
+            "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
+                + " after they expire, it sends nothing. Logged at most once a minute",
+            relay,
+            store.name(),
+            lease.dividedBy(BEATS),
+            failure);
+      }
+    }
+  }
+
+  /** Adopts the leases as the store has them. */
+  private void compare(Standing standing) {
+    for (RelayLane lane : lanes) {
+      LaneLease known = lane.lease();
+      if (known != null && !standing.mine().contains(known)) {
+        log.warn(
+            "Lane {} of outbox {} was taken over by another relay", known.lane(), store.name());
+        lane.lost();
+      }
+    }
+    for (LaneLease lent : standing.mine()) {
+      RelayLane lane = lanes.get(lent.lane());
+      if (lane.lease() == null && lane.isLeaving()) {
+        store.giveBack(List.of(lent));
+      } else if (lane.lease() == null) {
+        lane.granted(lent);
+      } else if (lane.isLeaving()) {
+        // Its release may have stopped at an expired lease or a failure of the store. No other
+        // relay can take the lane while this one renews it.
+        lane.signal();
+      }
+    }
+  }
+
+  private void share(Standing standing) {
+    int mine = held();
+    LaneShare share = LaneShare.of(lanes.size(), mine, standing);
+    if (share.take() > 0) {
+      List<LaneLease> taken = store.take(relay, share.take(), lease);
+      taken.forEach(lent -> lanes.get(lent.lane()).granted(lent));
+      if (!taken.isEmpty()) {
+        log.info("Relay {} took {} lanes of outbox {}", relay, taken.size(), store.name());
+        wake();
+      }
+    }
+    for (RelayLane lane : lanes.stream().filter(RelayLane::mayLeave).limit(share.give()).toList()) {
+      var unused = lane.leave();
+    }
+  }
+
+  public int held() {
+    return (int) lanes.stream().filter(RelayLane::stays).count();
+  }
+
+  // Messages.
+
+  private void readLoop() {
+    PollPace pace = new PollPace();
+    long count = clock.nanos();
+    while (!closing) {
+      long begun = clock.nanos();
+      boolean found = false;
+      try {
+        found = readOnce();
+        if (clock.nanos() - count >= 0) {
+          count = clock.nanos() + COUNTED_NANOS;
+          pending = store.pending();
+        }
+      } catch (RuntimeException | Error failure) {
+        work.failed(failure);
+        if (warnings.allows("ask")) {
+          log.warn("Outbox {} cannot be read; it is retried", store.name(), failure);
+        }
+      }
+      long pause = pace.after(found);
+      boolean busy = lanes.stream().anyMatch(RelayLane::isBusy);
+      if (awaitWakeUp(busy ? Math.min(BUSY_MILLIS, pause) : pause)) {
+        pace.expected();
+        LockSupport.parkNanos(begun + LEAST_PAUSE_NANOS - clock.nanos());
+      }
+    }
+  }
+
+  public void retryNow() {
+    if (closed.get()) {
+      return;
+    }
+    log.info("Relay {} of outbox {} retries everything now", relay, store.name());
+    producer.retryNow();
+    work.destinations().retryNow();
+    lanes.forEach(RelayLane::retryNow);
+    wake();
+    keeper.execute(this::beat);
+  }
+
+  private boolean awaitWakeUp(long millis) {
+    try {
+      return wakeUps.poll(millis, TimeUnit.MILLISECONDS) != null;
+    } catch (InterruptedException ended) {
+      Thread.currentThread().interrupt();
+      closing = true;
+      return false;
+    }
+  }
+
+  private boolean readOnce() {
+    if (held() == 0) {
+      return false;
+    }
+    lanes.stream().filter(RelayLane::isBusy).forEach(RelayLane::signal);
+    List<LaneLease> small = new ArrayList<>();
+    List<LaneLease> large = new ArrayList<>();
+    Map<LaneLease, Long> skipping = new HashMap<>();
+    for (RelayLane lane : lanes) {
+      LaneLease mine = lane.lease();
+      OptionalLong position = lane.position();
+      if (mine != null && position.isPresent()) {
+        skipping.put(mine, position.getAsLong());
+      } else {
+        lane.looks().ifPresent((lane.readsLarge() ? large : small)::add);
+      }
+    }
+    boolean found =
+        work.readNewRows(
+            small, large, skipping, (lease, rows) -> lanes.get(lease.lane()).shown(lease, rows));
+    return found || small.size() + large.size() + skipping.size() < held();
+  }
+
+  // The end.
+
+  public OutboxHealth health() {
+    if (closed.get()) {
+      return new OutboxHealth(OutboxHealth.Status.CLOSED, List.of("It was closed"), pending);
+    }
+    List<Stall> stalls = lanes.stream().flatMap(lane -> lane.stalls().stream()).toList();
+    List<String> stalled = Stall.reasons(stalls, warnAfter, clock.nanos());
+    return health(pending, warnAfter, beats, work.recentFailure(), stalled);
+  }
+
+  /** The health of a relay that is not closed. */
+  static OutboxHealth health(
+      Pending pending,
+      Duration oldestAtMost,
+      boolean beats,
+      Optional<String> failure,
+      List<String> stalls) {
+    List<String> reasons = new ArrayList<>(stalls);
+    if (!beats) {
+      reasons.add(
+          "The store does not renew the leases of this relay, which sends nothing meanwhile");
+    }
+    failure.ifPresent(
+        what ->
+            reasons.add(
+                "Messages could not be read, or deleted after they were sent, within the last"
+                    + " minute: "
+                    + what));
+    if (pending.oldest().compareTo(oldestAtMost) > 0) {
+      reasons.add(
+          pending.rows()
+              + " messages wait, the oldest for "
+              + pending.oldest()
+              + ": check that the broker is available, and that a relay is running");
+    }
+    if (pending.parked() > 0) {
+      reasons.add(
+          pending.parked() + " keys are parked: see parked(), fix the cause, then unpark them");
+    }
+    return new OutboxHealth(
+        reasons.isEmpty() ? OutboxHealth.Status.UP : OutboxHealth.Status.DEGRADED,
+        reasons,
+        pending);
+  }
+
+  public boolean close(Duration timeout) {
+    if (!closed.compareAndSet(false, true)) {
+      return true;
+    }
+    long begun = clock.nanos();
+    closing = true;
+    if (listening != null) {
+      listening.close();
+    }
+    wake();
+    boolean all = left(timeout);
+    long end = begun + timeout.toNanos();
+    // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
+    keeper.shutdown();
+    awaitEnd(keeper, end); // so that no running renewal takes a lane after all were returned
+    producer.close(Duration.ofNanos(Math.max(0, end - clock.nanos())));
+    turns.shutdown();
+    reader.shutdown();
+    senders.shutdown();
+    leave();
+    awaitEnd(turns, end);
+    awaitEnd(reader, end);
+    meters.close();
+    log.info("Relay {} of outbox {} closed", relay, store.name());
+    return all;
+  }
+
+  private void awaitEnd(ExecutorService pool, long end) {
+    try {
+      boolean ended = pool.awaitTermination(end - clock.nanos(), TimeUnit.NANOSECONDS);
+      log.debug("Relay {} of outbox {} ended {}: {}", relay, store.name(), pool, ended);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean left(Duration timeout) {
+    CompletableFuture<?>[] leaving =
+        lanes.stream().map(RelayLane::end).toArray(CompletableFuture<?>[]::new);
+    try {
+      CompletableFuture.allOf(leaving).get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return true;
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (ExecutionException | TimeoutException late) {
+      log.warn(
+          "Relay {} of outbox {} closes with messages in flight: they stay in the outbox, and may"
+              + " be sent twice",
+          relay,
+          store.name());
+      return false;
+    }
+  }
+
+  private void leave() {
+    try {
+      store.leave(relay);
+    } catch (RuntimeException failure) {
+      log.warn(
+          "The lanes of relay {} of outbox {} could not be released; their leases end within {}",
+          relay,
+          store.name(),
+          lease,
+          failure);
+    }
+  }
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Limits the bytes of message bodies that all lanes of a relay hold: an eighth of the heap. Beyond
+ * that each lane holds one message at a time, so that no lane waits for another. Thread-safe.
+ */
+final class RelayMemory {
+  private static final int PART_OF_HEAP = 8;
+
+  private final AtomicLong held = new AtomicLong();
+  private final long most = Runtime.getRuntime().maxMemory() / PART_OF_HEAP;
+
+  /** The memory of a lane has changed by this many bytes. */
+  void changed(long bytes) {
+    held.addAndGet(bytes);
+  }
+
+  boolean isFull() {
+    return held.get() >= most;
+  }
+}

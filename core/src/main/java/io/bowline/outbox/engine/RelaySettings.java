@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.outbox.OutboxStore;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.retry.Retry;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** The settings of a relay, as its builder describes them. */
+public record RelaySettings(
+    OutboxStore store,
+    ProducerBuilder producer,
+    Duration lease,
+    int threads,
+    Duration warnAfter,
+    Retry retry,
+    @Nullable MeterRegistry registry) {}

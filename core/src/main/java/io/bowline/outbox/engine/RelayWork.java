@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.machine.Machine;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.SeekableOutboxStore;
+import io.bowline.outbox.engine.LaneQueue.Refused;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.SendException;
+import io.bowline.retry.SteadyClock;
+import io.bowline.sequence.NumberUsedException;
+import io.bowline.transport.OncePerMinute;
+import io.bowline.transport.Receipt;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What all lanes of a relay share, and its log messages. Thread-safe. */
+final class RelayWork {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** How long {@link OutboxRelay#health} reports a failure of the store: 1 min. */
+  private static final long TROUBLED_FOR = TimeUnit.MINUTES.toNanos(1);
+
+  private final OutboxStore store;
+  private final ReliableProducer producer;
+  private final RowNumbers numbers;
+  private final SteadyClock clock;
+  private final Executor threads;
+  private final OutboxMeters meters;
+  private final RelayObservations observations;
+  private final OncePerMinute warnings = new OncePerMinute();
+  private final QueryCounter queries = new QueryCounter();
+  private final BatchedDeletes finished;
+  private final RelayMemory memory = new RelayMemory();
+  private final AtomicLong skipped = new AtomicLong();
+  private final Destinations destinations;
+  private final Runnable lookedUp;
+  private final String source;
+  private volatile long heldUntil;
+  private volatile @Nullable Trouble trouble;
+
+  /** The last failure. */
+  private record Trouble(long at, String failure) {}
+
+  /**
+   * @param blocking threads for calls that may block on one destination
+   * @param lookedUp is called after a topic was looked up
+   */
+  RelayWork(
+      RelaySettings settings,
+      ReliableProducer producer,
+      RowNumbers numbers,
+      SteadyClock clock,
+      Executor threads,
+      Executor blocking,
+      Runnable lookedUp,
+      OutboxMeters meters) {
+    this.destinations =
+        new Destinations(
+            settings.producer()::lanesOf,
+            settings.retry(),
+            Machine.REAL.random(),
+            blocking,
+            clock::nanos);
+    this.lookedUp = lookedUp;
+    this.store = settings.store();
+    this.source = settings.producer().source();
+    this.producer = producer;
+    this.numbers = numbers;
+    this.clock = clock;
+    this.threads = threads;
+    this.meters = meters;
+    this.observations = new RelayObservations(settings.producer().telemetry());
+    this.finished = new BatchedDeletes(store, this::execute);
+    this.heldUntil = clock.nanos();
+  }
+
+  OutboxStore store() {
+    return store;
+  }
+
+  RelayMemory memory() {
+    return memory;
+  }
+
+  Destinations destinations() {
+    return destinations;
+  }
+
+  /** How many rows all lanes skip. */
+  AtomicLong skipped() {
+    return skipped;
+  }
+
+  /** Looks up the topic of a destination, without waiting. */
+  void lookUp(int lane, Destination unknown) {
+    destinations.lookUp(unknown, nanos(), failure -> notSent(lane, unknown, failure), lookedUp);
+  }
+
+  QueryCounter queries() {
+    return queries;
+  }
+
+  /**
+   * Passes new rows to the lanes; whether there were any. One query serves all lanes with small
+   * messages; the others get an empty list and read by themselves.
+   *
+   * @param skipping lanes that skip rows, with their positions
+   */
+  boolean readNewRows(
+      List<LaneLease> small,
+      List<LaneLease> large,
+      Map<LaneLease, Long> skipping,
+      BiConsumer<LaneLease, List<OutboxRow>> lanes) {
+    queries.begin();
+    try {
+      Map<LaneLease, List<OutboxRow>> first =
+          small.isEmpty()
+              ? Map.of()
+              : store.readFirst(small, ReadPacing.SHOWN, ReadPacing.READ_BYTES);
+      first.forEach(lanes);
+      List<Integer> ready = large.isEmpty() ? List.of() : store.ready(large.get(0).relay());
+      large.stream()
+          .filter(lease -> ready.contains(lease.lane()))
+          .forEach(lease -> lanes.accept(lease, List.of()));
+      Set<LaneLease> behind =
+          !skipping.isEmpty() && store instanceof SeekableOutboxStore seekable
+              ? seekable.readAfter(skipping, 1, 1).keySet()
+              : Set.of();
+      behind.forEach(lease -> lanes.accept(lease, List.of()));
+      return !first.isEmpty() || !ready.isEmpty() || !behind.isEmpty();
+    } finally {
+      queries.end();
+    }
+  }
+
+  /** Deletes confirmed messages together with those of other lanes. */
+  void finish(BatchedDeletes.Part part) {
+    finished.add(part);
+  }
+
+  long nanos() {
+    return clock.nanos();
+  }
+
+  /** Sets the time until which the leases are valid, by the clock of this process. */
+  void heldUntil(long nanos) {
+    heldUntil = nanos;
+  }
+
+  /** Whether the leases are valid, unless the store has ended them. */
+  boolean isHeld() {
+    return clock.nanos() - heldUntil < 0;
+  }
+
+  void execute(Runnable turn) {
+    try {
+      threads.execute(turn);
+    } catch (RejectedExecutionException closed) {
+      log.debug(
+          "A task of outbox {} was scheduled after the end of its relay", store.name(), closed);
+    }
+  }
+
+  /**
+   * A message that was passed to the producer.
+   *
+   * @param numberChecked whether the producer compared its number with the last one of its key
+   */
+  record Sending(CompletableFuture<Receipt> result, boolean numberChecked) {
+    /** Whether it failed that comparison. */
+    boolean isNumberUsed(@Nullable Throwable failure) {
+      return numberChecked
+          && failure instanceof SendException send
+          && send.getCause() instanceof NumberUsedException;
+    }
+
+    /** Whether the producer would refuse its number as used after this failure. */
+    boolean usedUp(Throwable failure) {
+      return numberChecked && failure instanceof SendException send && send.attempts() > 0;
+    }
+  }
+
+  /** Sends a message, and waits while the producer's window is full. Never throws. */
+  Sending send(OutboxRow row) {
+    try {
+      return observations.around(row.message(), () -> sendWithNumber(row));
+    } catch (RuntimeException | Error failure) {
+      return new Sending(CompletableFuture.failedFuture(failure), false);
+    }
+  }
+
+  private Sending sendWithNumber(OutboxRow row) {
+    boolean numbered = store.numbered() && row.message().key().isPresent();
+    if (!numbered) {
+      return new Sending(producer.send(row.message()), false);
+    }
+    if (row.number() == 0) {
+      return new Sending(CompletableFuture.failedFuture(new NoNumber()), false);
+    }
+    return numbers.with(
+        row, () -> new Sending(producer.send(row.message()), numbers.isTaken() && !row.again()));
+  }
+
+  /** Logs that the numbers of a key went back. */
+  void numberUsed(OutboxRow row) {
+    if (warnings.allows("number")) {
+      log.warn(
+          "Message {} to topic {} in outbox {} has number {} of its key, but this relay has sent"
+              + " that or a higher one: the database went back, as after a restore or a failover."
+              + " It is sent all the same; a version guard dead-letters it unless it is a"
+              + " duplicate. Logged at most once a minute",
+          Rows.messageId(row),
+          row.message().topic(),
+          store.name(),
+          row.number());
+    }
+  }
+
+  void sent() {
+    meters.sent();
+  }
+
+  /** Logs a failed send, which is repeated. */
+  void notSent(int lane, Destination destination, Throwable failure) {
+    if (warnings.allows("send " + destination.topic())) {
+      log.warn(
+          "A message to {} of outbox {}, lane {}, could not be sent; it stays in the outbox and is"
+              + " retried, while later messages of its key wait. Logged at most once a minute",
+          destination,
+          store.name(),
+          lane,
+          failure);
+    }
+  }
+
+  /**
+   * The reason for a parked message, with the producer, since other services may share the outbox.
+   */
+  String reason(Throwable refusal) {
+    return "Refused to producer " + source + ": " + refusal.getMessage();
+  }
+
+  void parked(int lane, Refused one) {
+    meters.parked();
+    if (warnings.allows("parked")) {
+      log.warn(
+          "Message {} to topic {} in outbox {}, lane {}, was refused by the broker, and is parked"
+              + " with all later ones of its key: fix the cause, then unpark it. Logged at most"
+              + " once a minute. {}",
+          Rows.messageId(one.row()),
+          one.row().message().topic(),
+          store.name(),
+          lane,
+          one.reason());
+    }
+  }
+
+  void tookOver(LaneLease lost) {
+    log.warn(
+        "Lane {} of outbox {} was taken over by another relay, since this one did not renew its"
+            + " lease in time; messages that both sent have the same ids",
+        lost.lane(),
+        store.name());
+  }
+
+  /** Logs a failure of the store or of a turn. */
+  void troubled(int lane, Throwable failure) {
+    failed(failure);
+    if (warnings.allows("turn")) {
+      log.warn(
+          "Lane {} of outbox {} could not be processed; it is retried, and nothing is lost."
+              + " Logged at most once a minute",
+          lane,
+          store.name(),
+          failure);
+    }
+  }
+
+  /** Records a failure for {@link OutboxRelay#health}. */
+  void failed(Throwable failure) {
+    trouble = new Trouble(clock.nanos(), failure.getClass().getName());
+  }
+
+  /** The class of the last failure, if it is recent. */
+  Optional<String> recentFailure() {
+    Trouble last = trouble;
+    return last == null || clock.nanos() - last.at > TROUBLED_FOR
+        ? Optional.empty()
+        : Optional.of(last.failure);
+  }
+}

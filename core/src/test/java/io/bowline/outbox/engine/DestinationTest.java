@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** When a destination is paused, probed and reported. */
+final class DestinationTest {
+  private static final long SECOND = 1_000_000_000;
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+
+  private final Destination destination = TestDestinations.one();
+
+  private void fails(String key, long now) {
+    assertTrue(destination.admit(key, now));
+    destination.failed(key, "no right", now);
+  }
+
+  private void sends(int count) {
+    for (int i = 0; i < count; i++) {
+      assertTrue(destination.admit("k" + i, 0));
+    }
+  }
+
+  private List<String> reasons(long now) {
+    return Stall.reasons(List.of(destination.stall()), MINUTE, now);
+  }
+
+  @Test
+  void failuresOfOneKeyPauseNothing() {
+    for (int i = 0; i < 10; i++) {
+      fails("a", i);
+    }
+    assertFalse(destination.isStalled(10));
+  }
+
+  @Test
+  void afterFailuresOfTwoKeysOneMessageProbesWithBackOffUntilAConfirm() {
+    fails("a", 0);
+    fails("b", 0);
+    assertFalse(destination.admit("c", SECOND - 1));
+    fails("c", SECOND);
+    assertFalse(destination.admit("d", 3 * SECOND - 1));
+    assertTrue(destination.admit("d", 3 * SECOND));
+    assertFalse(destination.admit("e", 4 * SECOND));
+    assertTrue(reasons(4 * SECOND).get(0).endsWith("no right"));
+    destination.confirmed(4 * SECOND);
+    assertTrue(destination.admit("e", 4 * SECOND) && destination.admit("f", 4 * SECOND));
+  }
+
+  @Test
+  void aSlowDestinationIsNotPausedWhileAnswersArrive() {
+    sends(1_000);
+    for (long now = SECOND; now < 500 * SECOND; now += SECOND) {
+      assertFalse(destination.isStalled(now));
+      destination.confirmed(now);
+    }
+  }
+
+  @Test
+  void aSilentDestinationIsPausedSoonAndReportedLater() {
+    sends(1_000);
+    assertTrue(destination.isStalled(3 * SECOND));
+    assertEquals(List.of(), reasons(3 * SECOND));
+    assertTrue(reasons(11 * SECOND).get(0).contains("topic t have waited for 11 s"));
+  }
+
+  @Test
+  void aFewUnansweredMessagesPauseNothing() {
+    sends(3);
+    assertFalse(destination.isStalled(100 * SECOND));
+  }
+}

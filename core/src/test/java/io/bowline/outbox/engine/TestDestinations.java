@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.retry.Retry;
+import java.time.Duration;
+import java.util.SplittableRandom;
+
+/**
+ * Destinations whose back-off doubles from 1 s to 8 s, and whose calls run on the caller's thread.
+ */
+final class TestDestinations {
+  private static final Retry RETRY =
+      Retry.forever().backoff(Duration.ofSeconds(1), Duration.ofSeconds(8)).jitter(0);
+
+  private TestDestinations() {}
+
+  static Destination one() {
+    return new Destination("t", 0, RETRY, new SplittableRandom(1), new HandOvers(Runnable::run));
+  }
+
+  /** A queue all of whose rows have the same destination. */
+  static LaneQueue queue() {
+    Destination all = one();
+    return new LaneQueue(row -> all);
+  }
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc;
+
+import io.bowline.jdbc.engine.outbox.IdleKeys;
+import io.bowline.jdbc.engine.outbox.OutboxLanes;
+import io.bowline.jdbc.engine.outbox.OutboxParking;
+import io.bowline.jdbc.engine.outbox.OutboxRows;
+import io.bowline.jdbc.engine.outbox.OutboxSettings;
+import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.SeekableOutboxStore;
+import io.bowline.outbox.Standing;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import javax.sql.DataSource;
+
+/**
+ * The operations of a {@link JdbcOutbox} that only relays call. They are public because a relay
+ * takes the outbox as its store, and hidden from the Javadoc.
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+abstract class RelayOperations implements SeekableOutboxStore {
+  private static final Duration PURGED_EVERY = Duration.ofMinutes(1);
+
+  final DataSource database;
+  final String name;
+  final Set<Runnable> listeners;
+  final OutboxSettings settings;
+  final Transactions transactions;
+
+  RelayOperations(
+      DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
+    this.database = database;
+    this.name = name;
+    this.listeners = listeners;
+    this.settings = settings;
+    this.transactions = new Transactions(database, settings.tables());
+  }
+
+  final OutboxLedger ledger() {
+    return new OutboxLedger(
+        new Transactions(database, OutboxTables.ROWS, OutboxTables.SENT),
+        name,
+        settings.source(),
+        () -> listeners.forEach(Runnable::run));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public Listening listen(Runnable woken) {
+    Runnable own = () -> woken.run(); // a separate object for each relay
+    listeners.add(own);
+    Duration kept = settings.kept();
+    Listening purge = kept == null ? () -> {} : ledger().purging(kept, PURGED_EVERY)::close;
+    String source = settings.source();
+    Listening forgetting =
+        source == null || settings.forgotten().isEmpty()
+            ? () -> {}
+            : IdleKeys.purging(transactions, name, source, settings.forgotten())::close;
+    return () -> {
+      listeners.remove(own);
+      purge.close();
+      forgetting.close();
+    };
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public int lanes() {
+    return OutboxTables.LANES;
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public boolean numbered() {
+    return settings.source() != null;
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public Standing beat(String relay, Duration lease) {
+    return transactions.run(
+        "Renewing the lanes of outbox " + name, t -> new OutboxLanes(t, name).beat(relay, lease));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public List<LaneLease> take(String relay, int most, Duration lease) {
+    return transactions.run(
+        "Taking lanes of outbox " + name, t -> new OutboxLanes(t, name).take(relay, most, lease));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public void giveBack(List<LaneLease> leases) {
+    transactions.run(
+        "Releasing lanes of outbox " + name, t -> new OutboxLanes(t, name).giveBack(leases));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public void leave(String relay) {
+    transactions.run("Leaving outbox " + name, t -> new OutboxLanes(t, name).leave(relay));
+  }
+
+  /** Ends all leases: their owners cannot be running any more. */
+  void freeLanes() {
+    transactions.run("Freeing outbox " + name, t -> new OutboxLanes(t, name).freeAll());
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public List<Integer> ready(String relay) {
+    return transactions.run("Querying outbox " + name, t -> new OutboxRows(t, name).ready(relay));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
+    return transactions.run(
+        "Reading lane " + lease.lane() + " of outbox " + name,
+        t -> new OutboxRows(t, name).read(lease, most, bytes));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
+    return transactions.run(
+        "Reading outbox " + name,
+        t -> new OutboxRows(t, name).readFirst(leases, Map.of(), most, bytes));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public Map<LaneLease, List<OutboxRow>> readAfter(
+      Map<LaneLease, Long> positions, int most, long bytes) {
+    List<LaneLease> leases = List.copyOf(positions.keySet());
+    return transactions.run(
+        "Reading outbox " + name,
+        t -> new OutboxRows(t, name).readFirst(leases, positions, most, bytes));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public long sumOfIds(LaneLease lease, long last) {
+    return transactions.run(
+        "Checking lane " + lease.lane() + " of outbox " + name,
+        t -> new OutboxRows(t, name).sumOfIds(lease.lane(), last));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public boolean finish(LaneLease lease, List<Long> ids) {
+    return finishAll(Map.of(lease, ids)).isEmpty();
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
+    return transactions.run(
+        "Deleting sent messages of outbox " + name,
+        t -> new OutboxRows(t, name).finish(confirmed, settings.kept() != null));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+    return transactions.run(
+        "Deleting sent messages of outbox " + name,
+        t -> {
+          OutboxRows rows = new OutboxRows(t, name);
+          return rows.finish(rows.unchanged(confirmed), settings.kept() != null);
+        });
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public boolean park(LaneLease lease, OutboxRow row, String reason) {
+    return transactions.run(
+        "Parking row " + row.id() + " of outbox " + name,
+        t -> new OutboxParking(t, name).park(lease, row, reason));
+  }
+}

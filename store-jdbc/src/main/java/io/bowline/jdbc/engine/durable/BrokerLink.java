@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.durable;
+
+import io.bowline.Bowline;
+import io.bowline.LateStart;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.OutboxRelay;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection to a broker, opened as soon as the broker is available, and the relay that uses it.
+ * Thread-safe.
+ */
+public final class BrokerLink implements AutoCloseable {
+  private final JdbcOutbox outbox;
+  private final String source;
+  private final Supplier<Bowline> broker;
+  private final LateStart<OutboxRelay> relay;
+  private volatile @Nullable Bowline bowline;
+
+  public BrokerLink(JdbcOutbox outbox, String source, Supplier<Bowline> broker) {
+    this.outbox = outbox;
+    this.source = source;
+    this.broker = broker;
+    this.relay = LateStart.of("relay of durable producer " + source, this::start);
+  }
+
+  private OutboxRelay start() {
+    Bowline connected = bowline;
+    if (connected == null) {
+      connected = broker.get();
+      bowline = connected;
+    }
+    return OutboxRelay.of(outbox, connected.producer(source)).start();
+  }
+
+  public Optional<OutboxRelay> relay() {
+    return relay.started();
+  }
+
+  public void retryNow() {
+    relay.retryNow();
+    relay().ifPresent(OutboxRelay::retryNow);
+  }
+
+  @Override
+  public void close() {
+    relay.close();
+    Bowline connected = bowline;
+    if (connected != null) {
+      connected.close();
+    }
+  }
+}

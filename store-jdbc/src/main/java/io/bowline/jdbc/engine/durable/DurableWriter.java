@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.durable;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.outbox.OutboxTransaction;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.message.Message;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+
+/**
+ * Writes messages into the file of a durable producer, on a thread that is never interrupted: H2
+ * does not support file access in interrupted threads. Messages that are sent during a write are
+ * written together by the next one. Thread-safe.
+ */
+public final class DurableWriter implements AutoCloseable {
+  private final H2File file;
+  private final Transactions transactions;
+  private final JdbcOutbox outbox;
+  private final boolean forced;
+  private final LinkedBlockingQueue<Storing> waiting = new LinkedBlockingQueue<>();
+  private final FutureTask<Boolean> writing = new FutureTask<>(this::writeOn, true);
+  private boolean closed;
+
+  /**
+   * The messages of one call, and their ids once they are written.
+   *
+   * @param last whether the thread ends after it
+   */
+  private record Storing(
+      List<Message> messages, CompletableFuture<List<String>> written, boolean last) {}
+
+  public DurableWriter(H2File file, JdbcOutbox outbox, boolean forced) {
+    this.file = file;
+    this.transactions = new Transactions(file);
+    this.outbox = outbox;
+    this.forced = forced;
+    Thread thread = new Thread(writing, "bowline-durable-writer");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /**
+   * Stores all messages or none, and returns their ids. If the caller is interrupted, it still
+   * waits for the write, and keeps its interrupt flag.
+   */
+  public List<String> store(List<Message> messages) {
+    Storing storing = new Storing(messages, new CompletableFuture<>(), false);
+    synchronized (this) {
+      if (closed) {
+        throw failed(messages, new SQLException("The producer is closed", "08003"), false);
+      }
+      waiting.add(storing);
+    }
+    try {
+      return Uninterrupted.get(storing.written);
+    } catch (ExecutionException failure) {
+      if (failure.getCause() instanceof RuntimeException why) {
+        throw why;
+      }
+      throw new IllegalStateException("Storing messages failed", failure.getCause());
+    }
+  }
+
+  private void writeOn() {
+    List<Storing> together = new ArrayList<>();
+    while (together.stream().noneMatch(Storing::last)) {
+      together.clear();
+      try {
+        together.add(waiting.take());
+      } catch (InterruptedException never) {
+        continue;
+      }
+      waiting.drainTo(together);
+      write(together.stream().filter(one -> !one.last).toList());
+    }
+  }
+
+  private void write(List<Storing> together) {
+    List<Runnable> committed = new ArrayList<>();
+    for (Storing one : together) {
+      try {
+        List<String> ids = committed(one.messages);
+        committed.add(() -> one.written.complete(ids));
+      } catch (RuntimeException | Error failure) {
+        one.written.completeExceptionally(failure);
+      }
+    }
+    if (committed.isEmpty()) {
+      return;
+    }
+    try {
+      file.write(forced);
+      committed.forEach(Runnable::run);
+    } catch (SQLException | RuntimeException | Error failure) {
+      together.forEach(
+          one -> one.written.completeExceptionally(failed(one.messages, failure, true)));
+    }
+    outbox.wake();
+  }
+
+  private List<String> committed(List<Message> messages) {
+    try {
+      return OutboxTransaction.run(transactions, connection -> outbox.append(connection, messages));
+    } catch (SQLException failure) {
+      throw failed(messages, failure, false);
+    } catch (RuntimeException failure) {
+      throw failure;
+    } catch (Exception other) {
+      throw new IllegalStateException("An append throws what it says", other);
+    }
+  }
+
+  private JdbcStoreException failed(List<Message> messages, Throwable why, boolean unknown) {
+    return new JdbcStoreException(
+        "Storing %d messages in %s.mv.db %s: is there room on the disk? H2 says: %s"
+            .formatted(
+                messages.size(),
+                file.path(),
+                unknown ? "may have failed" : "failed, and none was stored",
+                why.getMessage()),
+        why,
+        unknown);
+  }
+
+  /** Writes what was accepted before, and ends the thread. */
+  @Override
+  public void close() {
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      closed = true;
+      waiting.add(new Storing(List.of(), new CompletableFuture<>(), true));
+    }
+    try {
+      Uninterrupted.get(writing);
+    } catch (ExecutionException failure) {
+      throw new IllegalStateException("Writing to " + file.path() + " ended", failure.getCause());
+    }
+  }
+}

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.durable;
+
+import io.bowline.jdbc.DurableProducer;
+import io.bowline.jdbc.JdbcStoreException;
+import java.io.PrintWriter;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.Driver;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.sql.Statement;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.logging.Logger;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An H2 database in a file that only this process has open. One connection keeps it open. H2 is
+ * loaded by the name of its driver, so that it is an optional dependency. Thread-safe.
+ *
+ * <p>H2 uses an asynchronous file channel here: any other channel is closed, for all threads, when
+ * a writing thread is interrupted.
+ *
+ * <p>Only one thread at a time has a connection: if H2 is killed while several transactions write,
+ * it may keep half of one.
+ */
+public final class H2File implements DataSource, AutoCloseable {
+  private static final org.slf4j.Logger log = LoggerFactory.getLogger(DurableProducer.class);
+
+  public static final String DRIVER = "org.h2.Driver";
+
+  /**
+   * H2 versions that write a file header which points to the last chunk but one: if the process is
+   * killed then, the last commits are lost.
+   */
+  private static final Pattern FORGETFUL = Pattern.compile("2\\.5\\.25[0-2]\\b.*");
+
+  /** H2's error code for a file that another process has open. */
+  private static final int IN_USE = 90_020;
+
+  /** The files that this process has open: H2 would share them between two databases. */
+  private static final Set<Path> OPEN = ConcurrentHashMap.newKeySet();
+
+  private final Driver driver;
+  private final Path path;
+  private final String url;
+  private final Object lock = new Object();
+  private final ReentrantLock turns = new ReentrantLock(true);
+  private Connection holder;
+  private boolean closed;
+
+  /**
+   * Opens the file, or creates it.
+   *
+   * @param path without the ending {@code .mv.db}, which H2 adds
+   * @throws IllegalStateException if H2 is not on the class path, or this process has it open
+   * @throws IllegalArgumentException if the path has a semicolon
+   * @throws JdbcStoreException if it cannot be opened
+   */
+  public H2File(Path path, String driverName) {
+    this.path = path.toAbsolutePath().normalize();
+    this.driver = driver(driverName);
+    if (this.path.toString().contains(";")) {
+      throw new IllegalArgumentException(
+          "H2 takes no path with a semicolon, but it was " + this.path);
+    }
+    this.url = "jdbc:h2:async:" + this.path;
+    if (!OPEN.add(this.path)) {
+      throw new IllegalStateException(
+          "The file " + this.path + ".mv.db is open in this process already: share that producer");
+    }
+    try {
+      this.holder = opened();
+    } catch (RuntimeException failure) {
+      OPEN.remove(this.path);
+      throw failure;
+    }
+  }
+
+  private static Driver driver(String name) {
+    try {
+      Class<? extends Driver> found = Class.forName(name).asSubclass(Driver.class);
+      return found.getDeclaredConstructor().newInstance();
+    } catch (ReflectiveOperationException absent) {
+      throw new IllegalStateException(
+          "A durable producer keeps its messages in a file of H2, whose driver "
+              + name
+              + " is not on the class path: add com.h2database:h2 2.4.240",
+          absent);
+    }
+  }
+
+  /** Opens or closes the file on a separate thread, because H2 fails in an interrupted one. */
+  private static <T> T uninterrupted(Callable<T> work) throws SQLException {
+    FutureTask<T> task = new FutureTask<>(work);
+    Thread thread = new Thread(task, "bowline-durable-file");
+    thread.setDaemon(true);
+    thread.start();
+    try {
+      return Uninterrupted.get(task);
+    } catch (ExecutionException failure) {
+      if (failure.getCause() instanceof SQLException sql) {
+        throw sql;
+      }
+      throw new IllegalStateException("H2 failed", failure.getCause());
+    }
+  }
+
+  private Connection opened() {
+    try {
+      return uninterrupted(this::open);
+    } catch (SQLException failure) {
+      throw new JdbcStoreException(
+          "The file "
+              + path
+              + ".mv.db cannot be opened: "
+              + (failure.getErrorCode() == IN_USE
+                  ? "another process has it open. Each instance of a service needs its own file"
+                  : "see that its folder can be written and the disk has room; H2 says: "
+                      + failure.getMessage()),
+          failure,
+          false);
+    }
+  }
+
+  private Connection open() throws SQLException {
+    Connection connection = connected(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0");
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("set write_delay 0");
+      warnOf(connection.getMetaData().getDatabaseProductVersion());
+      return connection;
+    } catch (SQLException failure) {
+      connection.close();
+      throw failure;
+    }
+  }
+
+  private static void warnOf(String version) {
+    if (FORGETFUL.matcher(version).matches()) {
+      log.warn(
+          "H2 {} can lose the last messages of a durable producer if its process is killed: use"
+              + " com.h2database:h2 2.4.240",
+          version);
+    }
+  }
+
+  private Connection connected(String to) throws SQLException {
+    Properties user = new Properties();
+    user.setProperty("user", "sa");
+    user.setProperty("password", "");
+    Connection connection = driver.connect(to, user);
+    if (connection == null) {
+      throw new SQLException("The driver does not know " + url);
+    }
+    return connection;
+  }
+
+  /** Returns a connection once no other thread has one. The same thread closes it. */
+  @Override
+  public Connection getConnection() throws SQLException {
+    turns.lock();
+    boolean given = false;
+    try {
+      demandOpen();
+      Connection connection = inTurn(connected(url));
+      given = true;
+      return connection;
+    } finally {
+      if (!given) {
+        turns.unlock();
+      }
+    }
+  }
+
+  private void demandOpen() throws SQLException {
+    synchronized (lock) {
+      if (closed) {
+        throw new SQLException("The file " + path + ".mv.db was closed", "08003");
+      }
+      if (holder.isClosed()) {
+        holder = opened(); // H2 closes a file that it could not write
+      }
+    }
+  }
+
+  /** Closing it lets the next thread continue. */
+  private Connection inTurn(Connection connection) {
+    AtomicBoolean open = new AtomicBoolean(true);
+    InvocationHandler calls =
+        (proxy, method, arguments) -> {
+          try {
+            return method.invoke(connection, arguments);
+          } catch (InvocationTargetException failure) {
+            throw failure.getCause();
+          } finally {
+            if (method.getName().equals("close") && open.getAndSet(false)) {
+              turns.unlock();
+            }
+          }
+        };
+    return (Connection)
+        Proxy.newProxyInstance(
+            H2File.class.getClassLoader(), new Class<?>[] {Connection.class}, calls);
+  }
+
+  /**
+   * Returns when everything that was committed is written.
+   *
+   * @param force to the disk itself; otherwise to the operating system
+   */
+  void write(boolean force) throws SQLException {
+    try (Connection connection = getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute(force ? "checkpoint sync" : "checkpoint");
+    }
+  }
+
+  Path path() {
+    return path;
+  }
+
+  @Override
+  public void close() {
+    synchronized (lock) {
+      closed = true;
+      OPEN.remove(path);
+      try {
+        uninterrupted(
+            () -> {
+              holder.close();
+              return true;
+            });
+      } catch (SQLException failure) {
+        throw new JdbcStoreException(
+            "Closing the file " + path + ".mv.db failed: " + failure.getMessage(), failure, false);
+      }
+    }
+  }
+
+  @Override
+  public Connection getConnection(String user, String password) throws SQLException {
+    throw new SQLFeatureNotSupportedException("The file has no other user");
+  }
+
+  @Override
+  public PrintWriter getLogWriter() throws SQLException {
+    throw new SQLFeatureNotSupportedException();
+  }
+
+  @Override
+  public void setLogWriter(PrintWriter out) throws SQLException {
+    throw new SQLFeatureNotSupportedException();
+  }
+
+  @Override
+  public void setLoginTimeout(int seconds) throws SQLException {
+    throw new SQLFeatureNotSupportedException();
+  }
+
+  @Override
+  public int getLoginTimeout() {
+    return 0;
+  }
+
+  @Override
+  public Logger getParentLogger() throws SQLFeatureNotSupportedException {
+    throw new SQLFeatureNotSupportedException();
+  }
+
+  @Override
+  public <T> T unwrap(Class<T> type) throws SQLException {
+    throw new SQLException("This is no " + type.getName());
+  }
+
+  @Override
+  public boolean isWrapperFor(Class<?> type) {
+    return false;
+  }
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.inbox;
+
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.TransactionCheck.Evidence;
+import io.bowline.message.DerivedId;
+import io.bowline.message.Received;
+import io.bowline.transport.OncePerMinute;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The rows of one group's inbox in table {@code bowline_inbox}, one for each processed message. */
+public final class InboxRows implements InboxRun.Claim {
+  private static final Logger log = LoggerFactory.getLogger(InboxRows.class);
+
+  public static final String NAME = "bowline_inbox";
+  public static final Table TABLE =
+      new Table(NAME, "message_key, group_key, topic, group_name, message_id, done_at");
+
+  private static final String OLD =
+      "select message_key from " + NAME + " where group_key = ? and done_at < ? order by done_at";
+  private static final String SERIALIZATION_FAILURE = "40001";
+  private static final String ONE =
+      "select message_id, done_at, group_key from " + NAME + " where message_key = ?";
+  private static final String DELETE = "delete from " + NAME + " where message_key = ?";
+
+  private final String group;
+  private final byte[] groupKey;
+
+  /** Marks the rows of versions that recorded no {@link DerivedId}. */
+  private final byte[] releasedGroupKey;
+
+  private final String idleMillis;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  private record Row(String id, long doneAt, boolean released) {}
+
+  /**
+   * @param timeout how long a transaction may be idle, where the database can limit that
+   */
+  public InboxRows(String group, Duration timeout) {
+    this.group = group;
+    this.groupKey = RowKey.of(group, 2);
+    this.releasedGroupKey = RowKey.of(group);
+    this.idleMillis = Long.toString(timeout.toMillis());
+  }
+
+  /**
+   * Inserts a row for each message that has none. If another transaction is processing a message,
+   * this waits: if it commits, the message is processed, and if it rolls back, it is not.
+   *
+   * @return the messages that had no row, in their order
+   */
+  @Override
+  public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
+    List<InboxEntry> entries = messages.stream().map(one -> new InboxEntry(one, group)).toList();
+    Set<InboxEntry> fresh = new HashSet<>(insert(transaction, entries, entry -> entry.first));
+    List<InboxEntry> further = new ArrayList<>();
+    // After all inserts: on MariaDB the first read fixes what later ones see.
+    for (InboxEntry entry : entries) {
+      if (!fresh.contains(entry)) {
+        if (!isFirst(transaction, entry)) {
+          further.add(entry);
+        }
+      } else if (entry.isDerived() && read(transaction, entry.further()).isPresent()) {
+        fresh.remove(entry); // the first row of its base was deleted before its own
+      }
+    }
+    fresh.addAll(insert(transaction, further, InboxEntry::further));
+    return entries.stream().filter(fresh::contains).map(entry -> entry.message).toList();
+  }
+
+  /** Whether the first row of its base, which exists, records this message. */
+  private boolean isFirst(Transaction transaction, InboxEntry entry) throws SQLException {
+    Row row =
+        read(transaction, entry.first)
+            .orElseThrow(
+                () ->
+                    new SQLTransactionRollbackException(
+                        "The row of message %s in table %s was changed by a concurrent transaction"
+                            .formatted(entry.shownId(), NAME),
+                        SERIALIZATION_FAILURE));
+    if (!row.released) {
+      return entry.isShownAs(row.id);
+    }
+    boolean same = entry.mayBeOf(row.doneAt);
+    if (same && entry.isDerived() && warnings.allows("released")) {
+      log.warn(
+          "{} of group {} is skipped as the message that an earlier version of Bowline processed"
+              + " under the id {}, which other messages may have too. Logged at most once a minute",
+          entry.message,
+          group,
+          row.id);
+    }
+    return same;
+  }
+
+  private Optional<Row> read(Transaction transaction, byte[] key) throws SQLException {
+    try (PreparedStatement select = transaction.prepare(ONE)) {
+      select.setBytes(1, key);
+      try (ResultSet row = select.executeQuery()) {
+        return row.next()
+            ? Optional.of(
+                new Row(
+                    row.getString(1),
+                    row.getLong(2),
+                    Arrays.equals(row.getBytes(3), releasedGroupKey)))
+            : Optional.empty();
+      }
+    }
+  }
+
+  @Override
+  public Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
+    return Optional.of(() -> isHeld(transaction, messages));
+  }
+
+  private boolean isHeld(Transaction transaction, List<Received> messages) throws SQLException {
+    InboxEntry entry = new InboxEntry(messages.get(0), group);
+    return read(transaction, entry.first).filter(row -> entry.isShownAs(row.id)).isPresent()
+        || read(transaction, entry.further()).isPresent();
+  }
+
+  /** Also limits how long the transaction may be idle: a paused process would keep its locks. */
+  private static String sql(Dialect dialect) {
+    String row = "?, ?, ?, ?, ?, " + dialect.millis();
+    String rows =
+        dialect
+            .idleLimit()
+            .map(limit -> "select " + row + " where " + limit)
+            .orElse("values (" + row + ")");
+    return dialect.unlessThere("insert into " + NAME + " (" + TABLE.columns() + ") " + rows);
+  }
+
+  /** Inserts rows under these keys, and returns the entries that had none. */
+  private List<InboxEntry> insert(
+      Transaction transaction, List<InboxEntry> entries, Function<InboxEntry, byte[]> key)
+      throws SQLException {
+    List<InboxEntry> inserted = new ArrayList<>();
+    if (!entries.isEmpty()) {
+      List<byte[]> keys = entries.stream().map(key).toList();
+      try (PreparedStatement insert = transaction.prepare(sql(transaction.dialect()))) {
+        for (int at : RowKey.ascending(keys)) {
+          if (insert(insert, transaction.dialect(), entries.get(at), keys.get(at))) {
+            inserted.add(entries.get(at));
+          }
+        }
+      }
+    }
+    return inserted;
+  }
+
+  private boolean insert(PreparedStatement insert, Dialect dialect, InboxEntry entry, byte[] key)
+      throws SQLException {
+    insert.setBytes(1, key);
+    insert.setBytes(2, groupKey);
+    insert.setString(3, RowKey.shown(entry.message.topic()));
+    insert.setString(4, RowKey.shown(group));
+    insert.setString(5, entry.shownId());
+    if (dialect.idleLimit().isPresent()) {
+      insert.setString(6, idleMillis);
+    }
+    try {
+      return insert.executeUpdate() > 0;
+    } catch (SQLException failure) {
+      if (dialect.isDuplicate(failure)) {
+        return false;
+      }
+      throw failure;
+    }
+  }
+
+  /**
+   * Deletes rows that are older than this by the database's clock, the oldest first, and returns
+   * their number.
+   */
+  int delete(Transaction transaction, Duration older, int most) throws SQLException {
+    long before = transaction.now() - older.toMillis();
+    List<byte[]> old = old(transaction, releasedGroupKey, before, most);
+    if (old.size() < most) {
+      old.addAll(old(transaction, groupKey, before, most - old.size()));
+    }
+    try (PreparedStatement delete = transaction.prepare(DELETE)) {
+      for (byte[] key : old) {
+        delete.setBytes(1, key);
+        delete.addBatch();
+      }
+      delete.executeBatch();
+    }
+    return old.size();
+  }
+
+  private static List<byte[]> old(Transaction transaction, byte[] groupKey, long before, int most)
+      throws SQLException {
+    List<byte[]> old = new ArrayList<>();
+    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OLD))) {
+      select.setBytes(1, groupKey);
+      select.setLong(2, before);
+      select.setInt(3, most);
+      try (ResultSet row = select.executeQuery()) {
+        while (row.next()) {
+          old.add(row.getBytes(1));
+        }
+      }
+    }
+    return old;
+  }
+}

@@ -1,0 +1,445 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.inbox;
+
+import io.bowline.consumer.Postponed;
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.inbox.InboxVerdict.Stage;
+import io.bowline.jdbc.engine.sql.BorrowedConnection;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.GuardedConnection;
+import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.SqlFailure;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.TransactionCheck;
+import io.bowline.jdbc.engine.sql.TransactionCheck.Evidence;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.Transactions.Kind;
+import io.bowline.message.Received;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Calls the handler in the transaction that records the message, by its id or by the number of its
+ * key. {@link InboxVerdict} decides what happens after a failure. Thread-safe.
+ */
+public final class InboxRun {
+  private static final Logger log = LoggerFactory.getLogger(InboxRun.class);
+
+  private final Transactions known;
+  private final String memory;
+  private final Duration timeout;
+  private final int networkMillis;
+  private final @Nullable ManagedTransactions manager;
+  private final LongAdder duplicates = new LongAdder();
+
+  /** Records messages in the transaction of their effects. */
+  public interface Claim {
+    /**
+     * Records that these messages take effect.
+     *
+     * @return those that take effect now, in their order
+     */
+    List<Received> take(Transaction transaction, List<Received> messages) throws SQLException;
+
+    /**
+     * Finds the record of these messages again, which shows that the transaction was not rolled
+     * back. It is asked only in doubt. Empty if there is no record: the transaction is then marked.
+     *
+     * @param messages what {@link #take} returned: at least one
+     */
+    default Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
+      return Optional.empty();
+    }
+  }
+
+  /** Processes messages that were not processed before. */
+  public interface Work {
+    void in(List<Received> fresh, Connection connection) throws Exception;
+  }
+
+  private record Task(List<Received> messages, Claim claim, Work work) {}
+
+  /**
+   * One attempt that failed.
+   *
+   * @param place where the database is, if that is known
+   * @param overdue whether the handler had run for as long as the timeout
+   */
+  private record Failure(
+      Stage stage, SqlFailure kind, Throwable thrown, @Nullable Kind place, boolean overdue) {
+    Failure(Stage stage, SqlFailure kind, Throwable thrown, @Nullable Kind place) {
+      this(stage, kind, thrown, place, false);
+    }
+  }
+
+  /**
+   * @param known provides connections
+   * @param memory where messages are recorded, for error messages: {@code "The inbox in table
+   *     bowline_inbox"}
+   * @param manager begins and ends the transactions; null if this class does
+   */
+  public InboxRun(
+      Transactions known, String memory, Duration timeout, @Nullable ManagedTransactions manager) {
+    this.known = known;
+    this.memory = memory;
+    this.manager = manager;
+    this.timeout = timeout;
+    long millis = Math.max(timeout.toMillis(), Transactions.NETWORK_SECONDS * 1_000L);
+    this.networkMillis = Math.toIntExact(millis);
+  }
+
+  /** How many duplicates were received. */
+  public long duplicates() {
+    return duplicates.sum();
+  }
+
+  /**
+   * Processes those of the messages that were not processed before.
+   *
+   * @throws Postponed if the database is not available
+   * @throws Exception the handler's
+   */
+  public void run(List<Received> messages, Claim claim, Work work) throws Exception {
+    Task task = new Task(messages, claim, work);
+    long begun = System.nanoTime();
+    for (int attempt = 1; ; attempt++) {
+      Failure failure = attempt(task);
+      if (failure == null) {
+        return;
+      }
+      if (failure.overdue && failure.kind == SqlFailure.BROKEN) {
+        cutOff(task, failure, attempt);
+        return;
+      }
+      Duration since = Duration.ofNanos(System.nanoTime() - begun);
+      switch (InboxVerdict.of(failure.stage, failure.kind, attempt, since)) {
+        case AGAIN ->
+            log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
+        case POSTPONE -> throw postponed(failure, attempt);
+        case THROW -> raise(failure.thrown);
+      }
+    }
+  }
+
+  private @Nullable Failure attempt(Task task) {
+    return manager == null ? once(task) : managed(manager, task);
+  }
+
+  /**
+   * Ends a call whose connection was closed after the timeout. A repetition would be cut off too,
+   * so it fails, unless the messages are recorded after all or the database is away.
+   */
+  private void cutOff(Task task, Failure cut, int attempt) throws SQLTimeoutException {
+    SQLTimeoutException late =
+        new SQLTimeoutException(
+            ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
+                 + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
+                 + " timeout")
+                .formatted(memory, shown(task.messages), timeout.toMillis()),
+            cut.thrown);
+    Work unrecorded =
+        (fresh, connection) -> {
+          throw late;
+        };
+    Failure check = attempt(new Task(task.messages, task.claim, unrecorded));
+    if (check == null) {
+      return;
+    }
+    // A statement that was cut off may still run in the server, and keep the record locked.
+    boolean locked =
+        cut.stage == Stage.HANDLER
+            && check.stage == Stage.BEFORE
+            && (check.kind == SqlFailure.LOST || check.thrown instanceof SQLTimeoutException);
+    if (check.stage == Stage.HANDLER || locked) {
+      throw late;
+    }
+    throw postponed(check, attempt + 1);
+  }
+
+  private Postponed postponed(Failure failure, int attempt) {
+    String what =
+        switch (failure.stage) {
+          case CONNECT -> "the data source returned no connection";
+          case BEFORE -> "the message could not be recorded";
+          case HANDLER -> "the database failed during the handler";
+          case COMMIT -> "the commit failed, or its answer did not arrive";
+        };
+    String place = failure.place == null ? "the database" : failure.place.place();
+    return new Postponed(
+        "%s at %s: %s, attempt %d of at most %d: %s"
+            .formatted(
+                memory, place, what, attempt, InboxVerdict.ATTEMPTS, failure.thrown.getMessage()),
+        failure.thrown);
+  }
+
+  private static void raise(Throwable thrown) throws Exception {
+    if (thrown instanceof Error error) {
+      throw error;
+    }
+    throw (Exception) thrown;
+  }
+
+  private @Nullable Failure once(Task task) {
+    Connection connection;
+    try {
+      connection = known.connection();
+    } catch (SQLException | RuntimeException failure) {
+      return new Failure(Stage.CONNECT, SqlFailure.BROKEN, failure, known.kind());
+    }
+    BorrowedConnection borrowed;
+    try {
+      borrowed = known.lend(connection, networkMillis);
+    } catch (SQLException | RuntimeException failure) {
+      return failed(Stage.BEFORE, failure, known.kind());
+    }
+    Kind kind = Objects.requireNonNull(known.kind());
+    try {
+      Failure failure = inside(connection, kind, task);
+      if (failure != null) {
+        known.undo(borrowed, failure.thrown);
+      }
+      return failure;
+    } catch (Throwable unexpected) {
+      known.undo(borrowed, unexpected);
+      throw unexpected;
+    } finally {
+      borrowed.giveBack();
+    }
+  }
+
+  private @Nullable Failure inside(Connection connection, Kind kind, Task task) {
+    List<Received> fresh;
+    try {
+      fresh = take(connection, kind.dialect(), task);
+    } catch (SQLException | RuntimeException failure) {
+      return failed(Stage.BEFORE, failure, kind);
+    }
+    int skipped = task.messages.size() - fresh.size();
+    if (fresh.isEmpty()) {
+      return commit(connection, kind, skipped);
+    }
+    Call call = new Call(connection, kind, fresh, task);
+    Failure failure = call.handle();
+    failure = failure == null ? call.verify() : failure;
+    failure = failure == null ? commit(connection, kind, skipped) : failure;
+    return failure == null ? null : call.timed(failure);
+  }
+
+  private @Nullable Failure commit(Connection connection, Kind kind, int skipped) {
+    try {
+      connection.commit();
+    } catch (SQLException uncertain) {
+      SqlFailure said = InboxVerdict.ofCommit(kind.dialect(), uncertain);
+      return new Failure(Stage.COMMIT, said, uncertain, kind);
+    }
+    duplicates.add(skipped);
+    return null;
+  }
+
+  /** Records the messages. That waits for another transaction that has recorded one of them. */
+  private static List<Received> take(Connection connection, Dialect dialect, Task task)
+      throws SQLException {
+    long begun = System.nanoTime();
+    try {
+      return task.claim.take(new Transaction(connection, dialect), task.messages);
+    } catch (SQLException failure) {
+      if (!LockWait.isTimeout(dialect, failure, begun, Transactions.QUERY_SECONDS)) {
+        throw failure;
+      }
+      throw new SQLTimeoutException(
+          ("recording %s did not end within %d s, probably because another open transaction is"
+                  + " processing the same message or key. The database says: %s")
+              .formatted(shown(task.messages), Transactions.QUERY_SECONDS, failure.getMessage()),
+          failure.getSQLState(),
+          failure.getErrorCode(),
+          failure);
+    }
+  }
+
+  private static String shown(List<Received> messages) {
+    return RowKey.listed(
+        messages.stream()
+            .map(one -> "message " + one.id() + one.key().map(key -> " of key " + key).orElse(""))
+            .toList());
+  }
+
+  private @Nullable Failure managed(ManagedTransactions by, Task task) {
+    Managed work = new Managed(by, task);
+    try {
+      by.run(Duration.ofMillis(networkMillis), work);
+      duplicates.add((long) task.messages.size() - work.fresh.size());
+      return null;
+    } catch (Throwable thrown) { // as from a handler
+      Failure failure = work.failure(thrown);
+      return work.call == null ? failure : work.call.timed(failure);
+    }
+  }
+
+  /** One attempt in a transaction of a manager. For one thread. */
+  private final class Managed implements ManagedTransactions.Work {
+    private final ManagedTransactions by;
+    private final Task task;
+    private Stage stage = Stage.CONNECT;
+    private List<Received> fresh = List.of();
+    private @Nullable Call call;
+    private @Nullable Failure failure;
+
+    Managed(ManagedTransactions by, Task task) {
+      this.by = by;
+      this.task = task;
+    }
+
+    @Override
+    public void in(Connection connection) throws Exception {
+      stage = Stage.BEFORE;
+      Kind kind = known.kind(connection);
+      try {
+        fresh = take(connection, kind.dialect(), task);
+        if (fresh.isEmpty()) {
+          stage = Stage.COMMIT;
+          return;
+        }
+        stage = Stage.HANDLER;
+        Call begun = new Call(connection, kind, fresh, task);
+        call = begun;
+        endIfFailed(begun.handle());
+        by.beforeCommit(connection, same -> verify(begun));
+      } catch (Throwable thrown) {
+        known.undo(by, connection, kind.dialect(), thrown);
+        throw thrown;
+      }
+    }
+
+    /** What the manager runs before this, such as callbacks, is part of the handler. */
+    private void verify(Call handled) throws Exception {
+      endIfFailed(handled.verify());
+      stage = Stage.COMMIT;
+    }
+
+    private void endIfFailed(@Nullable Failure found) throws Exception {
+      if (found != null) {
+        failure = found;
+        raise(found.thrown);
+      }
+    }
+
+    /** The meaning of an exception that the manager threw. */
+    Failure failure(Throwable thrown) {
+      Kind kind = known.kind();
+      if (failure != null) {
+        return failure;
+      }
+      if (stage == Stage.CONNECT) {
+        return new Failure(stage, SqlFailure.BROKEN, thrown, kind);
+      }
+      SQLException sql = SqlFailure.in(thrown).orElse(null);
+      return stage == Stage.COMMIT && kind != null && sql != null
+          ? new Failure(stage, InboxVerdict.ofCommit(kind.dialect(), sql), thrown, kind)
+          : failed(stage, thrown, kind);
+    }
+  }
+
+  /** One call of the handler. Its methods return null unless the attempt has failed. */
+  private final class Call {
+    private final Kind kind;
+    private final List<Received> fresh;
+    private final Work work;
+    private final boolean recorded;
+    private final TransactionCheck check;
+    private final GuardedConnection lent;
+    private final long begun = System.nanoTime();
+
+    /** How long the handler ran; null while it runs, or callbacks of a manager do. */
+    private @Nullable Duration took;
+
+    Call(Connection connection, Kind kind, List<Received> fresh, Task task) {
+      Dialect dialect = kind.dialect();
+      Optional<Evidence> row = task.claim.evidence(new Transaction(connection, dialect), fresh);
+      this.kind = kind;
+      this.fresh = fresh;
+      this.work = task.work;
+      this.recorded = row.isPresent();
+      this.check =
+          row.map(evidence -> TransactionCheck.byRow(connection, dialect, evidence))
+              .orElseGet(() -> TransactionCheck.byMark(connection, dialect, "bowline_inbox"));
+      this.lent = GuardedConnection.ofHandler(connection, dialect, check, manager != null);
+    }
+
+    @Nullable Failure handle() {
+      try {
+        if (manager != null) {
+          check.unobserved();
+        }
+        work.in(fresh, lent.guarded());
+        if (manager != null) {
+          check.verifyNotAborted(); // the manager may refuse the commit without saying why
+        }
+        return null;
+      } catch (Throwable thrown) { // nothing may be committed, whatever it is
+        took = elapsed();
+        return threw(thrown);
+      } finally {
+        lent.end();
+      }
+    }
+
+    private Duration elapsed() {
+      return Duration.ofNanos(System.nanoTime() - begun);
+    }
+
+    /** The failure, with whether the handler had reached the timeout. */
+    Failure timed(Failure failure) {
+      boolean overdue = (took == null ? elapsed() : took).compareTo(timeout) >= 0;
+      return new Failure(failure.stage, failure.kind, failure.thrown, failure.place, overdue);
+    }
+
+    /**
+     * An exception of another database says nothing about this transaction. With a manager it is
+     * unknown which database threw it, so it is attributed to this one.
+     */
+    private Failure threw(Throwable thrown) {
+      SQLException fatal = check.fatal();
+      if (fatal != null) {
+        return new Failure(Stage.HANDLER, SqlFailure.of(kind.dialect(), fatal), thrown, kind);
+      }
+      boolean ours = manager != null || SqlFailure.in(thrown).filter(lent::threw).isPresent();
+      return ours
+          ? failed(Stage.HANDLER, thrown, kind)
+          : new Failure(Stage.HANDLER, SqlFailure.OTHER, thrown, kind);
+    }
+
+    @Nullable Failure verify() {
+      took = elapsed();
+      try {
+        check.verify();
+        return null;
+      } catch (TransactionCheck.Ended ended) {
+        // Without a row it may have ended by a commit, which a repetition would not notice.
+        SqlFailure said = recorded ? SqlFailure.LOST : SqlFailure.OTHER;
+        return new Failure(Stage.HANDLER, said, ended, kind);
+      } catch (SQLException | RuntimeException failure) {
+        return failed(Stage.HANDLER, failure, kind);
+      }
+    }
+  }
+
+  private static Failure failed(Stage stage, Throwable failure, @Nullable Kind kind) {
+    SqlFailure said =
+        kind == null
+            ? SqlFailure.OTHER
+            : SqlFailure.in(failure)
+                .map(sql -> SqlFailure.of(kind.dialect(), sql))
+                .orElse(SqlFailure.OTHER);
+    return new Failure(stage, said, failure, kind);
+  }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.message.Message;
+import io.bowline.telemetry.Messaging;
+import io.bowline.telemetry.Telemetry;
+import io.bowline.telemetry.Watched;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.transport.Kind;
+import io.micrometer.observation.transport.SenderContext;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The observations of one append, one for each message. They write the caller's trace context into
+ * the headers that are stored, where the relay finds it. For one thread.
+ */
+public final class AppendObservations {
+  private static final Logger log = LoggerFactory.getLogger(AppendObservations.class);
+
+  private final List<Watched> begun = new ArrayList<>();
+
+  /** Stores messages. */
+  public interface Append<T, E extends Exception> {
+    T of(List<Message> messages) throws E;
+  }
+
+  private AppendObservations() {}
+
+  /** Runs an append, with trace headers on its messages if there is a registry. */
+  public static <T, E extends Exception> T around(
+      Telemetry telemetry, List<Message> messages, Append<T, E> append) throws E {
+    ObservationRegistry registry = telemetry.observations().orElse(null);
+    if (registry == null) {
+      return append.of(messages);
+    }
+    AppendObservations all = new AppendObservations();
+    Throwable failure = null;
+    try {
+      return append.of(messages.stream().map(one -> all.begin(registry, one)).toList());
+    } catch (Throwable thrown) {
+      failure = thrown;
+      throw thrown;
+    } finally {
+      for (Watched one : all.begun) {
+        one.stop(failure);
+      }
+    }
+  }
+
+  private Message begin(ObservationRegistry registry, Message message) {
+    Map<String, String> headers = new LinkedHashMap<>();
+    SenderContext<Map<String, String>> context =
+        new SenderContext<>(AppendObservations::set, Kind.PRODUCER);
+    context.setCarrier(headers);
+    Watched watched =
+        Watched.start(
+            () ->
+                Observation.createNotStarted("bowline.append", () -> context, registry)
+                    .contextualName("append " + message.topic())
+                    .lowCardinalityKeyValue(Messaging.DESTINATION, message.topic()));
+    if (watched == null) {
+      return message;
+    }
+    begun.add(watched);
+    try {
+      return message.headers(headers);
+    } catch (RuntimeException notCarried) { // a name that brokers do not carry, or no value
+      log.debug("The trace headers of message {} could not be added", message.id(), notCarried);
+      return message;
+    }
+  }
+
+  private static void set(@Nullable Map<String, String> headers, String name, String value) {
+    if (headers != null) {
+      headers.put(name, value);
+    }
+  }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.sequence.KeySequenceRows;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.sequence.SequenceKey;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Writes messages into an outbox, in the caller's transaction. */
+public final class OutboxAppend {
+  private static final String INSERT =
+      "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name, message_id,"
+          + " message, appended_at) values (?, ?, ?, ?, ?, ?, ?, ?, %s)";
+
+  /** The newest rows first: only one that is missing makes the database read the whole lane. */
+  private static final String FIND =
+      "select id from bowline_outbox where outbox = ? and lane = ? and message_id = ?"
+          + " order by outbox desc, lane desc, id desc";
+
+  /**
+   * How many rows are sent to the database in one batch, each within the time limit of a statement.
+   */
+  private static final int AT_ONCE = 1_000;
+
+  private final Transaction transaction;
+  private final String outbox;
+
+  public OutboxAppend(Transaction transaction, String outbox) {
+    this.transaction = transaction;
+    this.outbox = outbox;
+  }
+
+  /**
+   * Appends messages that have ids.
+   *
+   * @param source the source whose numbers are assigned to messages with a key; null for none. They
+   *     are assigned before the rows get their ids, so that for each key the order of ids is that
+   *     of the commits
+   */
+  public void append(List<Message> messages, @Nullable String source) throws SQLException {
+    Iterator<Long> numbers = numbers(messages, source).iterator();
+    String insert = INSERT.formatted(transaction.dialect().millis());
+    try (PreparedStatement row = transaction.prepare(insert)) {
+      for (List<Message> some : IdList.parts(messages, AT_ONCE)) {
+        for (Message message : some) {
+          boolean numbered = source != null && message.key().isPresent();
+          set(row, message, numbered ? numbers.next() : 0);
+          if (some.size() > 1) {
+            row.addBatch();
+          }
+        }
+        if (some.size() > 1) {
+          row.executeBatch();
+        } else {
+          row.executeUpdate();
+        }
+      }
+    }
+  }
+
+  /** The keys of messages, for errors. */
+  public static String shown(List<Message> messages) {
+    return RowKey.listed(
+        messages.stream()
+            .map(
+                one ->
+                    one.key().map(key -> "key " + key).orElse("a message")
+                        + " of topic "
+                        + one.topic())
+            .toList());
+  }
+
+  /** Whether this message, which has an id, is in the outbox. */
+  boolean exists(Message message) throws SQLException {
+    try (PreparedStatement find = transaction.prepare(transaction.dialect().limit(FIND, "1"))) {
+      find.setString(1, outbox);
+      find.setInt(2, lane(message));
+      find.setString(3, RowKey.shown(message.id().orElseThrow()));
+      try (ResultSet row = find.executeQuery()) {
+        return row.next();
+      }
+    }
+  }
+
+  private static int lane(Message message) {
+    return Lanes.of(message.key().or(message::id).orElseThrow(), OutboxTables.LANES);
+  }
+
+  private List<Long> numbers(List<Message> messages, @Nullable String source) throws SQLException {
+    List<SequenceKey> keys = new ArrayList<>();
+    if (source != null) {
+      for (Message message : messages) {
+        message.key().ifPresent(key -> keys.add(new SequenceKey(message.topic(), key)));
+      }
+    }
+    return source == null || keys.isEmpty() ? List.of() : assigned(source, keys);
+  }
+
+  /**
+   * If two transactions both insert the counter of a new key, the later one waits, and continues
+   * from there. On some databases its statement fails instead, and succeeds when it is repeated.
+   */
+  private List<Long> assigned(String source, List<SequenceKey> keys) throws SQLException {
+    Dialect dialect = transaction.dialect();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return KeySequenceRows.assigned(transaction, source, keys);
+      } catch (SQLException failure) {
+        boolean again = !dialect.failureEndsTransaction() && dialect.isDuplicate(failure);
+        if (!again || attempt == Transactions.ATTEMPTS) {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  private void set(PreparedStatement row, Message message, long number) throws SQLException {
+    String id = message.id().orElseThrow();
+    row.setString(1, outbox);
+    row.setInt(2, lane(message));
+    row.setBytes(3, OutboxTables.line(message));
+    row.setLong(4, number);
+    row.setString(5, RowKey.shown(message.topic()));
+    row.setString(6, RowKey.shown(message.key().orElse("")));
+    row.setString(7, RowKey.shown(id));
+    row.setBytes(8, OutboxCodec.encode(message));
+  }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.OutboxFull;
+import io.bowline.outbox.Pending;
+import io.bowline.transport.OncePerMinute;
+import java.sql.SQLException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the number of waiting messages in an outbox, by counting them during some appends.
+ * Thread-safe.
+ *
+ * <p>Counting reads all waiting rows, so it costs more the fuller the outbox is. It is repeated
+ * when a part of the remaining room may be used up, when the last count is old, and once a second
+ * while the outbox is full; other appends use the last result.
+ */
+public final class OutboxBound {
+  private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
+
+  /** The least number of appended messages between two counts. */
+  private static final long COUNTED_AFTER = 1_000;
+
+  private static final int PART_OF_ROOM = 16;
+  private static final long OLD_AFTER_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long OLD_WHILE_FULL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final String outbox;
+  private final long most;
+  private final boolean refuses;
+  private final LongSupplier nanos;
+  private final AtomicLong left = new AtomicLong();
+  private final AtomicLong countAt;
+  private final OncePerMinute warnings = new OncePerMinute();
+  private volatile boolean full;
+
+  public OutboxBound(String outbox, long most, boolean refuses) {
+    this(outbox, most, refuses, System::nanoTime);
+  }
+
+  public OutboxBound(String outbox, long most, boolean refuses, LongSupplier nanos) {
+    this.outbox = outbox;
+    this.most = most;
+    this.refuses = refuses;
+    this.nanos = nanos;
+    this.countAt = new AtomicLong(nanos.getAsLong());
+  }
+
+  /** Counts waiting messages, up to a limit. */
+  @FunctionalInterface
+  public interface Counting {
+    long count(long most) throws SQLException;
+  }
+
+  public static void check(long most) {
+    if (most < 1 || most > Pending.MOST_COUNTED) {
+      throw new IllegalArgumentException(
+          "From 1 to " + Pending.MOST_COUNTED + " messages may wait, but it was " + most);
+    }
+  }
+
+  /**
+   * Checks that messages may be appended.
+   *
+   * @throws OutboxFull if not
+   */
+  public void admit(Counting counting, int messages) throws SQLException {
+    boolean isFull = full;
+    long before = left.getAndAdd(-messages);
+    boolean usedUp = !isFull && before >= 0 && before < messages; // true for one thread
+    if (usedUp || isOld()) {
+      isFull = counted(counting.count(most), messages);
+    }
+    if (isFull && refuses) {
+      throw new OutboxFull(outbox, most);
+    }
+    if (isFull && warnings.allows("full")) {
+      log.warn(
+          "{} messages or more are waiting in outbox {}: check that a relay is running and the"
+              + " broker is available. Logged at most once a minute",
+          most,
+          outbox);
+    }
+  }
+
+  /** True for one of several concurrent callers. */
+  private boolean isOld() {
+    long now = nanos.getAsLong();
+    long at = countAt.get();
+    return now - at >= 0 && countAt.compareAndSet(at, now + OLD_WHILE_FULL_NANOS);
+  }
+
+  private boolean counted(long pending, int messages) {
+    boolean isFull = pending >= most;
+    left.set(Math.max(COUNTED_AFTER, (most - pending) / PART_OF_ROOM) - messages);
+    countAt.set(nanos.getAsLong() + (isFull ? OLD_WHILE_FULL_NANOS : OLD_AFTER_NANOS));
+    full = isFull;
+    return isFull;
+  }
+}

@@ -1,0 +1,385 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.engine.sequence.KeySequenceRows;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.Parked;
+import io.bowline.sequence.SequenceKey;
+import io.bowline.transport.OncePerMinute;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The parked keys of an outbox, in one transaction. */
+public final class OutboxParking {
+  private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
+  private static final OncePerMinute WARNINGS = new OncePerMinute();
+
+  /** The most characters of a reason. */
+  private static final int REASON = 1_000;
+
+  private static final String PARK =
+      "insert into bowline_outbox_parked (outbox, line_key, lane, topic, key_name, message_id,"
+          + " reason, parked_at) values (?, ?, ?, ?, ?, ?, ?, ?)";
+  private static final String ALL =
+      "select line_key, topic, key_name, message_id, reason, parked_at from bowline_outbox_parked"
+          + " where outbox = ? order by parked_at";
+  private static final String UNPARK =
+      "delete from bowline_outbox_parked where outbox = ? and line_key = ?";
+  private static final String STATE =
+      "select lane, parked_at, message_id from bowline_outbox_parked"
+          + " where outbox = ? and line_key = ?";
+  private static final String PARKED_ANEW =
+      "update bowline_outbox_parked set message_id = ?, reason = ?, parked_at = ?"
+          + " where outbox = ? and line_key = ?";
+  private static final String RETURNED =
+      "update bowline_outbox_parked set message_id = ?, parked_at = -abs(parked_at)"
+          + " where outbox = ? and line_key = ?";
+  private static final String OF_KEY =
+      "select id, key_number from bowline_outbox where outbox = ? and lane = ? and line_key = ?"
+          + " and id > ? order by id";
+  private static final String MESSAGE = "select message from bowline_outbox where id = ?";
+  private static final String NAMES =
+      "select line_key, topic, key_name, message_id from bowline_outbox where id = ?";
+  private static final String NUMBER = "update bowline_outbox set key_number = ? where id = ?";
+
+  /** How many rows of a key one transaction unparks: 500. */
+  public static final int AT_ONCE = 500;
+
+  private final Transaction transaction;
+  private final String outbox;
+
+  public OutboxParking(Transaction transaction, String outbox) {
+    this.transaction = transaction;
+    this.outbox = outbox;
+  }
+
+  /**
+   * Parks the key of a refused message. Other rows of the key are moved aside when they are read.
+   *
+   * @return false, and nothing is changed, if the lease is no longer valid
+   */
+  public boolean park(LaneLease lease, OutboxRow row, String reason) throws SQLException {
+    boolean held = new OutboxLanes(transaction, outbox).isHeld(lease);
+    if (held) {
+      put(lease, row, reason);
+    }
+    return held;
+  }
+
+  private void put(LaneLease lease, OutboxRow row, String reason) throws SQLException {
+    Message message = row.message();
+    byte[] line = OutboxTables.line(message);
+    put(line, lease.lane(), Shown.of(message), reason);
+    OutboxRows rows = new OutboxRows(transaction, outbox);
+    var refused = Map.of(lease, Map.of(row.id(), message.id().orElseThrow()));
+    rows.move(
+        rows.unchanged(refused).getOrDefault(lease, List.of()), OutboxTables.aside(lease.lane()));
+  }
+
+  private void put(byte[] line, int lane, Shown message, String reason) throws SQLException {
+    State state = state(line);
+    if (state == null) {
+      insert(line, lane, message, reason);
+    } else if (state.isReturning()) {
+      parkAnew(line, message, reason); // this ends its unparking
+    }
+  }
+
+  /** The columns that name a message for people. */
+  private record Shown(String topic, String key, String id) {
+    static Shown of(Message message) {
+      return new Shown(
+          RowKey.shown(message.topic()),
+          RowKey.shown(message.key().orElse("")),
+          RowKey.shown(message.id().orElse("")));
+    }
+  }
+
+  /** Parks the key of a row whose message cannot be decoded, if the lease is still valid. */
+  void parkUnreadable(LaneLease lease, long id, String failure) throws SQLException {
+    byte[] line;
+    Shown message;
+    try (PreparedStatement select = transaction.prepare(NAMES)) {
+      select.setLong(1, id);
+      try (ResultSet row = select.executeQuery()) {
+        if (!row.next()) {
+          return;
+        }
+        line = row.getBytes(1);
+        message = new Shown(row.getString(2), row.getString(3), row.getString(4));
+      }
+    }
+    if (!new OutboxLanes(transaction, outbox).isHeld(lease)) {
+      return;
+    }
+    String reason =
+        "Row %d of table bowline_outbox cannot be read: %s. Correct or delete it, then unpark"
+            .formatted(id, failure);
+    put(line, lease.lane(), message, reason);
+    new OutboxRows(transaction, outbox).move(List.of(id), OutboxTables.aside(lease.lane()));
+    if (WARNINGS.allows(outbox)) {
+      log.warn(
+          "Message {} to topic {} in outbox {}, lane {}, is parked with all later ones of its key."
+              + " {}. Logged at most once a minute",
+          message.id,
+          message.topic,
+          outbox,
+          lease.lane(),
+          reason);
+    }
+  }
+
+  /**
+   * Parks a key without a refused message. Its rows are moved aside when they are read.
+   *
+   * @return false if it is parked already
+   */
+  public boolean park(String topic, String key, String reason) throws SQLException {
+    Message none = Message.to(topic).key(key);
+    byte[] line = OutboxTables.line(topic, key);
+    int lane = Lanes.of(key, OutboxTables.LANES);
+    new OutboxLanes(transaction, outbox).lock(lane); // as a relay does
+    boolean free = state(line) == null;
+    if (free) {
+      insert(line, lane, Shown.of(none), reason);
+    }
+    return free;
+  }
+
+  private void insert(byte[] line, int lane, Shown message, String reason) throws SQLException {
+    try (PreparedStatement insert = transaction.prepare(PARK)) {
+      insert.setString(1, outbox);
+      insert.setBytes(2, line);
+      insert.setInt(3, lane);
+      insert.setString(4, message.topic);
+      insert.setString(5, message.key);
+      insert.setString(6, message.id);
+      insert.setString(7, cut(reason));
+      insert.setLong(8, transaction.now());
+      insert.executeUpdate();
+    }
+  }
+
+  private static String cut(String reason) {
+    int end =
+        reason.offsetByCodePoints(
+            0, Math.min(REASON / 2, reason.codePointCount(0, reason.length())));
+    return reason.substring(0, end).replace('\0', '?');
+  }
+
+  private void parkAnew(byte[] line, Shown message, String reason) throws SQLException {
+    long now = transaction.now();
+    transaction.update(PARKED_ANEW, message.id, cut(reason), now, outbox, line);
+  }
+
+  /**
+   * A parked key.
+   *
+   * @param returned the id of the last row that a running unparking has moved back, as {@link
+   *     ParkedKeys} describes; 0 if none is running
+   */
+  private record State(int lane, long returned) {
+    boolean isReturning() {
+      return returned > 0;
+    }
+  }
+
+  private @Nullable State state(byte[] line) throws SQLException {
+    try (PreparedStatement select = transaction.prepare(STATE)) {
+      select.setString(1, outbox);
+      select.setBytes(2, line);
+      try (ResultSet row = select.executeQuery()) {
+        return row.next()
+            ? new State(row.getInt(1), ParkedKeys.returned(row.getLong(2), row.getString(3)))
+            : null;
+      }
+    }
+  }
+
+  public List<Parked> parked(int most) throws SQLException {
+    List<Parked> all = new ArrayList<>();
+    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(ALL))) {
+      select.setString(1, outbox);
+      select.setInt(2, most);
+      try (ResultSet row = select.executeQuery()) {
+        while (row.next()) {
+          long parkedAt = row.getLong(6);
+          all.add(
+              new Parked(
+                  HexFormat.of().formatHex(row.getBytes(1)),
+                  row.getString(2),
+                  row.getString(3),
+                  parkedAt < 0 ? "" : row.getString(4),
+                  row.getString(5),
+                  Instant.ofEpochMilli(Math.abs(parkedAt))));
+        }
+      }
+    }
+    return all;
+  }
+
+  /** The result of one transaction of an unparking. */
+  public record Part(boolean found, long returned) {
+    static final Part NOTHING = new Part(false, 0);
+    static final Part LAST = new Part(true, 0);
+
+    /** Whether the key has more rows, and is still parked from the next one on. */
+    public boolean hasMore() {
+      return returned > 0;
+    }
+  }
+
+  /**
+   * Moves some rows of a key back into their lane, the oldest first, so that a relay sends them;
+   * after the last ones the key is no longer parked. The lane is locked only for this transaction.
+   *
+   * @param source the source whose numbers are assigned again to all rows of the key, since the
+   *     number of the refused message was voided, and no number is used twice; null for none
+   * @param before the result of the previous transaction; null for the first. If a message was
+   *     refused since then, the key stays parked
+   */
+  public Part unpark(byte[] line, @Nullable String source, @Nullable Part before)
+      throws SQLException {
+    State parked = state(line);
+    if (parked == null) {
+      return Part.NOTHING;
+    }
+    // From here on relays move no row of the key aside.
+    new OutboxLanes(transaction, outbox).lock(parked.lane);
+    State still = state(line);
+    if (still == null || (before != null && before.returned != still.returned)) {
+      return Part.NOTHING; // someone else unparked it, or a message was refused again
+    }
+    int aside = OutboxTables.aside(still.lane);
+    int most = AT_ONCE;
+    List<Row> rows = ofKey(aside, line, 0, most);
+    if (!rows.isEmpty() && rows.get(0).id <= still.returned) {
+      // A relay of commit 8379868 moves returned rows aside again, so return all at once.
+      most = Integer.MAX_VALUE;
+      rows = ofKey(aside, line, 0, most);
+    }
+    List<Long> back = rows.stream().map(Row::id).toList();
+    if (source != null) {
+      rows = numbered(still, line, rows, most, source);
+    } else {
+      refuseNumbers(rows);
+    }
+    new OutboxRows(transaction, outbox).move(back, still.lane);
+    if (rows.size() == most) {
+      long last = rows.get(rows.size() - 1).id;
+      transaction.update(RETURNED, Long.toString(last), outbox, line);
+      return new Part(true, last);
+    }
+    transaction.update(UNPARK, outbox, line);
+    return Part.LAST;
+  }
+
+  /** Their numbers are lower than a voided one, so no consumer would expect them. */
+  private void refuseNumbers(List<Row> rows) {
+    long numbered = rows.stream().filter(row -> row.number > 0).count();
+    if (numbered > 0) {
+      throw new IllegalStateException(
+          "Unparking a key of outbox "
+              + outbox
+              + ", whose messages have sequence numbers: set the source as for its relays"
+              + " (keySequences)");
+    }
+  }
+
+  /**
+   * @param number negative if the message was sent before under that number, which it keeps
+   */
+  private record Row(long id, long number) {}
+
+  /**
+   * Assigns new numbers to the rows that were moved aside and, within the limit, to later rows of
+   * the key in the lane. The first number is assigned before these are listed: that locks the
+   * counter of the key, so that appends wait and none is missed.
+   *
+   * @return all of them
+   */
+  private List<Row> numbered(State parked, byte[] line, List<Row> aside, int most, String source)
+      throws SQLException {
+    List<Row> before = numberless(behind(parked, line, aside, most));
+    Message one = before.isEmpty() ? null : message(before.get(0).id);
+    if (one == null || one.key().isEmpty()) {
+      return aside;
+    }
+    SequenceKey key = new SequenceKey(one.topic(), one.key().orElseThrow());
+    List<Long> numbers =
+        new ArrayList<>(KeySequenceRows.assigned(transaction, source, List.of(key)));
+    List<Row> rows = behind(parked, line, aside, most);
+    List<Row> renumbered = numberless(rows);
+    if (renumbered.size() > 1) {
+      var more = Collections.nCopies(renumbered.size() - 1, key);
+      numbers.addAll(KeySequenceRows.assigned(transaction, source, more));
+    }
+    try (PreparedStatement update = transaction.prepare(NUMBER)) {
+      for (int i = 0; i < renumbered.size(); i++) {
+        update.setLong(1, numbers.get(i));
+        update.setLong(2, renumbered.get(i).id);
+        update.addBatch();
+      }
+      update.executeBatch();
+    }
+    return rows;
+  }
+
+  /** These rows, and later ones of the key in the lane. */
+  private List<Row> behind(State parked, byte[] line, List<Row> aside, int most)
+      throws SQLException {
+    List<Row> rows = new ArrayList<>(aside);
+    if (rows.size() < most) {
+      long last = rows.isEmpty() ? parked.returned : rows.get(rows.size() - 1).id;
+      rows.addAll(ofKey(parked.lane, line, last, most - rows.size()));
+    }
+    return rows;
+  }
+
+  /** Those that need a new number. */
+  private static List<Row> numberless(List<Row> rows) {
+    return rows.stream().filter(row -> row.number >= 0).toList();
+  }
+
+  private @Nullable Message message(long id) throws SQLException {
+    try (PreparedStatement select = transaction.prepare(MESSAGE)) {
+      select.setLong(1, id);
+      try (ResultSet row = select.executeQuery()) {
+        return row.next() ? OutboxCodec.decode(row.getBytes(1)) : null;
+      }
+    }
+  }
+
+  private List<Row> ofKey(int lane, byte[] line, long after, int most) throws SQLException {
+    List<Row> rows = new ArrayList<>();
+    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OF_KEY))) {
+      select.setString(1, outbox);
+      select.setInt(2, lane);
+      select.setBytes(3, line);
+      select.setLong(4, after);
+      select.setInt(5, most);
+      try (ResultSet row = select.executeQuery()) {
+        while (row.next()) {
+          rows.add(new Row(row.getLong(1), row.getLong(2)));
+        }
+      }
+    }
+    return rows;
+  }
+}

@@ -1,0 +1,484 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.Pending;
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The waiting messages of an outbox, in one transaction of a relay. */
+public final class OutboxRows {
+  /** The most bytes of a message that is read with its row; larger ones are read separately. */
+  private static final int SMALL = 4_096;
+
+  /** The most rows that one read looks at for further rows of parked keys. */
+  private static final int SWEPT = 5_000;
+
+  /** Also returns whether any key of the outbox is parked. */
+  private static final String OF_A_LANE =
+      "select id, key_number, line_key, lane, octet_length(message),"
+          + " case when octet_length(message) <= "
+          + SMALL
+          + " then message end,"
+          + " exists (select 1 from bowline_outbox_parked where outbox = ?)"
+          + " from bowline_outbox where outbox = ? and lane = ?";
+
+  /** As the index is ordered: by id alone, H2 reads and sorts the whole lane. */
+  private static final String IN_ORDER = " order by outbox, lane, id";
+
+  private static final String AFTER = " and id > ?" + IN_ORDER;
+  static final String READ = OF_A_LANE + IN_ORDER;
+  static final String READ_AFTER = OF_A_LANE + AFTER;
+  private static final String KEYS_AFTER =
+      "select id, line_key from bowline_outbox where outbox = ? and lane = ?" + AFTER;
+  static final String SUM =
+      "select sum(id) from bowline_outbox where outbox = ? and lane = ? and id <= ?";
+  private static final String LARGE =
+      "select id, key_number, message from bowline_outbox where id in (%s)";
+  private static final String PARKED_ANYWHERE =
+      "select " + ParkedKeys.COLUMNS + " from bowline_outbox_parked where outbox = ?";
+  private static final String PARKED = PARKED_ANYWHERE + " and lane = ?";
+  static final String READY =
+      "select l.lane from bowline_outbox_lane l where l.outbox = ? and l.owner = ? and exists"
+          + " (select 1 from bowline_outbox o where o.outbox = l.outbox and o.lane = l.lane)";
+  private static final String HELD =
+      "select id, outbox, message_id from bowline_outbox where id in (%s)";
+  private static final String DELETE = "delete from bowline_outbox where id in (%s)";
+  private static final String MOVE = "update bowline_outbox set lane = ? where id in (%s)";
+  private static final String ROWS = "select 1 as one from bowline_outbox where outbox = ?";
+  private static final String COUNT_PARKED =
+      "select count(*) from bowline_outbox_parked where outbox = ?";
+  private static final String OF_LANE =
+      "select o.appended_at from bowline_outbox o where o.outbox = l.outbox and o.lane = l.lane"
+          + " order by o.outbox, o.lane, o.id";
+  private static final String OLDEST =
+      "select min(x.first_at) from (select (%s) as first_at from bowline_outbox_lane l"
+          + " where l.outbox = ?) x";
+
+  /** Used until the first relay has created the lanes. */
+  private static final String OLDEST_WITHOUT_LANES =
+      "select appended_at from bowline_outbox where outbox = ? and lane >= 0 order by id";
+
+  private final Transaction transaction;
+  private final String outbox;
+
+  public OutboxRows(Transaction transaction, String outbox) {
+    this.transaction = transaction;
+    this.outbox = outbox;
+  }
+
+  /**
+   * A row as it was read.
+   *
+   * @param size bytes of its body, or of the whole message if it is large
+   * @param row null if the message is large or unreadable, and has to be read separately
+   * @param anyParked whether any key of the outbox was parked then
+   */
+  private record Found(
+      long id, ByteBuffer line, int lane, long size, @Nullable OutboxRow row, boolean anyParked) {
+
+    static Found of(ResultSet row) throws SQLException {
+      long id = row.getLong(1);
+      byte[] small = row.getBytes(6);
+      OutboxRow whole = small == null ? null : Decoded.of(id, row.getLong(2), small).row;
+      long size = whole == null ? row.getLong(5) : whole.message().body().length;
+      ByteBuffer line = ByteBuffer.wrap(row.getBytes(3));
+      return new Found(id, line, row.getInt(4), size, whole, row.getBoolean(7));
+    }
+  }
+
+  /** A message, or why it cannot be read. */
+  private record Decoded(@Nullable OutboxRow row, String failure) {
+    static Decoded of(long id, long number, byte[] message) {
+      try {
+        return new Decoded(
+            new OutboxRow(id, Math.abs(number), OutboxCodec.decode(message), number < 0), "");
+      } catch (IllegalStateException | IllegalArgumentException unreadable) {
+        return new Decoded(null, String.valueOf(unreadable.getMessage()));
+      }
+    }
+  }
+
+  /**
+   * Reads the parked keys first, so that a key which is unparked meanwhile is read from its first
+   * row on.
+   */
+  public List<OutboxRow> read(LaneLease lease, int most, long bytes) throws SQLException {
+    ParkedKeys parked = parked(lease.lane());
+    List<Found> rows = withoutParked(lease, found(List.of(lease), Map.of(), most), parked);
+    return messages(lease, within(rows, bytes));
+  }
+
+  /**
+   * The first rows of several lanes, by one query; without empty lanes.
+   *
+   * @param after for each lane the id behind which it is read; empty to read all from their starts
+   */
+  public Map<LaneLease, List<OutboxRow>> readFirst(
+      List<LaneLease> leases, Map<LaneLease, Long> after, int most, long bytes)
+      throws SQLException {
+    List<Found> found = leases.isEmpty() ? List.of() : found(leases, after, most);
+    ParkedKeys parked = ParkedKeys.NONE;
+    if (!found.isEmpty() && found.get(0).anyParked) {
+      parked = leases.size() == 1 ? parked(leases.get(0).lane()) : parkedAnywhere();
+      found = found(leases, after, most);
+    }
+    Map<Integer, List<Found>> byLane = new HashMap<>();
+    found.forEach(one -> byLane.computeIfAbsent(one.lane, lane -> new ArrayList<>()).add(one));
+    Map<LaneLease, List<Found>> first = new LinkedHashMap<>();
+    List<Found> all = new ArrayList<>();
+    for (LaneLease lease : inOrder(leases)) {
+      List<Found> ofLane = byLane.get(lease.lane());
+      if (ofLane != null) {
+        List<Found> rows = withoutParked(lease, ofLane, parked);
+        first.put(lease, rows);
+        all.addAll(rows);
+      }
+    }
+    int left = within(all, bytes).size();
+    Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
+    for (var one : first.entrySet()) {
+      List<Found> rows = one.getValue().subList(0, Math.min(left, one.getValue().size()));
+      read.put(one.getKey(), messages(one.getKey(), rows));
+      left -= rows.size();
+    }
+    return read;
+  }
+
+  /** The sum of the ids of a lane up to this one, modulo 2^64. */
+  public long sumOfIds(int lane, long last) throws SQLException {
+    try (PreparedStatement select = transaction.prepare(SUM)) {
+      select.setString(1, outbox);
+      select.setInt(2, lane);
+      select.setLong(3, last);
+      try (ResultSet row = select.executeQuery()) {
+        BigDecimal sum = row.next() ? row.getBigDecimal(1) : null;
+        return sum == null ? 0 : sum.longValue();
+      }
+    }
+  }
+
+  private static List<LaneLease> inOrder(List<LaneLease> leases) {
+    return leases.stream().sorted(Comparator.comparing(LaneLease::lane)).toList();
+  }
+
+  /** The first rows of each of these lanes, ordered by id. */
+  private List<Found> found(List<LaneLease> leases, Map<LaneLease, Long> after, int most)
+      throws SQLException {
+    int lanes = IdList.padded(leases);
+    List<Found> all = new ArrayList<>();
+    String query = ofLanes(after.isEmpty() ? READ : READ_AFTER, lanes);
+    try (PreparedStatement select = transaction.prepare(query)) {
+      int at = 0;
+      for (int i = 0; i < lanes; i++) {
+        LaneLease lease = i < leases.size() ? leases.get(i) : null;
+        select.setString(++at, outbox);
+        select.setString(++at, outbox);
+        select.setInt(++at, lease == null ? OutboxTables.NO_LANE : lease.lane());
+        if (!after.isEmpty()) {
+          select.setLong(++at, lease == null ? 0 : after.getOrDefault(lease, 0L));
+        }
+        select.setInt(++at, most);
+      }
+      try (ResultSet row = select.executeQuery()) {
+        while (row.next()) {
+          all.add(Found.of(row));
+        }
+      }
+    }
+    all.sort(Comparator.comparingLong(Found::id)); // a union need not keep the order of its parts
+    return all;
+  }
+
+  /** The query for this number of lanes. */
+  private String ofLanes(String ofOne, int lanes) {
+    String read = transaction.dialect().limit(ofOne);
+    return lanes == 1
+        ? read
+        : String.join(" union all ", Collections.nCopies(lanes, "(" + read + ")"));
+  }
+
+  /** Moves rows of parked keys aside, and returns the others. */
+  private List<Found> withoutParked(LaneLease lease, List<Found> all, ParkedKeys parked)
+      throws SQLException {
+    List<Found> rows = new ArrayList<>();
+    List<Found> aside = new ArrayList<>();
+    for (Found found : all) {
+      List<Found> to = parked.have(found.line, found.id) ? aside : rows;
+      to.add(found);
+    }
+    if (!aside.isEmpty()) {
+      putAside(lease, aside, rows.isEmpty());
+    }
+    return rows;
+  }
+
+  /** As many rows as fit into this number of bytes, but at least one. */
+  private static List<Found> within(List<Found> rows, long bytes) {
+    long size = 0;
+    for (int i = 0; i < rows.size(); i++) {
+      size += rows.get(i).size;
+      if (i > 0 && size > bytes) {
+        return rows.subList(0, i);
+      }
+    }
+    return rows;
+  }
+
+  /**
+   * The messages of rows; without those that another relay has deleted meanwhile. An unreadable row
+   * is parked with its key.
+   */
+  private List<OutboxRow> messages(LaneLease lease, List<Found> rows) throws SQLException {
+    List<Long> apart = new ArrayList<>();
+    for (Found one : rows) {
+      if (one.row == null) {
+        apart.add(one.id);
+      }
+    }
+    Map<Long, Decoded> large = large(apart);
+    List<OutboxRow> all = new ArrayList<>(rows.size());
+    Set<ByteBuffer> stopped = new HashSet<>();
+    for (Found one : rows) {
+      Decoded decoded = one.row == null ? large.get(one.id) : new Decoded(one.row, "");
+      if (decoded == null || (!stopped.isEmpty() && stopped.contains(one.line))) {
+        continue;
+      }
+      if (decoded.row != null) {
+        all.add(decoded.row);
+      } else {
+        stopped.add(one.line);
+        new OutboxParking(transaction, outbox).parkUnreadable(lease, one.id, decoded.failure);
+      }
+    }
+    return all;
+  }
+
+  private Map<Long, Decoded> large(List<Long> all) throws SQLException {
+    Map<Long, Decoded> large = new HashMap<>();
+    for (List<Long> ids : IdList.parts(all)) {
+      try (PreparedStatement select = transaction.prepare(LARGE.formatted(IdList.marks(ids)))) {
+        IdList.set(select, 0, ids);
+        try (ResultSet row = select.executeQuery()) {
+          while (row.next()) {
+            long id = row.getLong(1);
+            large.put(id, Decoded.of(id, row.getLong(2), row.getBytes(3)));
+          }
+        }
+      }
+    }
+    return large;
+  }
+
+  private ParkedKeys parked(int lane) throws SQLException {
+    try (PreparedStatement select = transaction.prepare(PARKED)) {
+      select.setString(1, outbox);
+      select.setInt(2, lane);
+      return ParkedKeys.read(select);
+    }
+  }
+
+  private ParkedKeys parkedAnywhere() throws SQLException {
+    try (PreparedStatement select = transaction.prepare(PARKED_ANYWHERE)) {
+      select.setString(1, outbox);
+      return ParkedKeys.read(select);
+    }
+  }
+
+  /**
+   * Checks again under the lock of the lane, since the key may have been unparked meanwhile.
+   *
+   * @param more whether many rows of parked keys may follow these
+   */
+  private void putAside(LaneLease lease, List<Found> aside, boolean more) throws SQLException {
+    if (!new OutboxLanes(transaction, outbox).isHeld(lease)) {
+      return;
+    }
+    ParkedKeys still = parked(lease.lane());
+    List<Long> ids = new ArrayList<>();
+    aside.stream().filter(one -> still.have(one.line, one.id)).forEach(one -> ids.add(one.id));
+    if (more) {
+      ids.addAll(parkedAfter(lease.lane(), aside.get(aside.size() - 1).id, still));
+    }
+    move(ids, OutboxTables.aside(lease.lane()));
+  }
+
+  /** The ids of the next rows of parked keys, without reading their messages. */
+  private List<Long> parkedAfter(int lane, long after, ParkedKeys parked) throws SQLException {
+    List<Long> ids = new ArrayList<>();
+    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(KEYS_AFTER))) {
+      select.setString(1, outbox);
+      select.setInt(2, lane);
+      select.setLong(3, after);
+      select.setInt(4, SWEPT);
+      try (ResultSet row = select.executeQuery()) {
+        while (row.next()) {
+          if (parked.have(ByteBuffer.wrap(row.getBytes(2)), row.getLong(1))) {
+            ids.add(row.getLong(1));
+          }
+        }
+      }
+    }
+    return ids;
+  }
+
+  /** Moves rows to another lane. */
+  void move(List<Long> ids, int lane) throws SQLException {
+    for (List<Long> some : IdList.parts(ids)) {
+      try (PreparedStatement update = transaction.prepare(MOVE.formatted(IdList.marks(some)))) {
+        update.setInt(1, lane);
+        IdList.set(update, 1, some);
+        update.executeUpdate();
+      }
+    }
+  }
+
+  /**
+   * The rows that still hold the messages that were read from them. A database assigns the id of a
+   * row again after a restore, a failover or a truncation.
+   *
+   * @param read for each lane the ids of messages, by the ids of their rows
+   */
+  public Map<LaneLease, List<Long>> unchanged(Map<LaneLease, Map<Long, String>> read)
+      throws SQLException {
+    Map<Long, String> shown =
+        messageIds(read.values().stream().flatMap(rows -> rows.keySet().stream()).toList());
+    Map<LaneLease, List<Long>> same = new HashMap<>();
+    for (var lane : read.entrySet()) {
+      List<Long> ids = new ArrayList<>();
+      for (var row : lane.getValue().entrySet()) {
+        String now = shown.get(row.getKey());
+        if (now != null && (now.equals(row.getValue()) || holds(row.getKey(), row.getValue()))) {
+          ids.add(row.getKey());
+        }
+      }
+      same.put(lane.getKey(), ids);
+    }
+    return same;
+  }
+
+  /** Reads the message itself, since the column with its id may be truncated. */
+  private boolean holds(long id, String messageId) throws SQLException {
+    Decoded found = large(List.of(id)).get(id);
+    return found != null
+        && found.row != null
+        && found.row.message().id().orElseThrow().equals(messageId);
+  }
+
+  /** Compares the name here, so that the database has no other index to choose. */
+  private Map<Long, String> messageIds(List<Long> all) throws SQLException {
+    Map<Long, String> messages = new HashMap<>();
+    for (List<Long> ids : IdList.parts(all)) {
+      try (PreparedStatement select = transaction.prepare(HELD.formatted(IdList.marks(ids)))) {
+        IdList.set(select, 0, ids);
+        try (ResultSet row = select.executeQuery()) {
+          while (row.next()) {
+            if (row.getString(2).equals(outbox)) {
+              messages.put(row.getLong(1), row.getString(3));
+            }
+          }
+        }
+      }
+    }
+    return messages;
+  }
+
+  /**
+   * Deletes confirmed rows of lanes whose leases are still valid, and keeps copies of them if
+   * configured.
+   *
+   * @return the leases that are no longer valid, whose rows were not changed
+   */
+  public Set<LaneLease> finish(Map<LaneLease, List<Long>> confirmed, boolean kept)
+      throws SQLException {
+    Set<LaneLease> held = new OutboxLanes(transaction, outbox).held(confirmed.keySet());
+    Set<LaneLease> lost = new HashSet<>();
+    List<Long> ids = new ArrayList<>();
+    confirmed.forEach(
+        (lease, some) -> {
+          if (held.contains(lease)) {
+            ids.addAll(some);
+          } else {
+            lost.add(lease);
+          }
+        });
+    if (kept && !ids.isEmpty()) {
+      new SentRows(transaction, outbox).file(ids);
+    }
+    delete(ids);
+    return lost;
+  }
+
+  private void delete(List<Long> ids) throws SQLException {
+    for (List<Long> some : IdList.parts(ids)) {
+      try (PreparedStatement delete = transaction.prepare(DELETE.formatted(IdList.marks(some)))) {
+        IdList.set(delete, 0, some);
+        delete.executeUpdate();
+      }
+    }
+  }
+
+  public List<Integer> ready(String relay) throws SQLException {
+    List<Integer> lanes = new ArrayList<>();
+    try (PreparedStatement select = transaction.prepare(READY)) {
+      select.setString(1, outbox);
+      select.setString(2, relay);
+      try (ResultSet row = select.executeQuery()) {
+        while (row.next()) {
+          lanes.add(row.getInt(1));
+        }
+      }
+    }
+    return lanes;
+  }
+
+  public Pending pending() throws SQLException {
+    long now = transaction.now();
+    Dialect dialect = transaction.dialect();
+    long oldest = number(OLDEST.formatted(dialect.limit(OF_LANE, "1")));
+    if (oldest == 0 && !new OutboxLanes(transaction, outbox).known()) {
+      oldest = number(dialect.limit(OLDEST_WITHOUT_LANES, "1"));
+    }
+    Duration age = oldest == 0 ? Duration.ZERO : Duration.ofMillis(Math.max(0, now - oldest));
+    return new Pending(count(Pending.MOST_COUNTED), age, (int) number(COUNT_PARKED));
+  }
+
+  private long number(String question) throws SQLException {
+    try (PreparedStatement select = transaction.prepare(question)) {
+      select.setString(1, outbox);
+      try (ResultSet row = select.executeQuery()) {
+        return row.next() ? row.getLong(1) : 0;
+      }
+    }
+  }
+
+  /** How many messages wait, counted up to a limit. */
+  public long count(long most) throws SQLException {
+    String count = "select count(*) from (" + transaction.dialect().limit(ROWS) + ") x";
+    try (PreparedStatement select = transaction.prepare(count)) {
+      select.setString(1, outbox);
+      select.setLong(2, most);
+      try (ResultSet row = select.executeQuery()) {
+        return row.next() ? row.getLong(1) : 0;
+      }
+    }
+  }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.sequence.KeySequenceRows;
+import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.telemetry.Telemetry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of an outbox.
+ *
+ * @param source the source whose numbers the rows have; null if they have none
+ * @param kept how long sent messages are kept; null if they are deleted
+ * @param manager runs transactions; null if the outbox does
+ * @param forgotten by topic, the idle time after which the sequence of a key is deleted
+ */
+public record OutboxSettings(
+    OutboxBound bound,
+    @Nullable String source,
+    @Nullable Duration kept,
+    @Nullable ManagedTransactions manager,
+    LockWait lockWait,
+    Telemetry telemetry,
+    Map<String, Duration> forgotten) {
+  /** The longest configurable time: 10 years. Longer ones count as 10 years. */
+  private static final Duration LONGEST = Duration.ofDays(3_650);
+
+  public OutboxSettings bounded(OutboxBound other) {
+    return new OutboxSettings(other, source, kept, manager, lockWait, telemetry, forgotten);
+  }
+
+  public OutboxSettings numbered(String by) {
+    return new OutboxSettings(bound, by, kept, manager, lockWait, telemetry, forgotten);
+  }
+
+  public OutboxSettings keeping(Duration atLeast) {
+    if (atLeast.isNegative() || atLeast.isZero()) {
+      throw new IllegalArgumentException(
+          "keepSent of an outbox is above 0, but it was "
+              + atLeast
+              + ": leave it out to keep nothing");
+    }
+    Duration known = atLeast.compareTo(LONGEST) < 0 ? atLeast : LONGEST;
+    return new OutboxSettings(bound, source, known, manager, lockWait, telemetry, forgotten);
+  }
+
+  public OutboxSettings managed(ManagedTransactions by) {
+    return new OutboxSettings(bound, source, kept, by, lockWait, telemetry, forgotten);
+  }
+
+  public OutboxSettings waiting(LockWait other) {
+    return new OutboxSettings(bound, source, kept, manager, other, telemetry, forgotten);
+  }
+
+  public OutboxSettings observed(Telemetry by) {
+    return new OutboxSettings(bound, source, kept, manager, lockWait, by, forgotten);
+  }
+
+  public OutboxSettings forgetting(String topic, Duration idle) {
+    if (source == null) {
+      throw new IllegalStateException(
+          "forgetKeys needs an outbox with key sequences: call keySequences before it");
+    }
+    if (idle.isNegative() || idle.isZero()) {
+      throw new IllegalArgumentException(
+          "The time after which keys of topic %s are forgotten is above 0, but it was %s"
+              .formatted(topic, idle));
+    }
+    Map<String, Duration> all = new HashMap<>(forgotten);
+    all.put(topic, idle);
+    return new OutboxSettings(bound, source, kept, manager, lockWait, telemetry, Map.copyOf(all));
+  }
+
+  /** The tables that an append needs. */
+  public Table[] appendedTo() {
+    return source == null
+        ? new Table[] {OutboxTables.ROWS}
+        : new Table[] {OutboxTables.ROWS, KeySequenceRows.TABLE};
+  }
+
+  /** The tables that relays need. */
+  public Table[] tables() {
+    List<Table> needed = new ArrayList<>(List.of(appendedTo()));
+    needed.addAll(List.of(OutboxTables.LANE, OutboxTables.RELAY, OutboxTables.PARKED));
+    if (kept != null) {
+      needed.add(OutboxTables.SENT);
+    }
+    return needed.toArray(Table[]::new);
+  }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.message.Message;
+
+/** The tables of outboxes, and the lanes of their messages. */
+public final class OutboxTables {
+  /**
+   * The number of lanes of each outbox. It never changes, so all programs agree on the lane of a
+   * key.
+   */
+  public static final int LANES = 32;
+
+  /** A lane without rows. */
+  static final int NO_LANE = Integer.MIN_VALUE;
+
+  public static final Table ROWS =
+      new Table(
+          "bowline_outbox",
+          "id, outbox, lane, line_key, key_number, topic, key_name, message_id, message,"
+              + " appended_at");
+  static final Table LANE = new Table("bowline_outbox_lane", "outbox, lane, owner, epoch, free_at");
+  static final Table RELAY = new Table("bowline_outbox_relay", "outbox, relay, alive_until");
+  public static final Table PARKED =
+      new Table(
+          "bowline_outbox_parked",
+          "outbox, line_key, lane, topic, key_name, message_id, reason, parked_at");
+
+  public static final Table SENT =
+      new Table(
+          "bowline_outbox_sent",
+          "id, outbox, lane, line_key, key_number, topic, key_name, message_id, message,"
+              + " appended_at, sent_at");
+
+  private OutboxTables() {}
+
+  /** The lane for messages of parked keys. */
+  public static int aside(int lane) {
+    return -1 - lane;
+  }
+
+  /** Identifies the key of a message in its topic, or the message itself if it has no key. */
+  public static byte[] line(Message message) {
+    String topic = message.topic();
+    return message
+        .key()
+        .map(key -> line(topic, key))
+        .orElseGet(() -> RowKey.of("id", topic, message.id().orElseThrow()));
+  }
+
+  /** Identifies a key in its topic. */
+  public static byte[] line(String topic, String key) {
+    return RowKey.of("key", topic, key);
+  }
+}

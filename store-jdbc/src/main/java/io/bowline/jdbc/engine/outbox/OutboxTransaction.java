@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.OutboxWork;
+import io.bowline.jdbc.engine.sql.BorrowedConnection;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.GuardedConnection;
+import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.SqlFailure;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.TransactionCheck;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.message.Message;
+import io.bowline.transport.OncePerMinute;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Transactions that change business data and append messages about it. */
+public final class OutboxTransaction {
+  private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
+  private static final OncePerMinute WARNINGS = new OncePerMinute();
+  private static final String MARK = "bowline_outbox";
+
+  /** How many calls of this thread enclose the current one; they may share its transaction. */
+  private static final ThreadLocal<Integer> DEPTH = ThreadLocal.withInitial(() -> 0);
+
+  private OutboxTransaction() {}
+
+  /**
+   * Checks that a transaction is open.
+   *
+   * @throws IllegalStateException if the connection is in auto-commit mode
+   */
+  public static void required(Connection connection, String outbox) throws SQLException {
+    if (connection.getAutoCommit()) {
+      throw new IllegalStateException(
+          "Appending to outbox "
+              + outbox
+              + " on a connection that commits each statement by itself: open the transaction of"
+              + " the business change first, by setAutoCommit(false)");
+    }
+  }
+
+  /**
+   * Runs work and commits it, or rolls it back if it throws. It is repeated from the start if the
+   * transaction lost against another one, or if its connection failed before the commit.
+   */
+  public static <T> T run(Transactions source, OutboxWork<T> work) throws Exception {
+    long begun = System.nanoTime();
+    for (int attempt = 1; ; attempt++) {
+      Attempt current = new Attempt(source);
+      try {
+        return current.run(work);
+      } catch (Exception failure) {
+        boolean early = System.nanoTime() - begun < Transactions.AGAIN_WITHIN.toNanos();
+        if (attempt == Transactions.ATTEMPTS || !current.mayBeRepeated(failure, early)) {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  /** One transaction, at the isolation level of the data source, since the work is the caller's. */
+  private static final class Attempt {
+    private final Transactions source;
+    private final Connection connection;
+    private final Dialect dialect;
+    private final TransactionCheck check;
+    private boolean committing;
+
+    Attempt(Transactions source) throws SQLException {
+      this.source = source;
+      this.connection = source.connection();
+      try {
+        this.dialect = Dialects.of(connection.getMetaData());
+      } catch (Throwable failure) {
+        Transactions.close(connection, failure);
+        throw failure;
+      }
+      this.check = TransactionCheck.byMark(connection, dialect, MARK);
+    }
+
+    <T> T run(OutboxWork<T> work) throws Exception {
+      BorrowedConnection borrowed = borrowed();
+      try {
+        T result = work.in(GuardedConnection.observed(connection, dialect, check));
+        check.verify();
+        committing = true;
+        connection.commit();
+        return result;
+      } catch (Throwable failure) {
+        source.undo(borrowed, failure);
+        throw failure;
+      } finally {
+        borrowed.giveBack();
+      }
+    }
+
+    private BorrowedConnection borrowed() throws SQLException {
+      try {
+        return BorrowedConnection.asItIs(connection, dialect);
+      } catch (Throwable failure) {
+        Transactions.close(connection, failure);
+        throw failure;
+      }
+    }
+
+    boolean mayBeRepeated(Exception failure, boolean early) {
+      if (SqlFailure.in(failure).filter(LockWait.Exceeded.class::isInstance).isPresent()) {
+        return false;
+      }
+      return Optional.ofNullable(check.fatal())
+          .or(() -> SqlFailure.in(failure))
+          .filter(
+              cause ->
+                  dialect.lost(cause)
+                      || (early && !committing && dialect.needsNewConnection(cause)))
+          .isPresent();
+    }
+  }
+
+  /** The same in a transaction of a manager. It is not repeated, since it may be the caller's. */
+  public static <T> T run(Transactions source, ManagedTransactions manager, OutboxWork<T> work)
+      throws Exception {
+    List<T> result = new ArrayList<>(1);
+    manager.run(
+        Duration.ofSeconds(Transactions.NETWORK_SECONDS),
+        connection -> {
+          Dialect dialect = Dialects.of(connection.getMetaData());
+          try {
+            result.add(checked(manager, connection, dialect, work));
+          } catch (Throwable failure) {
+            source.undo(manager, connection, dialect, failure);
+            throw failure;
+          }
+        });
+    return result.get(0);
+  }
+
+  /** The work can reach the connection through the manager, so nothing is observed. */
+  private static <T> T checked(
+      ManagedTransactions manager, Connection connection, Dialect dialect, OutboxWork<T> work)
+      throws Exception {
+    int depth = DEPTH.get();
+    TransactionCheck check = TransactionCheck.byMark(connection, dialect, MARK + "_" + depth);
+    check.unobserved();
+    DEPTH.set(depth + 1);
+    try {
+      T result = work.in(connection);
+      manager.beforeCommit(connection, same -> check.verify());
+      return result;
+    } finally {
+      DEPTH.set(depth);
+    }
+  }
+
+  /**
+   * Checks that a commit of the caller's transaction would commit a message that was appended in
+   * it. On PostgreSQL a failure leaves the transaction aborted, so the row need not be read.
+   */
+  public static void verify(
+      Connection connection, Dialect dialect, LockWait wait, String outbox, Message message)
+      throws SQLException {
+    OutboxAppend append =
+        new OutboxAppend(new Transaction(connection, dialect, wait.seconds()), outbox);
+    TransactionCheck check =
+        TransactionCheck.byRow(
+            connection,
+            dialect,
+            () -> append.exists(message) || mayBeDeliberate(connection, dialect, outbox, message));
+    if (!dialect.failureEndsTransaction()) {
+      check.unobserved();
+    }
+    check.verify();
+  }
+
+  private static boolean mayBeDeliberate(
+      Connection connection, Dialect dialect, String outbox, Message message) throws SQLException {
+    boolean possible = dialect.mayHaveUndoneBySavepoint(connection, OutboxTables.ROWS.name());
+    if (possible && WARNINGS.allows(outbox)) {
+      log.warn(
+          "Message {} for topic {} was appended to outbox {} and rolled back, but its transaction"
+              + " is committed. That is correct after a rollback to a savepoint. After a caught"
+              + " deadlock it is not: let that exception propagate. Logged at most once a minute",
+          message.id().orElseThrow(),
+          message.topic(),
+          outbox);
+    }
+    return possible;
+  }
+
+  /** Adds what to do to the failure, if the transaction lost against another one. */
+  public static SQLException explained(
+      SQLException failure, Dialect dialect, Supplier<String> what) {
+    return dialect.lost(failure)
+        ? new SQLTransactionRollbackException(
+            what.get()
+                + " lost against another transaction, which appended to the same key: roll back,"
+                + " and repeat the whole transaction. At READ COMMITTED it waits instead. The"
+                + " database says: "
+                + failure.getMessage(),
+            failure.getSQLState(),
+            failure.getErrorCode(),
+            failure)
+        : failure;
+  }
+}

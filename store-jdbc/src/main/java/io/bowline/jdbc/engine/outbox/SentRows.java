@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.jdbc.Resent;
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Lanes;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** The sent messages of an outbox, in one transaction. */
+public final class SentRows {
+  private static final String FILE =
+      "insert into bowline_outbox_sent (outbox, lane, line_key, key_number, topic, key_name,"
+          + " message_id, message, appended_at, sent_at) select outbox,"
+          + " case when lane < 0 then -1 - lane else lane end, line_key, abs(key_number), topic,"
+          + " key_name, message_id, message, appended_at, %s from bowline_outbox where id in (%s)"
+          + " order by id";
+  static final String OF_KEY =
+      "select id, key_number, message_id from bowline_outbox_sent where outbox = ?"
+          + " and line_key = ? and lane in (?, ?) and key_number between ? and ?"
+          + " order by key_number, id for update";
+  private static final String KEPT_OF_ID =
+      "select id, key_number, message_id from bowline_outbox_sent where outbox = ?"
+          + " and message_id in (%s) order by id";
+  static final String OF_ID = KEPT_OF_ID + " for update";
+  private static final String WAITING_OF_KEY =
+      "select id, abs(key_number), message_id from bowline_outbox where outbox = ?"
+          + " and line_key = ? and lane in (?, ?) and abs(key_number) between ? and ? order by id";
+  private static final String WAITING_OF_ID =
+      "select id, abs(key_number), message_id from bowline_outbox where outbox = ?"
+          + " and message_id in (%s) order by id";
+  private static final String AGAIN =
+      "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name,"
+          + " message_id, message, appended_at) select outbox, lane, line_key, -key_number, topic,"
+          + " key_name, message_id, message, %s from bowline_outbox_sent where id = ?";
+  private static final String REMOVE = "delete from bowline_outbox_sent where id in (%s)";
+  static final String OLD =
+      "select id from bowline_outbox_sent where outbox = ? and sent_at <= ? order by sent_at";
+
+  private final Transaction transaction;
+  private final String outbox;
+
+  public SentRows(Transaction transaction, String outbox) {
+    this.transaction = transaction;
+    this.outbox = outbox;
+  }
+
+  private record Row(long id, long number, String messageId) {}
+
+  /** A query for messages, either among the sent or among the waiting ones. */
+  private interface Search {
+    List<Row> in(boolean sent) throws SQLException;
+  }
+
+  /**
+   * Copies rows of the outbox so that the new ids follow the order of the old ones: messages are
+   * resent in that order. The same transaction deletes the originals.
+   */
+  void file(List<Long> ids) throws SQLException {
+    String now = transaction.dialect().millis();
+    for (List<Long> some : IdList.parts(ids.stream().sorted().toList())) {
+      String copy = FILE.formatted(now, IdList.marks(some));
+      try (PreparedStatement insert = transaction.prepare(copy)) {
+        IdList.set(insert, 0, some);
+        insert.executeUpdate();
+      }
+    }
+  }
+
+  public Resent<Long> resend(String topic, KeyNumbers numbers) throws SQLException {
+    byte[] line = OutboxTables.line(topic, numbers.key());
+    Set<Long> left = new TreeSet<>();
+    for (long number = numbers.from(); number <= numbers.to(); number++) {
+      left.add(number);
+    }
+    Search search = sent -> ofKey(sent ? OF_KEY : WAITING_OF_KEY, line, numbers);
+    List<Row> resent = new ArrayList<>();
+    List<Row> waiting = new ArrayList<>();
+    requeue(search, resent, waiting);
+    resent.forEach(row -> left.remove(row.number));
+    waiting.forEach(row -> left.remove(row.number));
+    return new Resent<>(ids(resent), ids(waiting), List.copyOf(left));
+  }
+
+  public Resent<String> resend(List<String> messageIds) throws SQLException {
+    Set<String> left = new LinkedHashSet<>(messageIds);
+    List<Row> resent = new ArrayList<>();
+    List<Row> waiting = new ArrayList<>();
+    requeue(sent -> ofIds(sent ? OF_ID : WAITING_OF_ID, messageIds), resent, waiting);
+    Set<String> found = new LinkedHashSet<>(ids(resent));
+    found.addAll(ids(waiting));
+    left.removeIf(id -> found.contains(RowKey.shown(id)));
+    return new Resent<>(ids(resent), ids(waiting), List.copyOf(left));
+  }
+
+  /** Sorts ids by the order in which they were sent; those that are not kept come last. */
+  public List<String> inOrder(List<String> messageIds) throws SQLException {
+    Map<String, Long> sent = new HashMap<>();
+    for (Row row : ofIds(KEPT_OF_ID, messageIds)) {
+      sent.putIfAbsent(row.messageId, row.id);
+    }
+    return messageIds.stream()
+        .sorted(Comparator.comparingLong(id -> sent.getOrDefault(RowKey.shown(id), Long.MAX_VALUE)))
+        .toList();
+  }
+
+  /**
+   * Moves sent messages back into the outbox, and finds those that are still waiting there. A
+   * message that a relay moves between the first two queries is found by the third.
+   */
+  private void requeue(Search search, List<Row> resent, List<Row> waiting) throws SQLException {
+    List<Row> first = search.in(true);
+    List<Row> there = search.in(false);
+    moveBack(first);
+    resent.addAll(first);
+    waiting.addAll(there);
+    Set<String> known = new LinkedHashSet<>(ids(there));
+    List<Row> late = new ArrayList<>(search.in(true));
+    late.removeIf(row -> known.contains(row.messageId));
+    moveBack(late);
+    resent.addAll(late);
+  }
+
+  private static List<String> ids(List<Row> rows) {
+    return rows.stream().map(Row::messageId).toList();
+  }
+
+  private List<Row> ofKey(String sql, byte[] line, KeyNumbers numbers) throws SQLException {
+    int lane = Lanes.of(numbers.key(), OutboxTables.LANES);
+    try (PreparedStatement select = transaction.prepare(sql)) {
+      select.setString(1, outbox);
+      select.setBytes(2, line);
+      select.setInt(3, lane);
+      select.setInt(4, OutboxTables.aside(lane));
+      select.setLong(5, numbers.from());
+      select.setLong(6, numbers.to());
+      return rows(select);
+    }
+  }
+
+  /** Compares ids exactly, since some collations treat different letters as equal. */
+  private List<Row> ofIds(String sql, List<String> messageIds) throws SQLException {
+    Set<String> shown = new LinkedHashSet<>();
+    messageIds.forEach(id -> shown.add(RowKey.shown(id)));
+    List<Row> all = new ArrayList<>();
+    for (List<String> some : IdList.parts(List.copyOf(shown))) {
+      try (PreparedStatement select = transaction.prepare(sql.formatted(IdList.marks(some)))) {
+        select.setString(1, outbox);
+        IdList.set(select, 1, some);
+        all.addAll(rows(select));
+      }
+    }
+    all.removeIf(row -> !shown.contains(row.messageId));
+    return all;
+  }
+
+  private static List<Row> rows(PreparedStatement select) throws SQLException {
+    List<Row> rows = new ArrayList<>();
+    try (ResultSet row = select.executeQuery()) {
+      while (row.next()) {
+        rows.add(new Row(row.getLong(1), row.getLong(2), row.getString(3)));
+      }
+    }
+    return rows;
+  }
+
+  /** Inserts one by one, so that the new ids follow the order of the list. */
+  private void moveBack(List<Row> rows) throws SQLException {
+    if (rows.isEmpty()) {
+      return;
+    }
+    String again = AGAIN.formatted(transaction.dialect().millis());
+    try (PreparedStatement insert = transaction.prepare(again)) {
+      for (Row row : rows) {
+        insert.setLong(1, row.id);
+        insert.executeUpdate(); // MariaDB's driver cannot batch such inserts
+      }
+    }
+    remove(rows.stream().map(Row::id).toList());
+  }
+
+  private void remove(List<Long> ids) throws SQLException {
+    for (List<Long> some : IdList.parts(ids)) {
+      try (PreparedStatement delete = transaction.prepare(REMOVE.formatted(IdList.marks(some)))) {
+        IdList.set(delete, 0, some);
+        delete.executeUpdate();
+      }
+    }
+  }
+
+  /** Deletes messages that were sent longer ago, the oldest first, and returns their number. */
+  public int delete(Duration older, int most) throws SQLException {
+    List<Long> old = new ArrayList<>();
+    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OLD))) {
+      select.setString(1, outbox);
+      select.setLong(2, transaction.now() - older.toMillis());
+      select.setInt(3, most);
+      try (ResultSet row = select.executeQuery()) {
+        while (row.next()) {
+          old.add(row.getLong(1));
+        }
+      }
+    }
+    remove(old);
+    return old.size();
+  }
+}

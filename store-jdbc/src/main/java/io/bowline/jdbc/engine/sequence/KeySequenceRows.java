@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sequence;
+
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.sequence.SequenceKey;
+import java.nio.ByteBuffer;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The counters of keys in table {@code bowline_key_sequence}. */
+public final class KeySequenceRows {
+  public static final Table TABLE =
+      new Table(
+          "bowline_key_sequence", "sequence_key, source, topic, key_name, last_number, drawn_at");
+  private static final String LAST =
+      "select sequence_key, last_number from " + TABLE.name() + " where sequence_key in (%s)";
+
+  /**
+   * The most keys in one statement: drivers limit the number of parameters, and H2 is slow with
+   * many.
+   */
+  private static final int KEYS_AT_ONCE = 256;
+
+  /** A key and how many numbers it needs. */
+  private static final class Assignment {
+    final SequenceKey key;
+    final byte[] row;
+    int count;
+    long next;
+
+    Assignment(String source, SequenceKey key) {
+      this.key = key;
+      row = RowKey.of(source, key.topic(), key.key());
+    }
+  }
+
+  private KeySequenceRows() {}
+
+  /** The next numbers of these keys. Locks their rows until the transaction ends. */
+  public static List<Long> assigned(Transaction transaction, String source, List<SequenceKey> keys)
+      throws SQLException {
+    Map<SequenceKey, Assignment> assignments = new LinkedHashMap<>();
+    List<Assignment> asked = new ArrayList<>(keys.size());
+    for (SequenceKey key : keys) {
+      Assignment assignment =
+          assignments.computeIfAbsent(key, fresh -> new Assignment(source, fresh));
+      assignment.count++;
+      asked.add(assignment);
+    }
+    // Always in the same order, so that two batches with common keys do not deadlock.
+    List<Assignment> sorted = new ArrayList<>(assignments.values());
+    sorted.sort((one, other) -> Arrays.compare(one.row, other.row));
+    for (List<Assignment> some : IdList.parts(sorted, KEYS_AT_ONCE)) {
+      assign(transaction, source, some);
+    }
+    return asked.stream().map(assignment -> assignment.next++).toList();
+  }
+
+  private static void assign(Transaction transaction, String source, List<Assignment> sorted)
+      throws SQLException {
+    try (PreparedStatement add = transaction.prepare(transaction.dialect().count(sorted.size()))) {
+      int at = 0;
+      for (Assignment assignment : sorted) {
+        add.setBytes(++at, assignment.row);
+        add.setString(++at, RowKey.shown(source));
+        add.setString(++at, RowKey.shown(assignment.key.topic()));
+        add.setString(++at, RowKey.shown(assignment.key.key()));
+        add.setLong(++at, assignment.count);
+      }
+      if (add.execute()) {
+        try (ResultSet rows = add.getResultSet()) {
+          read(rows, sorted);
+          return;
+        }
+      }
+    }
+    // The rows are locked, so no other transaction has changed them.
+    readBack(transaction, sorted);
+  }
+
+  private static void readBack(Transaction transaction, List<Assignment> sorted)
+      throws SQLException {
+    String marks = String.join(", ", Collections.nCopies(sorted.size(), "?"));
+    try (PreparedStatement select = transaction.prepare(LAST.formatted(marks))) {
+      int at = 0;
+      for (Assignment assignment : sorted) {
+        select.setBytes(++at, assignment.row);
+      }
+      try (ResultSet rows = select.executeQuery()) {
+        read(rows, sorted);
+      }
+    }
+  }
+
+  private static void read(ResultSet rows, List<Assignment> sorted) throws SQLException {
+    Map<ByteBuffer, Long> last = new HashMap<>();
+    while (rows.next()) {
+      last.put(ByteBuffer.wrap(rows.getBytes(1)), rows.getLong(2));
+    }
+    for (Assignment assignment : sorted) {
+      Long counted = last.get(ByteBuffer.wrap(assignment.row));
+      if (counted == null) {
+        throw new IllegalStateException(
+            "The row of key " + assignment.key + " was deleted meanwhile");
+      }
+      assignment.next = counted - assignment.count + 1;
+    }
+  }
+}

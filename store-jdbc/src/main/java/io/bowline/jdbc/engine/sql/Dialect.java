@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Everything that differs between databases. To support another one, extend this class, add the
+ * file {@link #schema()}, and list the class in {@link Dialects}. Stateless.
+ */
+public abstract class Dialect {
+  /** The time at which a statement, or its transaction, begins, in microseconds. */
+  public static final String NOW = "current_timestamp(6)";
+
+  /** The SQL state of a change that is refused while a transaction is open. */
+  static final String TRANSACTION_OPEN = "25001";
+
+  /** The first words of statements that most databases commit implicitly. */
+  static final Set<String> DEFINES =
+      Set.of("create", "alter", "drop", "truncate", "rename", "grant", "revoke", "comment");
+
+  /** The name in the file name of the schema. */
+  abstract String name();
+
+  /** The names by which JDBC drivers call the database, in lower case. */
+  abstract Set<String> products();
+
+  /** The resource with the statements that create Bowline's tables. */
+  public final String schema() {
+    return "bowline/schema-" + name() + ".sql";
+  }
+
+  @Override
+  public final String toString() {
+    return name();
+  }
+
+  /** Runs a statement of the schema with auto-commit, while others may be running it too. */
+  public void createIfMissing(Statement statement, String sql) throws SQLException {
+    statement.execute(sql);
+  }
+
+  // Statements
+
+  /** An expression for the current time: milliseconds since 1970, in any time zone. */
+  public abstract String millis();
+
+  /**
+   * Inserts a row, or overwrites the row with these keys. All columns are parameters, in order,
+   * except those whose name ends in {@code _at}: they are set to the database's time.
+   */
+  public abstract String upsert(String table, List<String> keys, List<String> others);
+
+  /**
+   * Adds to the counters of some rows of table {@code bowline_key_sequence}, and creates missing
+   * rows. The parameters of each row are its key, source, topic, key name and the number to add.
+   * The statement may return the keys and new counters; if it does not, they are read afterwards.
+   */
+  public abstract String count(int rows);
+
+  /** Limits a query to as many rows as its last parameter says. */
+  public final String limit(String query) {
+    return limit(query, "?");
+  }
+
+  /** Limits a query to some rows: a number, or {@code ?} for a parameter. */
+  public String limit(String query, String rows) {
+    return query + " limit " + rows;
+  }
+
+  /**
+   * An insert that leaves an existing row with this key unchanged. It either inserts nothing, or
+   * fails by {@link #isDuplicate}.
+   */
+  public String unlessThere(String insert) {
+    return insert;
+  }
+
+  /**
+   * One statement that inserts a row of {@code bowline_fence} or raises its token, with key, name
+   * and token as parameters. For databases on which an update that finds no row locks the gap, so
+   * that two transactions which then insert the row end in a deadlock; empty for all others.
+   */
+  public Optional<String> raiseFence() {
+    return Optional.empty();
+  }
+
+  /**
+   * How to cancel a statement, where the driver's own time limit must not be used: see {@link
+   * TimedStatement}.
+   */
+  Optional<TimedStatement.Cancel> cancel(Connection connection, Statement statement)
+      throws SQLException {
+    return Optional.empty();
+  }
+
+  // Transactions
+
+  /** Whether a transaction is open on a connection without auto-commit. Changes nothing on it. */
+  abstract boolean isInTransaction(Connection connection) throws SQLException;
+
+  /**
+   * A statement that sets READ COMMITTED for the next transaction alone, so that nothing has to be
+   * set back, which saves a round trip. Empty if the level can only be set for the connection.
+   */
+  Optional<String> readCommittedNext() {
+    return Optional.empty();
+  }
+
+  /**
+   * A statement that has the commit of this transaction wait for the disk although the server is
+   * set not to, and ends the transaction if its process is paused for 5 s. Empty if the database
+   * cannot do so.
+   */
+  Optional<String> commitToDisk() {
+    return Optional.empty();
+  }
+
+  /**
+   * A condition that is always true, and has the database end this transaction if it is idle for
+   * longer than the parameter: milliseconds, as text. Without it a paused process would keep its
+   * locks. Empty if the database has no such limit.
+   */
+  public Optional<String> idleLimit() {
+    return Optional.empty();
+  }
+
+  /** Restores a setting of a session. */
+  interface Undo extends AutoCloseable {
+    @Override
+    void close() throws SQLException;
+  }
+
+  /**
+   * Has statements wait this long for locks, where the time limit of a statement does not apply to
+   * that wait.
+   */
+  Undo waitForLocks(Connection connection, int seconds) throws SQLException {
+    return () -> {};
+  }
+
+  /** Whether a transaction can only be rolled back after one of its statements failed. */
+  public boolean failureEndsTransaction() {
+    return false;
+  }
+
+  /** Whether a failed statement has aborted the open transaction, so that it cannot commit. */
+  boolean isAborted(Connection connection) throws SQLException {
+    return false;
+  }
+
+  /**
+   * Marks the current transaction, and begins one if necessary. The mark disappears when the
+   * transaction ends, and may disappear with a savepoint that was set before it.
+   *
+   * @param name an SQL identifier for the mark
+   */
+  abstract TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException;
+
+  /**
+   * Whether a row that this transaction inserted into a table may be missing because of a rollback
+   * to a savepoint. If not, the whole transaction was rolled back.
+   */
+  public boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {
+    return true;
+  }
+
+  /** Whether a batch may continue after a failure, and report only that first one. */
+  boolean hidesFailuresInBatch() {
+    return false;
+  }
+
+  /**
+   * Whether a statement commits the transaction implicitly, as {@code create table} does on many
+   * databases.
+   *
+   * @param first its first word, in lower case
+   * @param second its second word, or empty
+   */
+  abstract boolean commitsImplicitly(String first, String second);
+
+  // Failures
+
+  /** Whether a transaction that failed by this may succeed if it is repeated from the start. */
+  final boolean again(SQLException failure) {
+    return lost(failure)
+        || state(failure).startsWith("23"); // another one inserted the row, which is there now
+  }
+
+  /**
+   * Whether the connection is of no more use, though another one may be: it is broken, or its
+   * server can only read.
+   */
+  public final boolean needsNewConnection(SQLException failure) {
+    return state(failure).startsWith("08") || isBroken(failure) || isReadOnly(failure);
+  }
+
+  /** Whether a transaction lost against another: serialization failure, deadlock, lock timeout. */
+  public boolean lost(SQLException failure) {
+    return state(failure).equals("40001");
+  }
+
+  /** Whether the database rolled a transaction back: serialization failure, deadlock. */
+  final boolean isRolledBack(SQLException failure) {
+    return state(failure).startsWith("40");
+  }
+
+  /** Whether a row with this key exists, and nothing else: another error would lose a message. */
+  public boolean isDuplicate(SQLException failure) {
+    return state(failure).equals("23505");
+  }
+
+  /** Whether the connection is broken or the server is going down, beyond the standard states. */
+  abstract boolean isBroken(SQLException failure);
+
+  /** Whether the database cannot write anything: no space, no memory, read-only. */
+  abstract boolean isUnable(SQLException failure);
+
+  /** Whether the server can only read, as a replica does, or a primary that was replaced. */
+  abstract boolean isReadOnly(SQLException failure);
+
+  // For the dialects
+
+  public static String state(SQLException failure) {
+    return String.valueOf(failure.getSQLState());
+  }
+
+  /** A class of a driver; empty if that driver is not on the class path. */
+  static Optional<Class<?>> driverClass(String name) {
+    try {
+      return Optional.of(Class.forName(name));
+    } catch (ClassNotFoundException otherDriver) {
+      return Optional.empty();
+    }
+  }
+
+  /** The answer to a question of one boolean. */
+  public final boolean ask(Connection connection, String question) throws SQLException {
+    try (PreparedStatement statement = new Transaction(connection, this).prepare(question);
+        ResultSet row = statement.executeQuery()) {
+      return row.next() && row.getBoolean(1);
+    }
+  }
+
+  /** The answer to a question of one value, as text; empty for SQL's null. */
+  static Optional<String> text(Connection connection, String question) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery(question)) {
+      return Optional.ofNullable(row.next() ? row.getString(1) : null);
+    }
+  }
+
+  public static void execute(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+
+  /** The columns with commas. */
+  static String names(List<String> keys, List<String> others) {
+    return Stream.of(keys, others).flatMap(List::stream).collect(Collectors.joining(", "));
+  }
+
+  /** The values of {@link #upsert}. */
+  static String values(List<String> keys, List<String> others) {
+    return Stream.of(keys, others)
+        .flatMap(List::stream)
+        .map(column -> column.endsWith("_at") ? NOW : "?")
+        .collect(Collectors.joining(", "));
+  }
+
+  /** Sets each column to a value, in which {@code %s} stands for the column. */
+  static String set(List<String> columns, String value) {
+    return columns.stream()
+        .map(column -> column + " = " + value.formatted(column))
+        .collect(Collectors.joining(", "));
+  }
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
+
+/** The databases that Bowline supports. */
+public final class Dialects {
+  public static final Dialect POSTGRESQL = new PostgresqlDialect();
+
+  /** MariaDB and MySQL. */
+  public static final Dialect MYSQL = new MysqlDialect();
+
+  public static final Dialect H2 = new H2Dialect();
+
+  private static final List<Dialect> ALL = List.of(POSTGRESQL, MYSQL, H2);
+
+  private Dialects() {}
+
+  static List<Dialect> all() {
+    return ALL;
+  }
+
+  /**
+   * The dialect of a database.
+   *
+   * @throws IllegalArgumentException if Bowline does not support it
+   */
+  public static Dialect of(DatabaseMetaData database) throws SQLException {
+    String product = database.getDatabaseProductName();
+    String name = product.toLowerCase(Locale.ROOT);
+    return ALL.stream()
+        .filter(dialect -> dialect.products().contains(name))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException(
+                    "The database is "
+                        + product
+                        + ", but Bowline's stores know PostgreSQL, MariaDB, MySQL and H2 only"));
+  }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** H2. */
+final class H2Dialect extends Dialect {
+  private static final String HOLDS =
+      "select contains_uncommitted from information_schema.sessions"
+          + " where session_id = session_id()";
+
+  /** H2 does not infer the types of parameters in a list of rows. */
+  private static final String ROW =
+      "(cast(? as binary(16)), cast(? as varchar), cast(? as varchar), cast(? as varchar),"
+          + " cast(? as bigint), "
+          + NOW
+          + ")";
+
+  private static final String TRANSACTION_ID = "select transaction_id()";
+
+  /** Changes nothing that outlives the session, needs no right and does not commit. */
+  private static final String CHANGE =
+      "create local temporary table if not exists bowline_mark (n integer) transactional;"
+          + " insert into bowline_mark values (1); delete from bowline_mark";
+
+  private static final String LOCK_TIMEOUT = "HYT00";
+
+  /** Broken connection, closed database, closed already. */
+  private static final Set<String> BROKEN = Set.of("90067", "90098", "90121");
+
+  private static final String READ_ONLY = "90097";
+
+  /** Errors of input or output. */
+  private static final Set<String> UNABLE = Set.of("90028", "90031");
+
+  @Override
+  String name() {
+    return "h2";
+  }
+
+  @Override
+  Set<String> products() {
+    return Set.of("h2");
+  }
+
+  /** H2 fails with an internal error if two sessions create the same index at once. */
+  @Override
+  public void createIfMissing(Statement statement, String sql) throws SQLException {
+    synchronized (H2Dialect.class) {
+      statement.execute(sql);
+    }
+  }
+
+  @Override
+  public String millis() {
+    return "cast(extract(epoch from current_timestamp) * 1000 as bigint)";
+  }
+
+  @Override
+  public String upsert(String table, List<String> keys, List<String> others) {
+    return "merge into %s (%s) key (%s) values (%s)"
+        .formatted(table, names(keys, others), String.join(", ", keys), values(keys, others));
+  }
+
+  @Override
+  public String count(int rows) {
+    return "merge into bowline_key_sequence t using (values "
+        + String.join(", ", Collections.nCopies(rows, ROW))
+        + ") s (sequence_key, source, topic, key_name, last_number, drawn_at)"
+        + " on t.sequence_key = s.sequence_key when matched then update set"
+        + " last_number = t.last_number + s.last_number, drawn_at = s.drawn_at"
+        + " when not matched then insert values (s.sequence_key, s.source, s.topic,"
+        + " s.key_name, s.last_number, s.drawn_at)";
+  }
+
+  @Override
+  boolean isInTransaction(Connection connection) throws SQLException {
+    return ask(connection, HOLDS);
+  }
+
+  /** H2 waits for its own lock timeout, 2 s by default, whatever the limit of the statement is. */
+  @Override
+  Undo waitForLocks(Connection connection, int seconds) throws SQLException {
+    Connection session = GuardedConnection.behind(connection);
+    String before = text(session, "select lock_timeout()").orElseThrow();
+    execute(session, "set lock_timeout " + seconds * 1_000);
+    return () -> execute(session, "set lock_timeout " + before);
+  }
+
+  /** H2 ignores the release of a savepoint. A transaction has an id from its first change on. */
+  @Override
+  TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
+    if (text(connection, TRANSACTION_ID).isEmpty()) {
+      execute(connection, CHANGE);
+    }
+    Optional<String> id = text(connection, TRANSACTION_ID);
+    return () -> id.equals(text(connection, TRANSACTION_ID));
+  }
+
+  /** The lock on the table outlives a rollback to a savepoint. */
+  @Override
+  public boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {
+    return ask(
+        connection,
+        "select count(*) > 0 from information_schema.locks where session_id = session_id()"
+            + " and lower(table_name) = '%s'".formatted(table));
+  }
+
+  @Override
+  boolean commitsImplicitly(String first, String second) {
+    return DEFINES.contains(first);
+  }
+
+  @Override
+  public boolean lost(SQLException failure) {
+    return super.lost(failure) || state(failure).equals(LOCK_TIMEOUT);
+  }
+
+  @Override
+  boolean isBroken(SQLException failure) {
+    return BROKEN.contains(state(failure));
+  }
+
+  @Override
+  boolean isUnable(SQLException failure) {
+    return isReadOnly(failure) || UNABLE.contains(state(failure));
+  }
+
+  @Override
+  boolean isReadOnly(SQLException failure) {
+    return state(failure).equals(READ_ONLY);
+  }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * How long statements in a transaction of the caller wait for other transactions.
+ *
+ * @param setting the name under which users change it
+ */
+public record LockWait(String setting, int seconds) {
+  /** The default: 20 s, less than the timeout of an inbox and the lock timeout of MySQL. */
+  public static final Duration DEFAULT = Duration.ofSeconds(20);
+
+  private static final Duration LONGEST = Duration.ofDays(1);
+
+  /** The state of a statement that was cancelled. */
+  private static final String CANCELLED = "57014";
+
+  /** The wait is over. The transaction is not repeated, since it would wait as long again. */
+  public static final class Exceeded extends SQLTimeoutException {
+    private static final long serialVersionUID = 1;
+
+    private Exceeded(String message, SQLException cause) {
+      super(message, CANCELLED, cause);
+    }
+  }
+
+  /**
+   * A limit, rounded up to whole seconds.
+   *
+   * @throws IllegalArgumentException unless it is above 0 and at most a day
+   */
+  public static LockWait of(String setting, Duration longest) {
+    if (longest.isNegative() || longest.isZero() || longest.compareTo(LONGEST) > 0) {
+      throw new IllegalArgumentException(
+          setting + " is above 0 and at most a day, but it was " + longest);
+    }
+    return new LockWait(setting, (int) longest.plusSeconds(1).minusNanos(1).toSeconds());
+  }
+
+  /**
+   * Runs statements that may wait for the lock of a row.
+   *
+   * @param what the operation and what it locks, for the error
+   */
+  public <T> T run(
+      Connection connection, Dialect dialect, Supplier<String> what, Transactions.Work<T> work)
+      throws SQLException {
+    long begun = System.nanoTime();
+    Dialect.Undo undo = dialect.waitForLocks(connection, seconds);
+    try (undo) {
+      return work.in(new Transaction(connection, dialect, seconds));
+    } catch (SQLException failure) {
+      if (!isTimeout(dialect, failure, begun, seconds)) {
+        throw failure;
+      }
+      throw new Exceeded(
+          ("%s did not end within %d s (%s). Probably another open transaction has done the same"
+                  + " and holds the lock: roll back and repeat, and shorten that transaction or"
+                  + " raise the limit. The database says: %s")
+              .formatted(what.get(), seconds, setting, failure.getMessage()),
+          failure);
+    }
+  }
+
+  /**
+   * Whether work that began at this time failed by the limit of a statement. Drivers report that in
+   * too many ways, so the time decides.
+   */
+  public static boolean isTimeout(Dialect dialect, SQLException failure, long begun, int seconds) {
+    long early = TimeUnit.MILLISECONDS.toNanos(50); // the clocks of the database differ a little
+    return System.nanoTime() - begun >= TimeUnit.SECONDS.toNanos(seconds) - early
+        && !dialect.needsNewConnection(failure)
+        && !dialect.isRolledBack(failure);
+  }
+}

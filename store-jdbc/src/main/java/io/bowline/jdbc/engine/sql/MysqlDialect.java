@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** MariaDB and MySQL. Their drivers report most failures by codes, under one general state. */
+final class MysqlDialect extends Dialect {
+  private static final Optional<Class<?>> MYSQL_STATEMENT =
+      driverClass("com.mysql.cj.jdbc.JdbcStatement");
+
+  private static final int DUPLICATE_ENTRY = 1062;
+  private static final int NO_SUCH_SAVEPOINT = 1305;
+
+  /** Record changed since it was read, lock wait timeout, too many locks, deadlock. */
+  private static final Set<Integer> LOST = Set.of(1020, 1205, 1206, 1213);
+
+  /** Server shutdown, connection killed. */
+  private static final Set<Integer> BROKEN = Set.of(1053, 1927);
+
+  /** An option forbids writes, read-only transaction, read-only mode. */
+  private static final Set<Integer> READ_ONLY = Set.of(1290, 1792, 1836);
+
+  /**
+   * Error writing a file (twice), disk full, out of memory (twice), too many connections, table
+   * full.
+   */
+  private static final Set<Integer> UNABLE = Set.of(3, 1026, 1021, 1037, 1041, 1040, 1114);
+
+  /** Statements that commit implicitly, in addition to those of {@link #DEFINES}. */
+  private static final Set<String> COMMITS =
+      Set.of("lock", "unlock", "analyze", "optimize", "repair", "flush", "install", "uninstall");
+
+  @Override
+  String name() {
+    return "mysql";
+  }
+
+  @Override
+  Set<String> products() {
+    return Set.of("mariadb", "mysql");
+  }
+
+  @Override
+  public String millis() {
+    return "timestampdiff(microsecond, '1970-01-01', utc_timestamp(3)) div 1000";
+  }
+
+  @Override
+  public String upsert(String table, List<String> keys, List<String> others) {
+    return "insert into %s (%s) values (%s) on duplicate key update %s"
+        .formatted(table, names(keys, others), values(keys, others), set(others, "values(%s)"));
+  }
+
+  @Override
+  public String count(int rows) {
+    String values = String.join(", ", Collections.nCopies(rows, "(?, ?, ?, ?, ?, " + NOW + ")"));
+    return "insert into bowline_key_sequence (sequence_key, source, topic, key_name, last_number,"
+        + " drawn_at) values "
+        + values
+        + " on duplicate key update last_number = last_number + values(last_number),"
+        + " drawn_at = values(drawn_at)";
+  }
+
+  /** The columns are set in this order: {@code touched_at} is compared with the old token. */
+  @Override
+  public Optional<String> raiseFence() {
+    return Optional.of(
+        "insert into bowline_fence (fence_key, name, token, touched_at) values (?, ?, ?, "
+            + NOW
+            + ") on duplicate key update"
+            + " touched_at = case when token <= values(token) then values(touched_at)"
+            + " else touched_at end, token = greatest(token, values(token))");
+  }
+
+  /** MariaDB's driver leaves the time limit to the server. */
+  @Override
+  Optional<TimedStatement.Cancel> cancel(Connection connection, Statement statement)
+      throws SQLException {
+    boolean ofMysql = MYSQL_STATEMENT.isPresent() && statement.isWrapperFor(MYSQL_STATEMENT.get());
+    return ofMysql ? Optional.of(statement::cancel) : Optional.empty();
+  }
+
+  /** While a transaction is open, the next one cannot be set; read write is the default. */
+  @Override
+  boolean isInTransaction(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("set transaction read write");
+      return false;
+    } catch (SQLException failure) {
+      if (TRANSACTION_OPEN.equals(failure.getSQLState())) {
+        return true;
+      }
+      throw failure;
+    }
+  }
+
+  @Override
+  Optional<String> readCommittedNext() {
+    return Optional.of("set transaction isolation level read committed");
+  }
+
+  /** By SQL, since MySQL's driver may not send the release of a savepoint. */
+  @Override
+  TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
+    execute(connection, "savepoint " + name);
+    return () -> {
+      try {
+        execute(connection, "release savepoint " + name);
+        return true;
+      } catch (SQLException failure) {
+        if (failure.getErrorCode() == NO_SUCH_SAVEPOINT) {
+          return false;
+        }
+        throw failure;
+      }
+    };
+  }
+
+  /** The server counts rollbacks to savepoints only for the whole session. */
+  @Override
+  public boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet row =
+            statement.executeQuery("show session status like 'Com_rollback_to_savepoint'")) {
+      return row.next() && row.getLong(2) > 0;
+    }
+  }
+
+  @Override
+  boolean hidesFailuresInBatch() {
+    return true;
+  }
+
+  @Override
+  boolean commitsImplicitly(String first, String second) {
+    return COMMITS.contains(first) || (DEFINES.contains(first) && !second.equals("temporary"));
+  }
+
+  @Override
+  public boolean lost(SQLException failure) {
+    return super.lost(failure) || LOST.contains(failure.getErrorCode());
+  }
+
+  @Override
+  public boolean isDuplicate(SQLException failure) {
+    return failure.getErrorCode() == DUPLICATE_ENTRY;
+  }
+
+  @Override
+  boolean isBroken(SQLException failure) {
+    return BROKEN.contains(failure.getErrorCode());
+  }
+
+  @Override
+  boolean isUnable(SQLException failure) {
+    return isReadOnly(failure) || UNABLE.contains(failure.getErrorCode());
+  }
+
+  @Override
+  boolean isReadOnly(SQLException failure) {
+    return READ_ONLY.contains(failure.getErrorCode()) || isWriteRefusedByDriver(failure);
+  }
+
+  /**
+   * MySQL's driver does not send a write on a read-only session. Its error has no code, and the
+   * state of any illegal argument, so only the text identifies it.
+   */
+  private static boolean isWriteRefusedByDriver(SQLException failure) {
+    return state(failure).equals("S1009")
+        && String.valueOf(failure.getMessage()).startsWith("Connection is read-only");
+  }
+}

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** PostgreSQL. */
+final class PostgresqlDialect extends Dialect {
+  /**
+   * What the transaction of this session holds, apart from this question. A pool that tests a
+   * connection before it hands it out opens a transaction that holds nothing.
+   */
+  private static final String HOLDS =
+      "select exists (select 1 from pg_catalog.pg_locks where pid = pg_backend_pid()"
+          + " and locktype <> 'virtualxid'"
+          + " and relation is distinct from cast('pg_catalog.pg_locks' as regclass))";
+
+  /** Stricter settings of {@code synchronous_commit} stay. */
+  private static final String COMMIT_TO_DISK =
+      "select set_config('idle_in_transaction_session_timeout', '5000', true),"
+          + " case when current_setting('synchronous_commit') = 'off'"
+          + " then set_config('synchronous_commit', 'on', true) end";
+
+  private static final String IDLE_LIMIT =
+      "set_config('idle_in_transaction_session_timeout', ?, true) is not null";
+
+  /** Idle for too long, shutting down, crashed, starting up. */
+  private static final Set<String> BROKEN = Set.of("25P03", "57P01", "57P02", "57P03");
+
+  /** Duplicate key in the catalog, duplicate table or index, duplicate type. */
+  private static final Set<String> NAME_TAKEN = Set.of("23505", "42P07", "42710");
+
+  /** The start of the transaction identifies it within its session, in any time zone. */
+  private static final String BEGUN = "select extract(epoch from transaction_timestamp())";
+
+  /** The driver's record of the state that the server sends after each statement. */
+  private static final @Nullable Method TRANSACTION_STATE = ofDriver("getTransactionState");
+
+  /** Unlike a statement's {@code cancel}, it does not make the statement wait for its answer. */
+  private static final @Nullable Method CANCEL = ofDriver("cancelQuery");
+
+  /** How often the creation of an index asks for the lock of its table, about every 2 s. */
+  private static final int LOCK_ATTEMPTS = 30;
+
+  private static final String LOCK_NOT_AVAILABLE = "55P03";
+  private static final String ABORTED = "25P02";
+  private static final String READ_ONLY_TRANSACTION = "25006";
+  private static final String IO_ERROR = "58030";
+
+  /** The class of insufficient resources: disk full, out of memory, too many connections. */
+  private static final String RESOURCES = "53";
+
+  private static @Nullable Method ofDriver(String method) {
+    try {
+      return Class.forName("org.postgresql.core.BaseConnection").getMethod(method);
+    } catch (ReflectiveOperationException otherDriver) {
+      return null;
+    }
+  }
+
+  @Override
+  String name() {
+    return "postgresql";
+  }
+
+  @Override
+  Set<String> products() {
+    return Set.of("postgresql");
+  }
+
+  /**
+   * {@code if not exists} does not see what another session is still creating. The statement then
+   * fails once that session has committed, so a second run finds the table or index. A missing
+   * index waits only briefly for the lock of its table, and lets the writers pass between its
+   * attempts.
+   */
+  @Override
+  public void createIfMissing(Statement statement, String sql) throws SQLException {
+    boolean taken = false;
+    for (int attempt = 1; ; attempt++) {
+      try {
+        statement.execute(sql);
+        return;
+      } catch (SQLException failure) {
+        if (NAME_TAKEN.contains(state(failure)) && !taken) {
+          taken = true;
+        } else if (!LOCK_NOT_AVAILABLE.equals(state(failure))) {
+          throw failure;
+        } else if (attempt < LOCK_ATTEMPTS) {
+          statement.execute("select pg_sleep(1)");
+        } else {
+          throw new SQLException(
+              "open transactions kept a table locked through "
+                  + LOCK_ATTEMPTS
+                  + " attempts to create its missing index. Repeat it when they have ended: "
+                  + failure.getMessage(),
+              failure.getSQLState(),
+              failure);
+        }
+      }
+    }
+  }
+
+  @Override
+  public String millis() {
+    return "cast(extract(epoch from clock_timestamp()) * 1000 as bigint)";
+  }
+
+  @Override
+  public String upsert(String table, List<String> keys, List<String> others) {
+    return "insert into %s (%s) values (%s) on conflict (%s) do update set %s"
+        .formatted(
+            table,
+            names(keys, others),
+            values(keys, others),
+            String.join(", ", keys),
+            set(others, "excluded.%s"));
+  }
+
+  @Override
+  public String count(int rows) {
+    String values = String.join(", ", Collections.nCopies(rows, "(?, ?, ?, ?, ?, " + NOW + ")"));
+    return "insert into bowline_key_sequence as t (sequence_key, source, topic, key_name,"
+        + " last_number, drawn_at) values "
+        + values
+        + " on conflict (sequence_key) do update set last_number = t.last_number"
+        + " + excluded.last_number, drawn_at = excluded.drawn_at"
+        + " returning sequence_key, last_number";
+  }
+
+  /** A failure would end the transaction, so there is none. */
+  @Override
+  public String unlessThere(String insert) {
+    return insert + " on conflict do nothing";
+  }
+
+  @Override
+  Optional<TimedStatement.Cancel> cancel(Connection connection, Statement statement) {
+    Method cancel = CANCEL;
+    return cancel == null
+        ? Optional.empty()
+        : driver(connection, cancel).map(driver -> () -> cancel.invoke(driver));
+  }
+
+  /** The driver's own connection, unless a wrapper hides it. */
+  private static Optional<Object> driver(Connection connection, Method wanted) {
+    try {
+      return Optional.of(GuardedConnection.behind(connection).unwrap(wanted.getDeclaringClass()));
+    } catch (SQLException | RuntimeException hidden) {
+      return Optional.empty();
+    }
+  }
+
+  /** The driver knows without asking the server whether a transaction is open. */
+  @Override
+  boolean isInTransaction(Connection connection) throws SQLException {
+    try {
+      connection.setReadOnly(connection.isReadOnly());
+      return false;
+    } catch (SQLException open) {
+      if (!TRANSACTION_OPEN.equals(open.getSQLState())) {
+        throw open;
+      }
+    }
+    if (holds(connection)) {
+      return true;
+    }
+    connection.rollback();
+    return false;
+  }
+
+  private boolean holds(Connection connection) throws SQLException {
+    try {
+      return ask(connection, HOLDS);
+    } catch (SQLException failure) {
+      if (ABORTED.equals(failure.getSQLState())) {
+        return true; // one of its statements failed before
+      }
+      throw failure;
+    }
+  }
+
+  @Override
+  Optional<String> commitToDisk() {
+    return Optional.of(COMMIT_TO_DISK);
+  }
+
+  @Override
+  public Optional<String> idleLimit() {
+    return Optional.of(IDLE_LIMIT);
+  }
+
+  @Override
+  public boolean failureEndsTransaction() {
+    return true;
+  }
+
+  /** Asks the driver, and the server only if the driver cannot be reached. */
+  @Override
+  boolean isAborted(Connection connection) throws SQLException {
+    Optional<String> state = stateInDriver(connection);
+    if (state.isPresent()) {
+      return state.get().equals("FAILED");
+    }
+    try {
+      execute(connection, "select 1");
+      return false;
+    } catch (SQLException failure) {
+      if (ABORTED.equals(failure.getSQLState())) {
+        return true;
+      }
+      throw failure;
+    }
+  }
+
+  private static Optional<String> stateInDriver(Connection connection) {
+    Method state = TRANSACTION_STATE;
+    Object driver = state == null ? null : driver(connection, state).orElse(null);
+    try {
+      return state == null || driver == null
+          ? Optional.empty()
+          : Optional.of(state.invoke(driver).toString());
+    } catch (ReflectiveOperationException changed) {
+      return Optional.empty();
+    }
+  }
+
+  /** Not a savepoint: each would use up a transaction id. */
+  @Override
+  TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
+    Optional<String> begun = text(connection, BEGUN);
+    return () -> begun.equals(text(connection, BEGUN));
+  }
+
+  @Override
+  boolean commitsImplicitly(String first, String second) {
+    return false;
+  }
+
+  @Override
+  public boolean lost(SQLException failure) {
+    return super.lost(failure) || state(failure).equals("40P01"); // deadlock
+  }
+
+  @Override
+  boolean isBroken(SQLException failure) {
+    return BROKEN.contains(state(failure));
+  }
+
+  @Override
+  boolean isUnable(SQLException failure) {
+    return isReadOnly(failure)
+        || state(failure).equals(IO_ERROR)
+        || state(failure).startsWith(RESOURCES);
+  }
+
+  @Override
+  boolean isReadOnly(SQLException failure) {
+    return state(failure).equals(READ_ONLY_TRANSACTION);
+  }
+}

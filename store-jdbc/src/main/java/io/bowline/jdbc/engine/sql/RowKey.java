@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Primary keys of rows: 16 bytes of a digest of the names. Names themselves may be too long for an
+ * index, and some collations treat different letters as equal.
+ */
+public final class RowKey {
+  /** The length of a key in bytes. */
+  static final int LENGTH = 16;
+
+  /** The most characters of a name in a column, which only people read. */
+  private static final int SHOWN = 255;
+
+  /** The most names in an error. */
+  private static final int LISTED = 5;
+
+  private RowKey() {}
+
+  /** The key for these names in this order; a number counts as its digits. */
+  public static byte[] of(Object... names) {
+    try {
+      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      for (Object name : names) {
+        byte[] bytes = name.toString().getBytes(UTF_8);
+        digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).flip());
+        digest.update(bytes);
+      }
+      return Arrays.copyOf(digest.digest(), LENGTH);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("Every Java has SHA-256", e);
+    }
+  }
+
+  /**
+   * The indexes of the keys in ascending order. All transactions use this order for their rows, so
+   * that two with common rows do not deadlock.
+   */
+  public static List<Integer> ascending(List<byte[]> keys) {
+    return IntStream.range(0, keys.size())
+        .boxed()
+        .sorted((one, other) -> Arrays.compare(keys.get(one), keys.get(other)))
+        .toList();
+  }
+
+  /** A name, truncated to the length of its column. */
+  public static String shown(String name) {
+    return shown(name, SHOWN);
+  }
+
+  /** A name, truncated to this length. */
+  public static String shown(String name, int length) {
+    int end = Math.min(name.length(), length); // H2 counts a letter beyond 16 bits twice
+    boolean halved = end < name.length() && Character.isHighSurrogate(name.charAt(end - 1));
+    String cut = name.substring(0, halved ? end - 1 : end);
+    return cut.replace('\0', '?'); // PostgreSQL refuses it
+  }
+
+  /** The first few of these names, each once, for errors. */
+  public static String listed(List<String> names) {
+    List<String> distinct = names.stream().distinct().toList();
+    String first = String.join(", ", distinct.stream().limit(LISTED).map(RowKey::shown).toList());
+    return distinct.size() > LISTED
+        ? first + " and " + (distinct.size() - LISTED) + " more"
+        : first;
+  }
+}

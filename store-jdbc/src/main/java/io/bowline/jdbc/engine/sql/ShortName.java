@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+/** A name that is stored as a primary key: short, and the same in every character set. */
+public final class ShortName {
+  /** The maximum length: 64 characters. */
+  static final int LONGEST = 64;
+
+  private ShortName() {}
+
+  /**
+   * Checks a name.
+   *
+   * @throws IllegalArgumentException if it is invalid
+   */
+  public static String checked(String what, String name) {
+    if (name.isEmpty()
+        || name.length() > LONGEST
+        || !name.chars().allMatch(letter -> letter > ' ' && letter < 127)) {
+      throw new IllegalArgumentException(
+          "The name of "
+              + what
+              + " has from 1 to "
+              + LONGEST
+              + " printable ASCII characters without spaces, but it was '"
+              + name
+              + "'");
+    }
+    return name;
+  }
+}

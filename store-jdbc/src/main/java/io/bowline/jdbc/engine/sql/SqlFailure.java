@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.sql.SQLException;
+import java.sql.SQLNonTransientConnectionException;
+import java.sql.SQLRecoverableException;
+import java.sql.SQLTransientConnectionException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** What a database failure means for its transaction. Pure. */
+public enum SqlFailure {
+  /** The transaction lost against another one: serialization failure, deadlock, lock timeout. */
+  LOST,
+  /** The connection is broken, or the server is shutting down. */
+  BROKEN,
+  /** The database cannot write at all: disk full, read-only. */
+  UNABLE,
+  /** Anything else: the statement itself failed. */
+  OTHER;
+
+  /** The longest chain of causes that is followed, since it may be circular. */
+  private static final int DEEPEST = 16;
+
+  /** The most chained failures that are read, for the same reason. */
+  private static final int LONGEST_CHAIN = 100_000;
+
+  /** Classifies a failure of a database. */
+  public static SqlFailure of(Dialect dialect, SQLException failure) {
+    if (dialect.lost(failure)) {
+      return LOST;
+    }
+    if (dialect.isBroken(failure) || isOfConnection(failure)) {
+      return BROKEN;
+    }
+    return dialect.isUnable(failure) ? UNABLE : OTHER;
+  }
+
+  /** MariaDB's driver throws a transient connection exception for each state it does not know. */
+  private static boolean isOfConnection(SQLException failure) {
+    return Dialect.state(failure).startsWith("08")
+        || failure instanceof SQLRecoverableException
+        || (failure instanceof SQLTransientConnectionException && failure.getErrorCode() == 0)
+        || failure instanceof SQLNonTransientConnectionException;
+  }
+
+  /** A failure and those that are chained to it: a batch may have one for each statement. */
+  static List<SQLException> chain(SQLException failure) {
+    List<SQLException> chain = new ArrayList<>();
+    for (SQLException next = failure;
+        next != null && chain.size() < LONGEST_CHAIN;
+        next = next.getNextException()) {
+      chain.add(next);
+    }
+    return chain;
+  }
+
+  /** The SQLException that this is, or that caused it. */
+  public static Optional<SQLException> in(Throwable failure) {
+    Throwable cause = failure;
+    for (int depth = 0; cause != null && depth < DEEPEST; depth++) {
+      if (cause instanceof SQLException found) {
+        return Optional.of(found);
+      }
+      cause = cause.getCause();
+    }
+    return Optional.empty();
+  }
+}

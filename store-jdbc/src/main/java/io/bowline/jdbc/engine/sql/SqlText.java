@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/**
+ * Recognises statements that end their transaction, by their first words: a guard against mistakes,
+ * not a parser. Pure.
+ */
+final class SqlText {
+  private static final Set<String> ENDS = Set.of("commit", "abort", "end", "begin", "start");
+
+  private static final int MOST_WORDS = 4;
+
+  /** How many characters of a statement are read to find its first words. */
+  private static final int MOST_READ = 100;
+
+  private SqlText() {}
+
+  /** Whether a statement ends the transaction or begins another. */
+  static boolean endsTransaction(Dialect dialect, String sql) {
+    List<String> words = firstWords(sql);
+    String first = word(words, 0);
+    String second = word(words, 1);
+    return switch (first) {
+      case "rollback" -> !words.contains("to");
+      case "set" -> words.contains("autocommit");
+      case "prepare" -> second.equals("transaction");
+      default -> ENDS.contains(first) || dialect.commitsImplicitly(first, second);
+    };
+  }
+
+  /** The first word of a statement, in lower case; empty if it has none. */
+  static String firstWord(String sql) {
+    return word(firstWords(sql), 0);
+  }
+
+  private static String word(List<String> words, int at) {
+    return at < words.size() ? words.get(at) : "";
+  }
+
+  /** Reads only as much as necessary, since each statement of a handler is checked. */
+  private static List<String> firstWords(String sql) {
+    List<String> words = new ArrayList<>(MOST_WORDS);
+    int at = begin(sql);
+    int end = Math.min(sql.length(), at + MOST_READ);
+    while (at < end && words.size() < MOST_WORDS) {
+      int from = at;
+      while (at < end && isOfWord(sql.charAt(at))) {
+        at++;
+      }
+      if (at > from) {
+        words.add(sql.substring(from, at).toLowerCase(Locale.ROOT));
+      } else {
+        at++;
+      }
+    }
+    return words;
+  }
+
+  private static boolean isOfWord(char one) {
+    return (one >= 'a' && one <= 'z') || (one >= 'A' && one <= 'Z') || one == '_';
+  }
+
+  /** The index of the first word, after blanks and comments. */
+  private static int begin(String sql) {
+    int at = 0;
+    while (at < sql.length()) {
+      if (sql.startsWith("--", at)) {
+        at = after(sql, "\n", at);
+      } else if (sql.startsWith("/*", at)) {
+        at = after(sql, "*/", at);
+      } else if (Character.isLetter(sql.charAt(at))) {
+        return at;
+      } else {
+        at++;
+      }
+    }
+    return at;
+  }
+
+  private static int after(String sql, String mark, int from) {
+    int found = sql.indexOf(mark, from + 2);
+    return found < 0 ? sql.length() : found + mark.length();
+  }
+}

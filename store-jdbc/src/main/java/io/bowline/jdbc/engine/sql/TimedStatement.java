@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The time limit of a statement. The drivers of PostgreSQL and MySQL enforce theirs by a request on
+ * a new connection, and wait for that request even after the statement's own connection has failed.
+ * On a silent host this adds their connect timeout to the network timeout. So the request is sent
+ * from here, and awaited only if the connection is still usable.
+ */
+final class TimedStatement implements InvocationHandler {
+  private static final Logger log = LoggerFactory.getLogger(TimedStatement.class);
+
+  /** The most requests to cancel that are in progress at once; further ones wait. */
+  private static final int MOST_THREADS = 4;
+
+  /** How long an idle thread is kept, in seconds. */
+  private static final int IDLE_SECONDS = 10;
+
+  private static final ScheduledThreadPoolExecutor TIMER = timer();
+
+  private final Connection connection;
+  private final PreparedStatement statement;
+  private final Cancel cancel;
+  private final int seconds;
+
+  /** Asks the server to cancel a running statement, and waits for its answer. */
+  interface Cancel {
+    void send() throws Exception;
+  }
+
+  private TimedStatement(
+      Connection connection, PreparedStatement statement, Cancel cancel, int seconds) {
+    this.connection = connection;
+    this.statement = statement;
+    this.cancel = cancel;
+    this.seconds = seconds;
+  }
+
+  /** The statement, each execution of which fails after this many seconds. */
+  static PreparedStatement of(
+      Connection connection, Dialect dialect, PreparedStatement statement, int seconds)
+      throws SQLException {
+    Optional<Cancel> cancel = dialect.cancel(connection, statement);
+    if (cancel.isEmpty()) {
+      statement.setQueryTimeout(seconds);
+      return statement;
+    }
+    return (PreparedStatement)
+        Proxy.newProxyInstance(
+            TimedStatement.class.getClassLoader(),
+            new Class<?>[] {PreparedStatement.class},
+            new TimedStatement(connection, statement, cancel.get(), seconds));
+  }
+
+  private static ScheduledThreadPoolExecutor timer() {
+    ScheduledThreadPoolExecutor timer =
+        new ScheduledThreadPoolExecutor(
+            MOST_THREADS,
+            task -> {
+              Thread thread = new Thread(task, "bowline-statement-timeout");
+              thread.setDaemon(true);
+              return thread;
+            });
+    timer.setRemoveOnCancelPolicy(true);
+    timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+    timer.allowCoreThreadTimeOut(true);
+    return timer;
+  }
+
+  @Override
+  public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args)
+      throws Throwable {
+    if (!method.getName().startsWith("execute")) {
+      return called(method, args);
+    }
+    Timeout timeout = new Timeout();
+    Future<?> scheduled = TIMER.schedule(timeout, seconds, TimeUnit.SECONDS);
+    try {
+      return called(method, args);
+    } finally {
+      scheduled.cancel(false);
+      timeout.end();
+    }
+  }
+
+  private @Nullable Object called(Method method, @Nullable Object @Nullable [] args)
+      throws Throwable {
+    try {
+      return method.invoke(statement, args);
+    } catch (InvocationTargetException failure) {
+      throw failure.getCause() == null ? failure : failure.getCause();
+    }
+  }
+
+  /** The limit of one execution. */
+  private final class Timeout implements Runnable {
+    private final AtomicBoolean decided = new AtomicBoolean();
+    private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
+
+    @Override
+    public void run() {
+      try {
+        if (decided.compareAndSet(false, true)) {
+          cancel.send();
+        }
+      } catch (Exception failure) {
+        log.debug("A statement could not be cancelled after {} s", seconds, failure);
+      } finally {
+        sent.complete(true);
+      }
+    }
+
+    /** A request that is still on its way would cancel the next statement of the connection. */
+    void end() throws SQLException {
+      if (!decided.compareAndSet(false, true) && !connection.isClosed()) {
+        sent.join();
+      }
+    }
+  }
+}

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proves before a commit that the transaction survived the user code that ran in it. A commit that
+ * returns does not: PostgreSQL's driver silently rolls back a transaction in which a statement
+ * failed, and after a deadlock the other databases run later statements in a new transaction.
+ *
+ * <p>As long as every statement is observed and succeeds, the proof costs no round trip. Otherwise
+ * the database is asked for evidence: a row that the transaction wrote first or, if there is none,
+ * a mark that is set before the doubt can arise. For the thread of the transaction.
+ */
+public final class TransactionCheck {
+  private static final String ADVICE =
+      ". Nothing more is committed. Let the exception propagate, or avoid it (insert … on conflict"
+          + " do nothing; on duplicate key update; merge), or set a savepoint before the statement"
+          + " and roll back to it. No savepoint survives a deadlock, except on PostgreSQL";
+
+  /** The SQL state of a transaction that was rolled back for an unknown reason. */
+  private static final String ROLLED_BACK = "40000";
+
+  private final Connection connection;
+  private final Dialect dialect;
+  private final @Nullable String markName;
+  private @Nullable Evidence evidence;
+  private boolean inDoubt;
+  private @Nullable SQLException failure;
+  private @Nullable SQLException fatal;
+  private boolean savepointSinceFatal;
+
+  /** Something in the database that disappears if the transaction is rolled back. */
+  public interface Evidence {
+    /** Whether it still exists. May be asked only once. */
+    boolean exists() throws SQLException;
+  }
+
+  private TransactionCheck(
+      Connection connection,
+      Dialect dialect,
+      @Nullable String markName,
+      @Nullable Evidence evidence) {
+    this.connection = connection;
+    this.dialect = dialect;
+    this.markName = markName;
+    this.evidence = evidence;
+  }
+
+  /** For a transaction that has written a row before the user code runs. */
+  public static TransactionCheck byRow(Connection connection, Dialect dialect, Evidence row) {
+    return new TransactionCheck(connection, dialect, null, row);
+  }
+
+  /**
+   * For any other transaction.
+   *
+   * @param name an SQL identifier that no enclosing check of this transaction uses
+   */
+  public static TransactionCheck byMark(Connection connection, Dialect dialect, String name) {
+    return new TransactionCheck(connection, dialect, name, null);
+  }
+
+  /** From now on the user code can reach the connection without being observed. */
+  public void unobserved() throws SQLException {
+    mark();
+    inDoubt = true;
+  }
+
+  /**
+   * A procedure may catch a failure and roll back. Only a row can distinguish that from its commit.
+   */
+  void beforeProcedure() {
+    inDoubt |= markName == null && !dialect.failureEndsTransaction();
+  }
+
+  void beforeBatch() throws SQLException {
+    if (dialect.hidesFailuresInBatch()) {
+      mark();
+    }
+  }
+
+  /** A mark that is set later would disappear with the user's savepoint. */
+  void beforeSavepoint() throws SQLException {
+    savepointSinceFatal = true;
+    if (!dialect.failureEndsTransaction()) {
+      mark();
+    }
+  }
+
+  private void mark() throws SQLException {
+    if (evidence == null && markName != null) {
+      evidence = dialect.mark(connection, markName);
+    }
+  }
+
+  /** A savepoint from before a failure exists only if the transaction survived that failure. */
+  void rolledBackToSavepoint() {
+    failure = null;
+    if (!savepointSinceFatal) {
+      fatal = null;
+    }
+  }
+
+  /** The user code ended the transaction deliberately, so the next one is checked instead. */
+  void restart() {
+    evidence = null;
+    inDoubt = false;
+    failure = null;
+    fatal = null;
+  }
+
+  /** A call of the user code failed. */
+  void failed(SQLException thrown) {
+    if (failure == null || !dialect.failureEndsTransaction()) {
+      failure = thrown;
+    }
+    inDoubt |= !dialect.failureEndsTransaction();
+    for (SQLException one : SqlFailure.chain(thrown)) {
+      SqlFailure kind = SqlFailure.of(dialect, one);
+      if (fatal == null && (kind == SqlFailure.LOST || kind == SqlFailure.BROKEN)) {
+        fatal = one;
+        savepointSinceFatal = false;
+      }
+    }
+  }
+
+  /** The observed failure after which the transaction must be repeated; null if there is none. */
+  public @Nullable SQLException fatal() {
+    return fatal;
+  }
+
+  /**
+   * Checks that a commit would commit all that was done in the transaction.
+   *
+   * @throws Ended if the transaction ended for a reason that was not observed
+   * @throws SQLException with the state of the caught failure, if a repetition may avoid that
+   */
+  public void verify() throws SQLException {
+    verifyNotAborted();
+    if (inDoubt && evidence != null && !evidence.exists()) {
+      throw new Ended(failure);
+    }
+  }
+
+  /** The part of {@link #verify} that asks for no evidence, and so may be repeated. */
+  public void verifyNotAborted() throws SQLException {
+    if (fatal != null) {
+      throw aborted(fatal);
+    }
+    if (dialect.isAborted(connection)) {
+      throw aborted(failure);
+    }
+  }
+
+  private SQLException aborted(@Nullable SQLException cause) {
+    String said =
+        "A statement failed and aborted the transaction, but the code that runs in it caught the"
+            + " exception and continued"
+            + ADVICE
+            + quoted(cause);
+    return cause == null || SqlFailure.of(dialect, cause) == SqlFailure.OTHER
+        ? new SQLTransactionRollbackException(said, ROLLED_BACK, cause)
+        : new SQLTransactionRollbackException(
+            said, cause.getSQLState(), cause.getErrorCode(), cause);
+  }
+
+  private static String quoted(@Nullable SQLException cause) {
+    return cause == null ? "" : ". The database said: " + cause.getMessage();
+  }
+
+  /** The transaction ended while user code ran in it. */
+  public static final class Ended extends SQLTransactionRollbackException {
+    private static final long serialVersionUID = 1;
+
+    private Ended(@Nullable SQLException cause) {
+      super(
+          "The transaction ended while code was running in it, and that code continued: it caught a"
+              + " deadlock, or ended the transaction itself"
+              + ADVICE
+              + quoted(cause),
+          ROLLED_BACK,
+          cause);
+    }
+  }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.version;
+
+import io.bowline.message.Stamp;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The numbers of a key that were applied by a version of Bowline that keeps no {@link
+ * VersionProofs}, before an upgrade or during it. Such a version advances the key without this
+ * record, which is how its numbers are found. Times are milliseconds since 1970. Pure.
+ *
+ * @param followed the last number of the key when this record was written
+ * @param numbers the numbers without a proof
+ * @param epoch the greatest epoch of their messages
+ * @param appliedBy none of them was applied later, by the database's clock
+ */
+record UnprovenNumbers(long followed, NumberRanges numbers, long epoch, long appliedBy) {
+  static final UnprovenNumbers NONE = new UnprovenNumbers(0, NumberRanges.NONE, 0, 0);
+
+  /** How far the clock of a sender may be ahead of the database's: 5 s. */
+  private static final long CLOCK_AHEAD_MILLIS = 5_000;
+
+  /** An epoch is the time at which its producer was opened, and this many random bits. */
+  private static final int EPOCH_RANDOM_BITS = 20;
+
+  private static final Pattern UUID_V7 =
+      Pattern.compile("([0-9a-f]{8})-([0-9a-f]{4})-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}");
+
+  /**
+   * Adds the numbers by which a key has advanced since this record was written.
+   *
+   * @param touchedAt when the key was last changed
+   */
+  UnprovenNumbers upTo(VersionState key, long touchedAt) {
+    if (key.last() < followed) {
+      return NONE.upTo(key, touchedAt); // the row of the key was deleted, and began again
+    }
+    if (key.last() == followed) {
+      return this;
+    }
+    NumberRanges more = numbers.with(followed + 1, key.last()).bounded(key.last());
+    return new UnprovenNumbers(key.last(), more, key.epoch(), touchedAt);
+  }
+
+  /** The same after this version has advanced the key to a number. */
+  UnprovenNumbers following(long last) {
+    return new UnprovenNumbers(last, numbers, epoch, appliedBy);
+  }
+
+  /**
+   * Whether a message may be the one that was applied under its number: nothing shows that it is
+   * another.
+   *
+   * @param resentMillis for how long later producers may send a message again; 0 if they never do
+   */
+  boolean mayInclude(String messageId, Stamp stamp, long number, long resentMillis) {
+    boolean resent =
+        resentMillis > 0 && (stamp.epoch() >> EPOCH_RANDOM_BITS) <= appliedBy + resentMillis;
+    return numbers.has(number)
+        && messageId.equals(stamp.id())
+        && (stamp.epoch() <= epoch || resent)
+        && !isCreatedLater(messageId);
+  }
+
+  /** Ids are UUIDs of version 7 by default, which begin with their time. */
+  private boolean isCreatedLater(String messageId) {
+    Matcher uuid = UUID_V7.matcher(messageId);
+    return uuid.matches()
+        && Long.parseLong(uuid.group(1) + uuid.group(2), 16) > appliedBy + CLOCK_AHEAD_MILLIS;
+  }
+}

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.version;
+
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Digest;
+import io.bowline.message.Received;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The messages that one group's version guard has applied or refused, a row for each. The rows are
+ * in table {@code bowline_version}, since the account of a service may have no right to another.
+ * Their {@code waits_since} is their time, negated: it is indexed, and no key has a negative one.
+ */
+public final class VersionProofs {
+  private static final String INSERT =
+      "insert into "
+          + VersionRows.NAME
+          + " ("
+          + VersionRows.TABLE.columns()
+          + ") values (?, ?, ?, ?, '', 0, ?, ?, '', 0, 0, -(%1$s), %1$s)";
+  private static final String STATE =
+      "select last_number from " + VersionRows.NAME + " where version_key = ?";
+  private static final String ADMIT =
+      "update " + VersionRows.NAME + " set last_number = ? where version_key = ?";
+  private static final String RENEW =
+      "update "
+          + VersionRows.NAME
+          + " set waits_since = -(%1$s), touched_at = %1$s where version_key = ?";
+  private static final String OLD =
+      "select version_key from "
+          + VersionRows.NAME
+          + " where group_key = ? and waits_since < 0 and waits_since > ?"
+          + " order by waits_since desc";
+  private static final String DELETE = "delete from " + VersionRows.NAME + " where version_key = ?";
+
+  private final String group;
+  private final byte[] groupKey;
+  private final Duration remembers;
+
+  /** What a row says of its message. */
+  enum State {
+    /** There is no row. */
+    UNKNOWN(0),
+    APPLIED(-1),
+    REFUSED(-2),
+    /** It was refused, and an operator has decided that it takes effect. */
+    ADMITTED(-3);
+
+    /** In column {@code last_number}. */
+    private final long code;
+
+    State(long code) {
+      this.code = code;
+    }
+
+    private static State of(long code) {
+      return List.of(values()).stream().filter(one -> one.code == code).findAny().orElse(UNKNOWN);
+    }
+  }
+
+  public VersionProofs(String group, Duration remembers) {
+    this.group = group;
+    this.groupKey = RowKey.of(group);
+    this.remembers = remembers;
+  }
+
+  /** How long a row is kept. */
+  public Duration remembers() {
+    return remembers;
+  }
+
+  /** With key and body, since some senders use one id for several messages. */
+  private byte[] proof(Received message) {
+    long body = new Digest(message.topic()).of(message.body());
+    return RowKey.of(
+        "applied", group, message.topic(), message.key().orElse(""), message.id(), body);
+  }
+
+  /** By the id alone, which is what an operator has. */
+  private byte[] refusal(String messageId) {
+    return RowKey.of("refused", group, messageId);
+  }
+
+  /**
+   * Records that a message takes effect in this transaction.
+   *
+   * @return false if it took effect before
+   */
+  boolean applies(Transaction transaction, Received message) throws SQLException {
+    return insert(transaction, proof(message), message, State.APPLIED);
+  }
+
+  /** Records that a message is dead-lettered, so that it can be admitted. */
+  void refuses(Transaction transaction, Received message) throws SQLException {
+    byte[] row = refusal(message.id());
+    if (!insert(transaction, row, message, State.REFUSED)) {
+      transaction.update(RENEW.formatted(transaction.dialect().millis()), row);
+    }
+  }
+
+  /**
+   * Admits a refused message. The row keeps its time, so it is deleted before the later proof.
+   *
+   * @return false if no such message was refused
+   */
+  public boolean admit(Transaction transaction, String messageId) throws SQLException {
+    byte[] row = refusal(messageId);
+    transaction.update(ADMIT, State.ADMITTED.code, row);
+    return state(transaction, row) == State.ADMITTED;
+  }
+
+  /** What is known of a message. */
+  State state(Transaction transaction, Received message) throws SQLException {
+    State applied = state(transaction, proof(message));
+    return applied == State.APPLIED ? applied : state(transaction, refusal(message.id()));
+  }
+
+  private static State state(Transaction transaction, byte[] key) throws SQLException {
+    try (PreparedStatement select = transaction.prepare(STATE)) {
+      select.setBytes(1, key);
+      try (ResultSet row = select.executeQuery()) {
+        return row.next() ? State.of(row.getLong(1)) : State.UNKNOWN;
+      }
+    }
+  }
+
+  private boolean insert(Transaction transaction, byte[] key, Received message, State state)
+      throws SQLException {
+    Dialect dialect = transaction.dialect();
+    try {
+      return 0
+          < transaction.update(
+              dialect.unlessThere(INSERT.formatted(dialect.millis())),
+              key,
+              groupKey,
+              RowKey.shown(message.topic()),
+              RowKey.shown(group),
+              RowKey.shown(message.id()),
+              state.code);
+    } catch (SQLException failure) {
+      if (dialect.isDuplicate(failure)) {
+        return false;
+      }
+      throw failure;
+    }
+  }
+
+  /**
+   * Deletes rows that are older than {@link #remembers}, the oldest first, and returns their
+   * number.
+   */
+  int delete(Transaction transaction, int most) throws SQLException {
+    List<byte[]> old = old(transaction, most);
+    if (!old.isEmpty()) {
+      try (PreparedStatement delete = transaction.prepare(DELETE)) {
+        for (byte[] key : old) {
+          delete.setBytes(1, key);
+          delete.addBatch();
+        }
+        delete.executeBatch();
+      }
+    }
+    return old.size();
+  }
+
+  private List<byte[]> old(Transaction transaction, int most) throws SQLException {
+    List<byte[]> old = new ArrayList<>();
+    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OLD))) {
+      select.setBytes(1, groupKey);
+      select.setLong(2, remembers.toMillis() - transaction.now());
+      select.setInt(3, most);
+      try (ResultSet row = select.executeQuery()) {
+        while (row.next()) {
+          old.add(row.getBytes(1));
+        }
+      }
+    }
+    return old;
+  }
+}

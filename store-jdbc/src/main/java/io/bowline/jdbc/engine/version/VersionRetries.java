@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.version;
+
+import io.bowline.message.Received.Origin;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Finds the lowest of the messages that wait in a consumer. Between two calls for a deferred
+ * message, a consumer retries all other deferred messages of the key, unless one of them ends
+ * otherwise. So a message is the lowest if no lower one was deferred since its last call. Time
+ * cannot show that, since a back-off may be of any length. Forgetting a message only costs it
+ * another retry. Thread-safe.
+ */
+public final class VersionRetries {
+  /** The most numbers that are kept, unless all are of one key: 100,000. */
+  static final int MOST = 100_000;
+
+  /** The deliveries after which no lower number was deferred; the least recent key first. */
+  private final Map<ByteBuffer, NavigableMap<Long, Set<Origin>>> keys =
+      new LinkedHashMap<>(16, 0.75f, true);
+
+  private int numbers;
+
+  /**
+   * One delivery of a message; a duplicate has another origin.
+   *
+   * @param row identifies its key
+   */
+  record Call(ByteBuffer row, long number, Origin origin) {}
+
+  /** Whether it was deferred before, and no lower number of its key since. */
+  synchronized boolean isLowest(Call call) {
+    NavigableMap<Long, Set<Origin>> key = keys.get(call.row);
+    return key != null && key.getOrDefault(call.number, Set.of()).contains(call.origin);
+  }
+
+  /** Records that it is too early, and will be retried. */
+  synchronized void deferred(Call call) {
+    NavigableMap<Long, Set<Origin>> key = keys.computeIfAbsent(call.row, row -> new TreeMap<>());
+    numbers -= key.size();
+    key.tailMap(call.number, false).clear();
+    key.computeIfAbsent(call.number, number -> new HashSet<>()).add(call.origin);
+    numbers += key.size();
+    Iterator<NavigableMap<Long, Set<Origin>>> oldest = keys.values().iterator();
+    while (numbers > MOST && keys.size() > 1) {
+      numbers -= oldest.next().size();
+      oldest.remove();
+    }
+  }
+
+  /** Records that it is done: the consumer begins again with the first message of the key. */
+  synchronized void ended(Call call) {
+    NavigableMap<Long, Set<Origin>> key = keys.remove(call.row);
+    numbers -= key == null ? 0 : key.size();
+  }
+
+  /** Records that it failed: it is retried before any other, or ends as a dead letter. */
+  synchronized void failed(Call call) {
+    boolean lowest = isLowest(call);
+    ended(call);
+    if (lowest) {
+      deferred(call);
+    }
+  }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.version;
+
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.version.VersionRows.KeyOfSource;
+import io.bowline.message.Stamp.KeyNumber;
+
+/**
+ * Decides whether a message is the next one of its key. Pure.
+ *
+ * @param epochs how numbers of different producers of a source are related
+ * @param beginsAnywhere whether a new key may begin with any number
+ * @param waitsMillis how long to wait for a missing number
+ * @param acceptsHoles whether it is skipped then
+ */
+public record VersionRule(
+    Epochs epochs, boolean beginsAnywhere, long waitsMillis, boolean acceptsHoles) {
+
+  /** How numbers of different producers of a source are related. */
+  public enum Epochs {
+    /** Not at all: each producer counts separately. */
+    APART,
+    /** The next producer continues the sequence, and never sends an old number. */
+    ON,
+    /** The next producer continues the sequence, and may resend messages of the previous one. */
+    AGAIN
+  }
+
+  /** The decision for a message. */
+  public enum Verdict {
+    /** It is the next one: process it. */
+    APPLY,
+    /** Process it, although earlier numbers are missing: they were given up. */
+    APPLY_PAST_HOLE,
+    /** Process it out of order: it was refused, and an operator has admitted it. */
+    APPLY_ADMITTED,
+    /** This message was processed before. */
+    DUPLICATE,
+    /** Its number was processed by a version that kept no proof, and it may be that message. */
+    ASSUMED_DUPLICATE,
+    /** A message with its number was processed, which does not show that it was this one. */
+    USED,
+    /** It was skipped, and later ones were processed. */
+    LATE,
+    /** A later producer uses numbers that an earlier one has used. */
+    BACK,
+    /** An earlier number is missing. */
+    WAIT,
+    /** An earlier number is missing, and did not arrive in time. */
+    MISSING;
+
+    /** Whether the handler is called. */
+    boolean applies() {
+      return this == APPLY || this == APPLY_PAST_HOLE || this == APPLY_ADMITTED;
+    }
+  }
+
+  /**
+   * A decision, and the new state of the key.
+   *
+   * @param next for APPLY and APPLY_PAST_HOLE to be committed together with the effect
+   */
+  record Step(Verdict verdict, VersionState next) {}
+
+  /**
+   * Decides by the number alone; {@link VersionClaim} adds what is known of the message.
+   *
+   * @param number that of the stamp
+   * @param epoch that of the stamp
+   * @param now milliseconds since 1970 by the database's clock
+   * @param lowest whether it is known that no lower number waits in this member
+   */
+  Step of(VersionState state, KeyNumber number, long epoch, long now, boolean lowest) {
+    long sequence = number.sequence();
+    if (sequence <= state.last()) {
+      return new Step(behind(state, sequence, epoch), state);
+    }
+    NumberRanges skipped =
+        state.without().with(Math.max(number.firstVoided(), state.last() + 1), number.lastVoided());
+    NumberRanges past = skipped.with(state.last() + 1, sequence - 1).without(sequence);
+    VersionState applied = state.at(sequence, epoch, past, now);
+    if (skipped.hasAll(state.last() + 1, sequence - 1) || begins(state, number)) {
+      return new Step(Verdict.APPLY, applied);
+    }
+    VersionState waiting = state.waiting(sequence, skipped, now);
+    long waited = now - waiting.waitsSince();
+    if (waited < waitsMillis) {
+      return new Step(Verdict.WAIT, waiting);
+    }
+    if (!acceptsHoles) {
+      return new Step(Verdict.MISSING, waiting);
+    }
+    // A lower one that is not in this member is in another one, or was dead-lettered meanwhile.
+    boolean noneElsewhere = waiting.waitsFirst() == sequence || waited >= 2 * waitsMillis;
+    boolean passes = state.waitsLast() == 0 || (lowest && noneElsewhere);
+    return passes ? new Step(Verdict.APPLY_PAST_HOLE, applied) : new Step(Verdict.WAIT, waiting);
+  }
+
+  private Verdict behind(VersionState state, long sequence, long epoch) {
+    if (state.without().has(sequence)) {
+      return Verdict.LATE;
+    }
+    return epochs == Epochs.ON && epoch > state.epoch() ? Verdict.BACK : Verdict.USED;
+  }
+
+  /** Whether no earlier number has to be waited for, although the state does not contain it. */
+  private boolean begins(VersionState state, KeyNumber number) {
+    return (number.first() && epochs == Epochs.APART)
+        || (beginsAnywhere && state.last() == 0 && state.waitsLast() == 0);
+  }
+
+  /** Whether a later producer may send messages of an earlier one again. */
+  boolean resends() {
+    return epochs == Epochs.AGAIN;
+  }
+
+  /** Identifies a sequence: one key of one source. */
+  public byte[] row(KeyOfSource of, String group) {
+    return epochs == Epochs.APART
+        ? RowKey.of(of.topic(), group, of.source(), of.epoch(), of.key())
+        : RowKey.of(of.topic(), group, of.source(), of.key());
+  }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.version;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.jdbc.engine.version.VersionRetries.Call;
+import io.bowline.jdbc.engine.version.VersionRule.Step;
+import io.bowline.jdbc.engine.version.VersionRule.Verdict;
+import io.bowline.message.Received.Origin;
+import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.testkit.Seed;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The rule for accepted holes, called in the order in which a consumer retries. */
+@ExtendWith(Seed.class)
+final class VersionRetriesTest {
+  private final SplittableRandom random = new SplittableRandom(Seed.value());
+
+  private static Call call(int key, long number, int position) {
+    Origin origin = new Origin("orders", 0, "" + position, "id");
+    return new Call(ByteBuffer.allocate(4).putInt(0, key), number, origin);
+  }
+
+  /** The messages of one key in a consumer. The handler fails for each seventh number. */
+  private final class Member {
+    final VersionRetries retries = new VersionRetries();
+    final VersionRule rule =
+        new VersionRule(VersionRule.Epochs.APART, false, 50 * random.nextLong(3), true);
+    final List<Call> waiting = new ArrayList<>();
+    VersionState state = VersionState.NEW;
+    long now = 1;
+
+    /** Whether it has left the consumer. */
+    boolean handles(Call call) {
+      now += random.nextInt(4) == 0 ? random.nextLong(1_000) : 0;
+      KeyNumber number = new KeyNumber(call.number(), 0, false);
+      Step step = rule.of(state, number, 1, now, retries.isLowest(call));
+      if (step.verdict() == Verdict.WAIT) {
+        state = step.next();
+        retries.deferred(call);
+        return false;
+      }
+      if (step.verdict().applies()) {
+        List<Call> passed =
+            waiting.stream()
+                .filter(other -> state.last() < other.number() && other.number() < call.number())
+                .toList();
+        assertEquals(List.of(), passed, () -> call + " at " + state);
+      }
+      if (step.verdict().applies() && call.number() % 7 == 0) {
+        retries.failed(call);
+      } else {
+        state = step.next();
+        retries.ended(call);
+      }
+      return true;
+    }
+
+    void arrives(Call call) {
+      if (handles(call)) {
+        retry();
+      } else {
+        waiting.add(call);
+      }
+    }
+
+    void retry() {
+      int next = 0;
+      while (next < waiting.size()) {
+        if (handles(waiting.get(next))) {
+          waiting.remove(next);
+          next = 0;
+        } else {
+          next++;
+        }
+      }
+    }
+  }
+
+  @Test
+  void noMessagePassesALowerOneThatWaitsAndNoneWaitsForEver() {
+    for (int stream = 0; stream < 200; stream++) {
+      Member member = new Member();
+      for (int position = 0; position < 100; position++) {
+        member.arrives(call(0, 1 + position / 2 + random.nextInt(12), position));
+        if (random.nextInt(20) == 0) {
+          member.retry();
+        }
+      }
+      for (int round = 0; round < 200; round++) {
+        member.now += 100;
+        member.retry();
+      }
+      assertEquals(List.of(), member.waiting);
+    }
+  }
+
+  @Test
+  void theLowestStaysSoWhileItsAttemptsFail() {
+    VersionRetries retries = new VersionRetries();
+    retries.deferred(call(0, 6, 0));
+    retries.failed(call(0, 6, 0));
+    assertTrue(retries.isLowest(call(0, 6, 0)));
+  }
+
+  @Test
+  void theLeastRecentKeyIsForgottenAtTheLimit() {
+    VersionRetries retries = new VersionRetries();
+    retries.deferred(call(0, 2, 0));
+    for (int number = 1; number <= VersionRetries.MOST + 1; number++) {
+      retries.deferred(call(1, number, number));
+    }
+    assertFalse(retries.isLowest(call(0, 2, 0)));
+    assertTrue(retries.isLowest(call(1, 1, 1)));
+  }
+}
