@@ -259,7 +259,7 @@ groups:
           severity: ticket
         annotations:
           summary: "Group {{ $labels.group }} sheds messages of {{ $labels.topic }}"
-          description: "The backlog is high. Messages that can wait are in the parking topic, until you replay them."
+          description: "The backlog is high. Messages that can wait are diverted to another topic, until you replay them."
           runbook: docs/operations.md#bowlinemessagesshed
   - name: bowline-broker
     rules:

@@ -16,6 +16,7 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /** The tables of {@code docs/observability.md}, and what a program shows in the same words. */
@@ -29,15 +30,35 @@ final class ObservabilityPage {
     lines = Files.readAllLines(Path.of(root, "docs", "observability.md"));
   }
 
-  /** Each meter of the page: its name, type, unit and tags. */
+  /** Each meter of the page: its name, type, unit and tags. A row can have several meters. */
   Set<String> meters() {
-    return rows(6)
-        .filter(cells -> cells[1].startsWith("`bowline."))
-        .map(cells -> name(cells[1]) + " " + cells[2] + " " + cells[3] + " " + names(cells[4]))
+    Set<String> meters = new TreeSet<>();
+    for (String[] cells : table("metric").toList()) {
+      List<String> names = names(cells[1]);
+      List<String> type = List.of(cells[2].split(" \\(|, |\\)"));
+      String usualUnit = cells[2].endsWith("timer") ? "seconds" : "";
+      for (int i = 0; i < names.size(); i++) {
+        String unit = type.size() > 1 ? type.get(i + 1) : usualUnit;
+        meters.add(names.get(i) + " " + type.get(0) + " " + unit + " " + tags(names.get(i)));
+      }
+    }
+    return meters;
+  }
+
+  private Set<String> tags(String meter) {
+    return table("tag")
+        .filter(cells -> names(cells[2]).stream().anyMatch(on -> covers(on, meter)))
+        .flatMap(cells -> names(cells[1]).stream())
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The same of a meter that is registered. */
+  private static boolean covers(String pattern, String meter) {
+    return pattern.endsWith("*")
+        ? meter.startsWith(pattern.replace("*", ""))
+        : meter.equals(pattern);
+  }
+
+  /** The name, type, unit and tags of a registered meter, as {@link #meters} writes them. */
   static String reported(Meter meter) {
     Meter.Id id = meter.getId();
     Set<String> tags = id.getTags().stream().map(Tag::getKey).collect(Collectors.toSet());
@@ -48,18 +69,16 @@ final class ObservabilityPage {
 
   /** The names of observations. */
   Set<String> observations() {
-    return rows(4)
-        .filter(cells -> cells[2].contains("kind "))
-        .map(cells -> name(cells[1]))
+    return table("name")
+        .flatMap(cells -> names(cells[1]).stream())
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /** The keys of the observation with this name. */
   Set<String> keys(String observation) {
-    return rows(4)
+    return table("key")
         .filter(cells -> cells[2].equals("all") || names(cells[2]).contains(observation))
-        .filter(cells -> !cells[1].equals("`" + observation + "`"))
-        .map(cells -> name(cells[1]))
+        .flatMap(cells -> names(cells[1]).stream())
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
@@ -70,22 +89,16 @@ final class ObservabilityPage {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The cells of rows; the first is what stands before the first stroke. */
-  private java.util.stream.Stream<String[]> rows(int cells) {
+  /** The rows of the table whose first column has this heading; cells count from 1. */
+  private Stream<String[]> table(String heading) {
     return lines.stream()
-        .filter(line -> line.startsWith("|"))
-        .map(line -> Arrays.stream(line.split("\\|")).map(String::trim).toArray(String[]::new))
-        .filter(row -> row.length == cells);
+        .dropWhile(line -> !line.startsWith("| " + heading + " |"))
+        .skip(2)
+        .takeWhile(line -> line.startsWith("|"))
+        .map(line -> Arrays.stream(line.split("\\|")).map(String::trim).toArray(String[]::new));
   }
 
-  private static String name(String cell) {
-    return names(cell).iterator().next();
-  }
-
-  private static Set<String> names(String cell) {
-    return NAME.matcher(cell)
-        .results()
-        .map((MatchResult found) -> found.group(1))
-        .collect(Collectors.toCollection(TreeSet::new));
+  private static List<String> names(String cell) {
+    return NAME.matcher(cell).results().map((MatchResult found) -> found.group(1)).toList();
   }
 }

@@ -11,7 +11,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Each message of a program has an entry that says what to do about it. */
+/** Each check of the audit and each alert has an entry in the manual. */
 final class OperationsRules {
   private static final Pattern ALERT =
       Pattern.compile(
@@ -21,6 +21,7 @@ final class OperationsRules {
   private static final Pattern ALERT_NAME = Pattern.compile("- alert: (\\w+)");
   private static final Pattern CHECK =
       Pattern.compile("(?:Check\\.(?:critical|warning|notice)|expiry)\\(\\s*\"([a-z-]+)\"");
+  private static final Pattern LITERAL = Pattern.compile("\"([a-z-]+)\"");
   private static final Pattern LINK = Pattern.compile("\\(#(\\w+)\\)");
   private static final Map<String, String> BROKERS =
       Map.of(
@@ -30,45 +31,36 @@ final class OperationsRules {
           "transport-rocketmq", "RocketMQ");
 
   private final SourceFile page;
-  private final List<PageRow> rows;
 
   /** Of this page of operations. */
   OperationsRules(SourceFile page) {
     this.page = page;
-    this.rows = PageRow.of(page);
   }
 
-  /** Each name as "Kafka: retention", since names return on other brokers. */
-  private static Set<String> entries(List<PageRow> rows, String head) {
-    return rows.stream()
-        .filter(row -> row.head().equals(head))
+  /** Each check as "Kafka: retention", since names return on other brokers. */
+  private static Set<String> entries(SourceFile audit) {
+    return PageRow.of(audit).stream()
+        .filter(row -> row.head().equals("check"))
         .flatMap(row -> row.names(0).map(name -> row.section() + ": " + name))
         .collect(toSet());
   }
 
-  /** Checks of the audit's page for which there is no entry, and the other way round. */
-  Stream<Finding> findings(SourceFile audit) {
-    return differences(entries(PageRow.of(audit), "check"), entries(rows, "finding"), audit);
-  }
-
-  /** Figures for which there is no entry, and the other way round. */
-  Stream<Finding> figures(SourceFile observability) {
-    Set<String> reported =
-        new Figures(observability).names().map(name -> "Figures: " + name).collect(toSet());
-    return differences(reported, entries(rows, "figure"), observability);
-  }
-
-  private Stream<Finding> differences(Set<String> reported, Set<String> here, SourceFile there) {
-    String advice = "Write into the table: it means, look, do, do not";
-    Stream<Finding> missing =
-        reported.stream()
-            .filter(name -> !here.contains(name))
-            .map(name -> page.finding(1, "no entry for " + name + " of " + there, advice));
-    Stream<Finding> gone =
-        here.stream()
-            .filter(name -> !reported.contains(name))
-            .map(name -> page.finding(1, name + " is not in " + there, "Take it out, or name it"));
-    return Stream.concat(missing, gone);
+  /** Checks on the audit's page whose name is not in the main code of their module. */
+  static Stream<Finding> obsolete(List<SourceFile> files, SourceFile audit) {
+    Set<String> inCode =
+        files.stream()
+            .filter(file -> file.isMain() && BROKERS.containsKey(file.module()))
+            .filter(file -> CHECK.matcher(file.text()).find())
+            .flatMap(
+                file ->
+                    LITERAL
+                        .matcher(file.text())
+                        .results()
+                        .map(name -> BROKERS.get(file.module()) + ": " + name.group(1)))
+            .collect(toSet());
+    return entries(audit).stream()
+        .filter(entry -> !inCode.contains(entry))
+        .map(entry -> audit.finding(1, entry + " is not in the code", "Remove it"));
   }
 
   /** Checks in a transport's code that the audit's page does not have. */
@@ -77,7 +69,7 @@ final class OperationsRules {
     if (broker == null || !code.isMain()) {
       return Stream.empty();
     }
-    Set<String> known = entries(PageRow.of(audit), "check");
+    Set<String> known = entries(audit);
     return checks(code)
         .filter(name -> !known.contains(broker + ": " + name))
         .map(name -> code.finding(1, "the check " + name, "Write it into " + audit));
@@ -89,13 +81,13 @@ final class OperationsRules {
   }
 
   /** Cells that say nothing at all. */
-  Stream<Finding> blanks() {
-    return rows.stream()
+  static Stream<Finding> blanks(SourceFile page) {
+    return PageRow.of(page).stream()
         .filter(row -> row.cells().stream().anyMatch(String::isBlank))
         .map(row -> page.finding(row.line(), "an empty cell", "Say it, or put a dash"));
   }
 
-  /** Alerts without summary, description, severity, heading here, or a link that leads there. */
+  /** Alerts without summary, description, severity, an entry here, or a link that leads there. */
   Stream<Finding> alerts(SourceFile alerts) {
     Set<String> whole =
         ALERT
@@ -103,7 +95,7 @@ final class OperationsRules {
             .results()
             .filter(one -> one.group(2).equals(anchor(one.group(1))))
             .map(one -> one.group(1))
-            .filter(name -> page.lines().contains("### " + name))
+            .filter(name -> Pattern.compile("### " + name + "\n\n[^#]").matcher(page.text()).find())
             .collect(toSet());
     return names(alerts)
         .filter(name -> !whole.contains(name))
@@ -111,7 +103,7 @@ final class OperationsRules {
             name ->
                 alerts.finding(
                     1,
-                    name + " lacks a part, or its heading in " + page,
+                    name + " lacks a part, or its entry in " + page,
                     "Give it severity, summary, description and runbook, in this order"));
   }
 

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The operations page covers every message of the programs, and names no others. */
+/** The manual covers every check and alert, and they use only metrics that exist. */
 final class OperationsTest {
   private static final List<SourceFile> FILES = Repository.files();
   private static final SourceFile AUDIT = file("docs/audit.md");
@@ -20,15 +20,15 @@ final class OperationsTest {
   private static final SourceFile DASHBOARD = file("docs/dashboards/bowline.json");
   private static final SourceFile PAGE = file("docs/operations.md");
   private static final OperationsRules OPERATIONS = new OperationsRules(PAGE);
-  private static final Figures FIGURES = new Figures(OBSERVABILITY);
+  private static final DocumentedMetrics METRICS = new DocumentedMetrics(OBSERVABILITY);
 
   private static SourceFile file(String path) {
     return FILES.stream().filter(file -> file.path().equals(path)).findFirst().orElseThrow();
   }
 
   @Test
-  void eachCheckOfTheAuditHasAnEntry() {
-    Findings.none(OPERATIONS.findings(AUDIT));
+  void eachCheckOnThePageOfTheAuditIsInTheCode() {
+    Findings.none(OperationsRules.obsolete(FILES, AUDIT));
   }
 
   @Test
@@ -39,13 +39,9 @@ final class OperationsTest {
   }
 
   @Test
-  void eachFigureHasAnEntry() {
-    Findings.none(OPERATIONS.figures(OBSERVABILITY));
-  }
-
-  @Test
   void noEntryIsEmptyAndItsLinksLeadSomewhere() {
-    Findings.none(Stream.concat(OPERATIONS.blanks(), OPERATIONS.deadEnds()));
+    Findings.none(Stream.of(AUDIT, OBSERVABILITY).flatMap(OperationsRules::blanks));
+    Findings.none(OPERATIONS.deadEnds());
   }
 
   @Test
@@ -65,14 +61,14 @@ final class OperationsTest {
   }
 
   @Test
-  void rulesTheirTestsTheDashboardAndThePageUseFiguresThatAreThere() {
-    Findings.none(Stream.of(RULES, RULES_TEST, DASHBOARD, PAGE).flatMap(FIGURES::unknown));
+  void rulesTheirTestsTheDashboardAndThePageUseMetricsThatAreThere() {
+    Findings.none(Stream.of(RULES, RULES_TEST, DASHBOARD, PAGE).flatMap(METRICS::unknown));
   }
 
   @Test
-  void theDashboardShowsEachFigure() {
+  void theDashboardShowsEachMetric() {
     Set<String> missing =
-        FIGURES
+        METRICS
             .names()
             .filter(name -> !DASHBOARD.text().contains(name.replace('.', '_')))
             .collect(toSet());
@@ -82,7 +78,7 @@ final class OperationsTest {
   @Test
   void prometheusSeesTheNamesThatRulesAreWrittenWith() {
     assertTrue(
-        FIGURES
+        METRICS
             .onPrometheus()
             .keySet()
             .containsAll(
@@ -91,11 +87,11 @@ final class OperationsTest {
                     "bowline_consumer_gaps_total",
                     "bowline_outbox_keys_parked_keys",
                     "bowline_broker_blocked_active_seconds_max")),
-        () -> FIGURES.onPrometheus().toString());
+        () -> METRICS.onPrometheus().toString());
   }
 
   @Test
-  void aFigureThatIsNotThereIsFound() {
+  void aMetricThatIsNotThereIsFound() {
     String text =
         """
         bowline_producer_sends_seconds_count{outcome="unknown", source=~"$source"}
@@ -107,7 +103,7 @@ final class OperationsTest {
     SourceFile file = new SourceFile("docs/alerts/rules.yml", text);
     assertEquals(
         Stream.of(2, 3, 4).map(line -> "docs/alerts/rules.yml:" + line).toList(),
-        FIGURES.unknown(file).map(Finding::place).toList());
+        METRICS.unknown(file).map(Finding::place).toList());
   }
 
   @Test
@@ -120,13 +116,13 @@ final class OperationsTest {
             "docs/operations.md",
             "### Findings on Kafka\n\n| finding |\n|---|\n| `racks` |\n| |\n[gone](#gone)\n");
     OperationsRules rules = new OperationsRules(page);
-    assertEquals(1, rules.findings(audit).count());
-    assertEquals(2, Stream.concat(rules.blanks(), rules.deadEnds()).count());
+    assertEquals(2, Stream.concat(OperationsRules.blanks(page), rules.deadEnds()).count());
     SourceFile code =
         new SourceFile(
             "transport-kafka/src/main/java/A.java",
             "Check.critical(\n  \"racks\", Check.notice(\"new\"");
     assertEquals(1, OperationsRules.unwritten(code, audit).count());
+    assertEquals(1, OperationsRules.obsolete(List.of(code), audit).count());
     SourceFile alerts = new SourceFile("docs/alerts/rules.yml", "- alert: Bare\n  expr: up\n");
     assertEquals(1, rules.alerts(alerts).count());
   }

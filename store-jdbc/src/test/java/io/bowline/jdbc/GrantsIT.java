@@ -47,7 +47,7 @@ final class GrantsIT {
     Map<String, List<String>> grants = new LinkedHashMap<>();
     String page = Files.readString(Path.of(System.getProperty("bowline.root")).resolve(PAGE));
     for (Matcher row = ROW.matcher(page); row.find(); ) {
-      String rights = row.group(4);
+      String rights = row.group(4).replace("all four", "select, insert, update, delete");
       List<String> tables = Arrays.asList(row.group(3).replace("`", "").split(", "));
       grants.put(
           (row.group(1) + row.group(2)).strip(),

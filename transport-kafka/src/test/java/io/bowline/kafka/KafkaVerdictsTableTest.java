@@ -12,12 +12,16 @@ import java.io.InputStream;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeSet;
 import java.util.jar.JarFile;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.errors.ApiException;
 import org.junit.jupiter.api.Test;
 
@@ -84,32 +88,37 @@ final class KafkaVerdictsTableTest {
   void theDocumentationShowsThisTable() throws IOException {
     Path root = Path.of(Objects.requireNonNull(System.getProperty("bowline.root")));
     String text = Files.readString(root.resolve("docs/transports.md"));
-    String start = "<!-- KafkaVerdicts -->\n";
-    int from = text.indexOf(start);
-    assertTrue(from >= 0, "no line " + start);
-    String shown = text.substring(from + start.length(), text.indexOf("\n\n", from));
-    assertEquals(table(), shown.strip());
+    String section = text.substring(text.indexOf("### Kafka"), text.indexOf("### RabbitMQ"));
+    assertEquals(
+        OF_SENDS.stream().sorted().map(KafkaVerdictsTableTest::list).toList(),
+        Stream.of(section.split("\n\n")).filter(block -> block.startsWith("- ")).toList());
+    String ending =
+        KafkaVerdicts.ENDS_PRODUCER.stream()
+            .map(kind -> "`" + kind.getSimpleName() + "`")
+            .collect(Collectors.joining(", ", "producer after these: ", "\n"));
+    assertTrue(section.contains(ending), "docs/transports.md lacks: " + ending);
   }
 
-  private static String table() {
-    String rows =
-        KafkaVerdicts.TABLE.stream()
-            .filter(row -> OF_SENDS.contains(row.moment()))
-            .map(KafkaVerdictsTableTest::line)
-            .collect(Collectors.joining("\n"));
-    return "| seen | exception | verdict | why |\n|---|---|---|---|\n" + rows;
+  /** The exceptions of one moment, with a list item for each outcome. */
+  private static String list(Moment moment) {
+    Map<String, StringJoiner> items = new LinkedHashMap<>();
+    for (Row row : KafkaVerdicts.TABLE) {
+      if (row.moment() == moment) {
+        String outcome =
+            "**" + row.verdict() + "**" + (row.ofMessage() ? ", by its own fault" : "");
+        items
+            .computeIfAbsent(outcome, key -> new StringJoiner(", ", "- " + key + ": ", ""))
+            .add(name(row));
+      }
+    }
+    return items.values().stream().map(String::valueOf).collect(Collectors.joining("\n"));
   }
 
-  private static String line(Row row) {
-    String words = row.words() == null ? "" : ", \"… " + row.words() + " …\"";
-    String end = endsProducer(row.seen()) ? "; ends the producer" : "";
-    String name = row.seen() == Throwable.class ? "any" : "`" + row.seen().getSimpleName() + "`";
-    String verdict = row.verdict() + (row.ofMessage() ? ", fault of the message" : "");
-    return "| %s | %s | %s | %s |"
-        .formatted(row.moment().words(), name + words, verdict, row.why() + end);
-  }
-
-  private static boolean endsProducer(Class<?> seen) {
-    return KafkaVerdicts.ENDS_PRODUCER.stream().anyMatch(kind -> kind.isAssignableFrom(seen));
+  private static String name(Row row) {
+    if (row.seen() == Throwable.class) {
+      return "any exception";
+    }
+    String words = row.words() == null ? "" : " (\"" + row.words() + "\")";
+    return "`" + row.seen().getSimpleName() + "`" + words;
   }
 }

@@ -57,25 +57,59 @@ final class VerdictRuleTest {
     assertEquals("m", publication.outcome().join().messageId());
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void theDocumentationHasTheSameRow(VerdictRule row) throws IOException {
-    assertTrue(
-        Files.readAllLines(DOCUMENT).contains(row.documented()),
-        "docs/transports.md lacks the line: " + row.documented());
+  @Test
+  void theDocumentationListsEachRuleUnderItsOutcomeAndNoOther() throws IOException {
+    String text = Files.readString(DOCUMENT);
+    Stream<String> listed =
+        text.substring(text.indexOf("### RabbitMQ"), text.indexOf("### RocketMQ"))
+            .lines()
+            .filter(line -> line.startsWith("- "))
+            .map(line -> line.split(": ", 2))
+            .flatMap(item -> Stream.of(item[1].split("; ")).map(one -> item[0] + ": " + one));
+    assertEquals(
+        Stream.of(VerdictRule.values()).map(VerdictRuleTest::entry).sorted().toList(),
+        listed.sorted().toList());
   }
 
-  @Test
-  void theDocumentationHasNoOtherRow() throws IOException {
-    String text = Files.readString(DOCUMENT);
-    int start = text.indexOf("### RabbitMQ");
-    int end = text.indexOf("\n#", start + 1);
-    long rows =
-        text.substring(start, end < 0 ? text.length() : end)
-            .lines()
-            .filter(line -> line.startsWith("| "))
-            .count();
-    assertEquals(VerdictRule.values().length, rows - 1, "rows below their heading");
+  private static String entry(VerdictRule row) {
+    String outcome = row == VerdictRule.ACKED ? "CONFIRMED" : row.verdict().name();
+    return "- **" + outcome + "**: " + phrase(row);
+  }
+
+  private static String phrase(VerdictRule row) {
+    return switch (row) {
+      case ACKED -> "`basic.ack` without `basic.return`";
+      case UNROUTABLE -> "unroutable (312)";
+      case RETURNED -> "any other `basic.return`";
+      case NACKED -> "`basic.nack`, since another group's queue may have stored it";
+      case LATE -> "no answer in time";
+      case CHANNEL_CLOSED -> "a channel closed by the broker";
+      case EXCHANGE_REFUSED -> "403 or 404 for the exchange, on a channel's last message";
+      case TOO_LARGE -> "too large (406)";
+      case CONNECTION_CLOSED -> "a connection closed by the broker";
+      case CONNECTION_LOST -> "a lost connection";
+      case ENDED_BY_US -> "a close on this side";
+      case WRITE_FAILED -> "a failed write";
+      case WRITE_STUCK -> "a write beyond `write.timeout`";
+      case BEHIND -> "unwritten behind a failed message of its lane";
+      case UNWRITABLE -> "headers over `frame_max` or a name over 255 bytes";
+      case UNPUBLISHED -> "unwritten within the confirm timeout";
+      case BLOCKED -> "blocked by an alarm";
+      case FULL -> "`max.outstanding.…` reached";
+      case NO_TOPIC -> "no such exchange or lane";
+      case REFUSED_BEFORE -> "a 403 within the last 10 s";
+      case NOT_ALLOWED -> "a body over the known limit or a reserved header";
+      case CLOSED -> "a closed transport";
+      case WRONG_CREDENTIALS -> "wrong credentials";
+      case NO_VHOST -> "no such virtual host (530)";
+      case LIMIT -> "a connection limit (530)";
+      case CUT_AT_LOGIN -> "a connection cut during the login";
+      case NO_MECHANISM -> "no common login mechanism";
+      case TLS_REFUSED -> "a refused TLS handshake";
+      case NO_TLS -> "no TLS on that port";
+      case ONLY_TLS -> "only TLS on that port";
+      case UNREACHABLE -> "an unreachable broker";
+    };
   }
 
   private static Stream<TransportException> failures(VerdictRule row) {

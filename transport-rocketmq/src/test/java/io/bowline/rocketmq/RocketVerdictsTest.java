@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
 import org.apache.rocketmq.client.apis.ClientException;
@@ -166,15 +167,14 @@ final class RocketVerdictsTest {
     String document = Files.readString(Path.of("..", "docs", "transports.md"));
     String section = document.substring(document.indexOf("### RocketMQ"));
     List<String> rows = section.lines().takeWhile(line -> !line.startsWith("## ")).toList();
-    CODES.forEach(
-        (code, verdict) -> {
-          boolean said =
-              rows.stream()
-                  .anyMatch(
-                      row ->
-                          row.contains("`" + code + "`") && row.contains(" | " + verdict + " | "));
-          assertTrue(said, "no row of docs/transports.md says that " + code + " is " + verdict);
-        });
+    Map<Code, Verdict> listed = new EnumMap<>(Code.class);
+    for (Verdict verdict : Verdict.values()) {
+      rows.stream()
+          .filter(row -> row.startsWith("- **" + verdict + "**"))
+          .flatMap(row -> Pattern.compile("`([A-Z_]+)`").matcher(row).results())
+          .forEach(code -> listed.put(Code.valueOf(code.group(1)), verdict));
+    }
+    assertEquals(CODES, listed);
   }
 
   @Test

@@ -23,9 +23,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The figures of a page, and what Prometheus makes of them: each is registered, and then scraped.
+ * The metrics of a page, and what Prometheus makes of them: each is registered, and then scraped.
  */
-final class Figures {
+final class DocumentedMetrics {
   private static final Pattern SAMPLE = Pattern.compile("(bowline_\\w+)(?:\\{([^}]*)})? .*");
   private static final Pattern USE = Pattern.compile("\\b(bowline_[a-z_]+)\\b(?:\\{([^}]*)})?");
   private static final Pattern MATCHER =
@@ -35,21 +35,17 @@ final class Figures {
   private static final Set<String> FOREIGN = Set.of("instance", "job");
 
   private final List<PageRow> rows;
+  private final List<PageRow> tagRows;
   private final Map<String, Set<String>> labels;
-  private final Map<String, Set<String>> values;
 
-  Figures(SourceFile page) {
+  DocumentedMetrics(SourceFile page) {
     List<PageRow> all = PageRow.of(page);
-    rows = all.stream().filter(row -> row.head().equals("name") && row.cells().size() > 4).toList();
-    labels = scraped(rows);
-    values =
-        all.stream()
-            .filter(row -> row.head().equals("tag"))
-            .flatMap(row -> row.names(0).map(tag -> Map.entry(tag, row.names(1).collect(toSet()))))
-            .collect(toMap(Map.Entry::getKey, Map.Entry::getValue));
+    rows = all.stream().filter(row -> row.head().equals("metric")).toList();
+    tagRows = all.stream().filter(row -> row.head().equals("tag")).toList();
+    labels = scraped();
   }
 
-  private static Map<String, Set<String>> scraped(List<PageRow> rows) {
+  private Map<String, Set<String>> scraped() {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     rows.forEach(row -> register(registry, row));
     return registry
@@ -57,7 +53,7 @@ final class Figures {
         .lines()
         .map(SAMPLE::matcher)
         .filter(Matcher::matches)
-        .collect(toMap(sample -> sample.group(1), Figures::labels, (one, same) -> one));
+        .collect(toMap(sample -> sample.group(1), DocumentedMetrics::labels, (one, same) -> one));
   }
 
   private static Set<String> labels(Matcher sample) {
@@ -66,11 +62,24 @@ final class Figures {
         .collect(toSet());
   }
 
-  private static void register(MeterRegistry registry, PageRow row) {
-    String name = row.names(0).findFirst().orElseThrow();
-    Tags tags = Tags.of(row.names(3).map(tag -> Tag.of(tag, "any")).toList());
-    String unit = row.cells().get(2);
-    switch (row.cells().get(1)) {
+  /** A row has one or more metrics, and a type such as "gauge (messages, bytes)". */
+  private void register(MeterRegistry registry, PageRow row) {
+    List<String> names = row.names(0).toList();
+    List<String> type = List.of(row.cells().get(1).split(" \\(|, |\\)"));
+    for (int i = 0; i < names.size(); i++) {
+      register(registry, names.get(i), type.get(0), type.size() > 1 ? type.get(i + 1) : "");
+    }
+  }
+
+  private void register(MeterRegistry registry, String name, String type, String unit) {
+    Tags tags =
+        Tags.of(
+            tagRows.stream()
+                .filter(row -> row.names(1).anyMatch(on -> covers(on, name)))
+                .flatMap(row -> row.names(0))
+                .map(tag -> Tag.of(tag, "any"))
+                .toList());
+    switch (type) {
       case "counter" -> Counter.builder(name).tags(tags).register(registry);
       case "timer" -> Timer.builder(name).tags(tags).register(registry);
       case "long task timer" -> LongTaskTimer.builder(name).tags(tags).register(registry);
@@ -78,8 +87,12 @@ final class Figures {
         Gauge.Builder<?> gauge = Gauge.builder(name, () -> 1).tags(tags);
         (unit.isEmpty() ? gauge : gauge.baseUnit(unit)).register(registry);
       }
-      default -> throw new IllegalArgumentException("A figure of no known type: " + row);
+      default -> throw new IllegalArgumentException("A metric of no known type: " + name);
     }
+  }
+
+  private static boolean covers(String pattern, String name) {
+    return pattern.endsWith("*") ? name.startsWith(pattern.replace("*", "")) : name.equals(pattern);
   }
 
   /** Their names in Micrometer. */
@@ -92,7 +105,7 @@ final class Figures {
     return Map.copyOf(labels);
   }
 
-  /** Figures, tags and values of tags that a file uses, and that are not on the page. */
+  /** Metrics, tags and values of tags that a file uses, and that are not on the page. */
   Stream<Finding> unknown(SourceFile file) {
     return file.linesWith(USE).boxed().flatMap(line -> unknown(file, line));
   }
@@ -104,22 +117,26 @@ final class Figures {
         .map(what -> file.finding(line, what, "Name it as docs/observability.md does"));
   }
 
-  private Stream<String> wrong(String figure, String selector) {
-    Set<String> known = labels.get(figure);
+  private Stream<String> wrong(String metric, String selector) {
+    Set<String> known = labels.get(metric);
     if (known == null) {
-      return Stream.of("the figure " + figure + " is not there");
+      return Stream.of("the metric " + metric + " is not there");
     }
     return MATCHER
         .matcher(selector)
         .results()
         .filter(one -> !FOREIGN.contains(one.group(1)))
         .filter(one -> !known.contains(one.group(1)) || !isValue(one.group(1), one.group(2)))
-        .map(one -> figure + " has no " + one.group());
+        .map(one -> metric + " has no " + one.group());
   }
 
   /** Tags whose values are the users' own have none in ticks on the page, or are a variable. */
   private boolean isValue(String tag, String value) {
-    Set<String> known = values.getOrDefault(tag, Set.of());
+    Set<String> known =
+        tagRows.stream()
+            .filter(row -> row.names(0).anyMatch(tag::equals))
+            .flatMap(row -> row.names(2))
+            .collect(toSet());
     boolean free =
         Set.of("source", "group", "topic", "outbox", "cause", "connection").contains(tag);
     return free || value.startsWith("$") || known.containsAll(List.of(value.split("\\|")));
