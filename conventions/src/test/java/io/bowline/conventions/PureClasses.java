@@ -30,8 +30,8 @@ final class PureClasses {
           "io.bowline.producer.engine.lane.KeyQueues",
           "io.bowline.producer.engine.lane.LaneChain",
           "io.bowline.consumer.engine.failure.FailurePolicy",
-          "io.bowline.consumer.engine.HeldMessages",
-          "io.bowline.consumer.engine.handling.KeyScheduler",
+          "io.bowline.consumer.engine.held.HeldMessages",
+          "io.bowline.consumer.engine.held.KeyScheduler",
           "io.bowline.kafka.PartitionProgress",
           "io.bowline.rocketmq.InvisibleLeases");
 

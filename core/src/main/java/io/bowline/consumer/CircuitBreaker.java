@@ -18,10 +18,10 @@ import java.util.List;
  */
 public record CircuitBreaker(
     int failures, Duration first, Duration longest, List<Class<? extends Throwable>> on) {
-  /** The first wait where none is said: 1 s. */
+  /** The default first wait: 1 s. */
   public static final Duration DEFAULT_FIRST = Duration.ofSeconds(1);
 
-  /** The longest wait where none is said: 1 min. */
+  /** The default longest wait: 1 min. */
   public static final Duration DEFAULT_LONGEST = Duration.ofMinutes(1);
 
   /**
@@ -45,14 +45,14 @@ public record CircuitBreaker(
     return new CircuitBreaker(failures, DEFAULT_FIRST, DEFAULT_LONGEST, List.of());
   }
 
-  /** The same with these waits. */
+  /** Returns a copy with these waits before the first and between later probes. */
   public CircuitBreaker backoff(Duration first, Duration longest) {
     return new CircuitBreaker(failures, first, longest, on);
   }
 
   /**
-   * The same, counting this class of failures too. The first class named replaces the default of
-   * counting all.
+   * Returns a copy that counts this class of failures too. The first class named replaces the
+   * default of counting all.
    */
   public CircuitBreaker on(Class<? extends Throwable> type) {
     List<Class<? extends Throwable>> more = new ArrayList<>(on);

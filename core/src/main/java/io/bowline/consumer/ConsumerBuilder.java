@@ -9,7 +9,8 @@ import io.bowline.consumer.engine.ConsumerAssembly;
 import io.bowline.consumer.engine.ConsumerSettings;
 import io.bowline.consumer.engine.ReceiveEngine;
 import io.bowline.consumer.engine.RedeliveryWindow;
-import io.bowline.consumer.engine.failure.FailureClasses;
+import io.bowline.consumer.engine.gap.GapSettings;
+import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.consumer.engine.handling.HandleObservations;
 import io.bowline.consumer.engine.handling.HandlerCall;
 import io.bowline.consumer.engine.handling.VirtualThreads;
@@ -57,7 +58,7 @@ public final class ConsumerBuilder {
   public static final int DEFAULT_MAX_PARKED_KEYS = 10_000;
 
   /** The most threads that call handlers of {@link #startAsync}: 16. */
-  public static final int MAX_CALLING_THREADS = 16;
+  public static final int MAX_CALLING_THREADS = ConsumerAssembly.MAX_CALLING_THREADS;
 
   /** The default {@link #redeliveredFor}: 7 days, for which Kafka keeps a message by default. */
   public static final Duration DEFAULT_REDELIVERED_FOR = Duration.ofDays(7);
@@ -475,8 +476,7 @@ public final class ConsumerBuilder {
         attempts,
         dedupe,
         new RedeliveryWindow(redeliveredFor, replayedFor),
-        gapListener,
-        gapStore,
+        new GapSettings(topic, group, gapListener, gapStore),
         sentLog,
         perSecond,
         breaker,

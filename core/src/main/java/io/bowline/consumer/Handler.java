@@ -21,7 +21,7 @@ public interface Handler {
    * closes; then its result is ignored, and the message is delivered again.
    *
    * @throws Unprocessable if a retry cannot help: the message is dead-lettered at once
-   * @throws Undecodable the same, thrown by a {@link Codec}
+   * @throws Undecodable if a {@link Codec} cannot read the body: it is dead-lettered at once
    * @throws Exception if processing failed
    */
   void handle(Received message) throws Exception;

@@ -42,7 +42,7 @@ public final class TypeRoutes<H> {
   }
 
   /**
-   * The same with a handler for this type.
+   * Returns a copy with a handler for this type.
    *
    * @throws IllegalArgumentException if the name is blank, or has a handler already
    */
@@ -55,8 +55,8 @@ public final class TypeRoutes<H> {
   }
 
   /**
-   * The same with a handler for messages of all other types, and for those without a type. One that
-   * does nothing skips them.
+   * Returns a copy with a handler for messages of all other types, and for those without a type.
+   * One that does nothing skips them.
    */
   public TypeRoutes<H> otherwise(H handler) {
     return new TypeRoutes<>(handlers, Objects.requireNonNull(handler));

@@ -62,7 +62,7 @@ class ConsumerBacklogTest {
   }
 
   @Test
-  void whatTheBrokerSaysAndWhatIsInMemoryIsReportedByLane() throws InterruptedException {
+  void theBacklogAtTheBrokerAndInMemoryIsReportedByLane() throws InterruptedException {
     ScriptedSubscription member = start();
     left.set(5);
     fixture.hold("a1");

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.consumer.engine.Arrivals;
-import io.bowline.consumer.engine.LaneMessages;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.transport.Await;

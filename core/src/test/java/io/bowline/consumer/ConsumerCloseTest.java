@@ -30,7 +30,7 @@ class ConsumerCloseTest {
   }
 
   @Test
-  void whatIsAtWorkIsFinishedAndAcceptedWhatIsNotBegunReturns() throws InterruptedException {
+  void runningMessagesAreAcknowledgedAndUnstartedOnesReturned() throws InterruptedException {
     fixture.hold("a1");
     ScriptedSubscription member = fixture.start();
     member.deliver("b", "b1");
@@ -61,7 +61,7 @@ class ConsumerCloseTest {
   }
 
   @Test
-  void whatIsLeftIsNamedByLaneAndIdWithWhatStillRunsFirst() throws InterruptedException {
+  void unfinishedMessagesAreListedByLaneAndIdRunningOnesFirst() throws InterruptedException {
     fixture.hold("hangs");
     ScriptedSubscription member = fixture.start();
     member.deliver(1, "a", "before", Map.of());

@@ -48,7 +48,7 @@ class ConsumerDeadLetterTest {
   }
 
   @Test
-  void whatIsUnprocessableGoesAtOnce() throws InterruptedException {
+  void anUnprocessableMessageIsDeadLetteredAtOnce() throws InterruptedException {
     fixture.builder.deadLetters("dead");
     fixture.fail("a", new Unprocessable("no such bean"));
     ScriptedSubscription member = fixture.start();
@@ -203,12 +203,12 @@ class ConsumerDeadLetterTest {
     DrainReport report = fixture.consumer().close(Duration.ofMillis(10));
     ConsumerFixture.assertLeft(0, 1, 1, report);
     fixture.interrupted.await();
-    Await.until("the handler ended", () -> fixture.atWork.get() == 0);
+    Await.until("the handler ended", () -> fixture.running.get() == 0);
     assertEquals(0, fixture.broker.sendsWaiting());
   }
 
   @Test
-  void whatFailsOnALaneThatIsLostIsNotDeadLettered() throws InterruptedException {
+  void aFailureOnALostLaneIsNotDeadLettered() throws InterruptedException {
     fixture.builder.deadLetters("dead").retry(Retry.attempts(1));
     fixture.fail("a", new Exception("for good"));
     fixture.hold("a");
@@ -219,7 +219,7 @@ class ConsumerDeadLetterTest {
     fixture.release("a");
     member.deliver(1, "fence", "b", Map.of());
     awaitAccepted(member, "b");
-    Await.until("the handler ended", () -> fixture.atWork.get() == 0);
+    Await.until("the handler ended", () -> fixture.running.get() == 0);
     ConsumerFixture.turns(member, 2);
     assertEquals(0, fixture.broker.sendsWaiting());
   }

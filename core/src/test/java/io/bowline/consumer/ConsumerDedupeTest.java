@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Health.Status;
-import io.bowline.consumer.engine.failure.DedupeFailed;
+import io.bowline.consumer.engine.handling.DedupeFailed;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport.Sent;
@@ -51,7 +51,7 @@ class ConsumerDedupeTest {
   }
 
   @Test
-  void whatIsDoneIsAcknowledgedUnhandled() throws InterruptedException {
+  void aDuplicateIsAcknowledgedWithoutACall() throws InterruptedException {
     store.states.put(FIRST, MemoryDedupe.DONE);
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
@@ -61,7 +61,7 @@ class ConsumerDedupeTest {
   }
 
   @Test
-  void whatSomebodyElseIsAtWorkOnWaitsAndSpendsNothing() throws InterruptedException {
+  void aMessageClaimedElsewhereWaitsAndUsesNoAttempt() throws InterruptedException {
     MemoryAttempts attempts = new MemoryAttempts();
     attempts.counts.put(FIRST, 2); // of members whose process ended
     store.states.put(FIRST, "another");
@@ -92,7 +92,7 @@ class ConsumerDedupeTest {
   }
 
   @Test
-  void whatFailedIsReleasedAndClaimedAnewForEachTry() throws InterruptedException {
+  void aFailedMessageIsReleasedAndClaimedForEachAttempt() throws InterruptedException {
     fixture.fail("a1", new IllegalStateException("one"), new IllegalStateException("two"));
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
@@ -104,7 +104,7 @@ class ConsumerDedupeTest {
   }
 
   @Test
-  void whatIsDeadLetteredIsNotDoneSoThatAReplayIsHandled() throws InterruptedException {
+  void aDeadLetterIsNotRecordedAsDoneSoItsReplayIsHandled() throws InterruptedException {
     fixture.builder.deadLetters("dead");
     fixture.fail("a1", new Unprocessable("never"));
     ScriptedSubscription member = start();
@@ -161,7 +161,7 @@ class ConsumerDedupeTest {
   }
 
   @Test
-  void whatAnotherOneMayHaveClaimedMeanwhileIsStillAcknowledged() throws InterruptedException {
+  void aMessageWhoseClaimExpiredIsStillAcknowledged() throws InterruptedException {
     fixture.hold("a1");
     ScriptedSubscription member = start();
     member.deliver("a", "a1");

@@ -30,7 +30,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void whatIsFatalGoesToTheDeadLettersAtOnce() throws InterruptedException {
+  void aFatalFailureIsDeadLetteredAtOnce() throws InterruptedException {
     fixture.builder.deadLetters("dead").fatal(IllegalStateException.class);
     fixture.fail("a", new CompletionException(new IllegalStateException("for good")));
     ScriptedSubscription member = fixture.start();

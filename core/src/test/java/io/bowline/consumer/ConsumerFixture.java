@@ -31,7 +31,7 @@ public final class ConsumerFixture implements AutoCloseable {
   final List<String> begun = new CopyOnWriteArrayList<>();
 
   final List<Received> seen = new CopyOnWriteArrayList<>();
-  public final AtomicInteger atWork = new AtomicInteger();
+  public final AtomicInteger running = new AtomicInteger();
   public final AtomicInteger mostAtWork = new AtomicInteger();
   public final CountDownLatch interrupted = new CountDownLatch(1);
   private final Map<String, Semaphore> held = new ConcurrentHashMap<>();
@@ -74,7 +74,7 @@ public final class ConsumerFixture implements AutoCloseable {
 
   private void handle(Received message) throws Exception {
     String text = message.text();
-    int now = atWork.incrementAndGet();
+    int now = running.incrementAndGet();
     mostAtWork.accumulateAndGet(now, Math::max);
     begun.add(text);
     seen.add(message);
@@ -88,7 +88,7 @@ public final class ConsumerFixture implements AutoCloseable {
       interrupted.countDown();
       throw stop;
     } finally {
-      atWork.decrementAndGet();
+      running.decrementAndGet();
     }
   }
 

@@ -41,8 +41,7 @@ class ConsumerFlowTest {
   }
 
   @Test
-  void whatIsAtWorkIsFinishedAndAcceptedInAPauseWhatWaitsInMemoryIsNotBegun()
-      throws InterruptedException {
+  void aPauseFinishesRunningCallsAndStartsNoOthers() throws InterruptedException {
     ScriptedSubscription member = fixture.startWithOneBehind();
     fixture.consumer().pause();
     fixture.release("a1");
@@ -88,7 +87,7 @@ class ConsumerFlowTest {
   }
 
   @Test
-  void whatWaitsInAPauseIsNotBegunIfItsLaneIsLostMeanwhile() throws InterruptedException {
+  void aMessageWhoseLaneIsLostDuringAPauseIsNotStarted() throws InterruptedException {
     ScriptedSubscription member = fixture.startWithOneBehind();
     fixture.consumer().pause();
     fixture.release("a1");

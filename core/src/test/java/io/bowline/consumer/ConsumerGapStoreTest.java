@@ -90,7 +90,7 @@ class ConsumerGapStoreTest {
   }
 
   @Test
-  void whatIsCompletedIsSavedBeforeItIsAcknowledged() throws InterruptedException {
+  void progressIsSavedBeforeItIsAcknowledged() throws InterruptedException {
     List<String> acknowledgedUnsaved = new CopyOnWriteArrayList<>();
     ScriptedSubscription member = fixture.start();
     member.ours(

@@ -80,7 +80,7 @@ class ConsumerGapsTest {
   }
 
   @Test
-  void whatIsMissingIsListedUntilItComes() throws InterruptedException {
+  void aGapIsListedUntilItsMessageArrives() throws InterruptedException {
     ScriptedSubscription member = start();
     assertEquals(List.of(), consumer().gaps());
     Numbers.deliver(member, 1, 2, 3, 6);
@@ -92,7 +92,7 @@ class ConsumerGapsTest {
   }
 
   @Test
-  void whatIsSuspectedIsListedToo() throws InterruptedException {
+  void suspectedGapsAreListedToo() throws InterruptedException {
     fixture.broker.lateness(Duration.ofHours(1));
     ScriptedSubscription member = start();
     Numbers.deliver(member, 1, 2, 3, 6);
@@ -124,7 +124,7 @@ class ConsumerGapsTest {
   }
 
   @Test
-  void whatIsDismissedIsMissedNoMoreAndReportedAndKept() throws InterruptedException {
+  void aDismissalClosesTheGapAndIsReportedAndSaved() throws InterruptedException {
     ScriptedSubscription member = start();
     Numbers.deliver(member, 1, 2, 3, 6);
     assertEquals(Dismissal.DISMISSED, dismissed(theGap()));
@@ -136,7 +136,7 @@ class ConsumerGapsTest {
   }
 
   @Test
-  void whatIsDismissedAndComesAfterAllIsHandledAndThenCompleted() throws InterruptedException {
+  void aDismissedMessageThatArrivesIsHandled() throws InterruptedException {
     ScriptedSubscription member = start();
     Numbers.deliver(member, 1, 2, 3, 6);
     assertEquals(Dismissal.DISMISSED, dismissed(theGap()));
@@ -164,7 +164,7 @@ class ConsumerGapsTest {
   }
 
   @Test
-  void whatIsNotOpenIsSaidToBeSo() throws InterruptedException {
+  void dismissingAClosedGapAnswersNotOpen() throws InterruptedException {
     ScriptedSubscription member = start();
     Numbers.deliver(member, 1, 2, 3, 6);
     Gap gap = theGap();

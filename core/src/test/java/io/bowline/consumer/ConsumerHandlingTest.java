@@ -110,7 +110,7 @@ class ConsumerHandlingTest {
     }
     fixture.awaitBegun("c1");
     ConsumerFixture.turns(member, 3);
-    assertEquals(3, fixture.atWork.get());
+    assertEquals(3, fixture.running.get());
     assertFalse(fixture.begun.contains("a2"));
     assertFalse(fixture.begun.contains("d1"));
     List.of("a1", "b1", "c1", "d1").forEach(fixture::release);
@@ -125,7 +125,7 @@ class ConsumerHandlingTest {
     ScriptedSubscription member = fixture.start();
     member.deliver(null, "1");
     member.deliver(null, "2");
-    Await.until("both are at work", () -> fixture.atWork.get() == 2);
+    Await.until("both are at work", () -> fixture.running.get() == 2);
     fixture.release("2");
     awaitAccepted(member, "2");
     fixture.release("1");

@@ -165,7 +165,7 @@ class ConsumerHealthTest {
 
     @Override
     public String toString() {
-      return "unspeakable";
+      return "unreadable";
     }
   }
 

@@ -76,7 +76,7 @@ class ConsumerIsolationTest {
       fixture.hold(key + "-0");
       deliver(member, key / 32, key + "-", 250);
     }
-    Await.until("all handlers are at work", () -> fixture.atWork.get() == 64);
+    Await.until("all handlers are at work", () -> fixture.running.get() == 64);
   }
 
   @Test
@@ -121,7 +121,7 @@ class ConsumerIsolationTest {
       fixture.hold(key + "-0");
       deliver(member, 0, key + "-", 1);
     }
-    Await.until("all have arrived", () -> member.handedOut() == 110 && fixture.atWork.get() == 4);
+    Await.until("all have arrived", () -> member.handedOut() == 110 && fixture.running.get() == 4);
     ConsumerFixture.turns(member, 1);
     fixture.release("hot0");
     fixture.awaitBegun("hot20");

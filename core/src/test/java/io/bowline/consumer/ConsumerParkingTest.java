@@ -95,7 +95,7 @@ class ConsumerParkingTest {
   }
 
   @Test
-  void whatWaitsForItsCopyIsHandledIfTheKeyIsUnparkedMeanwhile() throws InterruptedException {
+  void aMessageWithAnUnconfirmedCopyIsHandledAfterUnparking() throws InterruptedException {
     ScriptedSubscription member = startParking();
     List.of("a1", "a2").forEach(text -> member.deliver("a", text));
     confirmNext("a1");
@@ -167,7 +167,7 @@ class ConsumerParkingTest {
   }
 
   @Test
-  void whatIsBehindThePoisonOfABatchFollowsItToo() throws InterruptedException {
+  void laterMessagesOfABatchFollowItsDeadLetter() throws InterruptedException {
     List<String> handled = new CopyOnWriteArrayList<>();
     fixture.builder.deadLetters("dead").parkKey().concurrency(1);
     ReliableConsumer consumer =

@@ -33,7 +33,7 @@ class ConsumerPostponedTest {
   }
 
   @Test
-  void whatIsPostponedIsKeptForAnyTimeAndSpendsNoAttempt() throws InterruptedException {
+  void aPostponedMessageIsKeptAndUsesNoAttempt() throws InterruptedException {
     MemoryAttempts store = new MemoryAttempts();
     fixture.builder.deadLetters("dead").attempts(store);
     fixture.fail("a1", postponed(20));

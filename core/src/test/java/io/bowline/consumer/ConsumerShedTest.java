@@ -73,7 +73,7 @@ class ConsumerShedTest {
   }
 
   @Test
-  void whatCanWaitIsParkedUnhandledAndTheRestIsHandled() throws InterruptedException {
+  void chosenMessagesAreDivertedAndTheRestIsHandled() throws InterruptedException {
     ScriptedSubscription member = start();
     member.deliver("low-1", "w1");
     Sent copy = fixture.broker.nextSend();
@@ -182,7 +182,7 @@ class ConsumerShedTest {
   }
 
   @Test
-  void whatFailedBeforeIsTriedAgainAndNotShed() throws InterruptedException {
+  void aFailedMessageIsRetriedAndNotDiverted() throws InterruptedException {
     left.set(0);
     ScriptedSubscription member = start();
     fixture.hold("w1");

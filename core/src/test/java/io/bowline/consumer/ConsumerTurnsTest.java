@@ -105,7 +105,7 @@ class ConsumerTurnsTest {
   }
 
   @Test
-  void whatAnotherMemberDidInItsTurnIsNotMissed() {
+  void messagesHandledByAnotherMemberAreNoGap() {
     for (long number = 1; number < 40; number += 4) {
       does(a, number, number + 1);
       does(b, number + 2, number + 3);
@@ -114,7 +114,7 @@ class ConsumerTurnsTest {
   }
 
   @Test
-  void whatWasLostBetweenTurnsIsReportedOnce() {
+  void aLossBetweenTurnsIsReportedOnce() {
     does(a, 1, 2, 3);
     does(b, 6, 7);
     awaitReported(toldByOther, "4-5");
@@ -157,7 +157,7 @@ class ConsumerTurnsTest {
     other.hold("6");
     Numbers.deliver(b, 5, 6);
     other.awaitBegun("6");
-    Await.until("one ended 3", () -> one.atWork.get() == 0);
+    Await.until("one ended 3", () -> one.running.get() == 0);
     ConsumerFixture.turns(a, 3);
     assertEquals(List.of("1", "2"), a.accepted(), "not its to acknowledge");
     other.release("6");
@@ -168,7 +168,7 @@ class ConsumerTurnsTest {
   }
 
   @Test
-  void whatIsOpenIsShownByTheOneWhoHadTheLastTurn() {
+  void openGapsAreShownByTheMemberWithTheLastTurn() {
     does(a, 1, 2, 3, 6);
     awaitReported(toldByOne, "4-5");
     Await.until("it is listed", () -> one.consumer().gaps().size() == 1);

@@ -87,7 +87,7 @@ class ConsumerWatermarksTest {
   }
 
   @Test
-  void whatAWatermarkPromisedIsStillMissedByTheNextMember() throws InterruptedException {
+  void aGapShownByAWatermarkIsKnownToTheNextMember() throws InterruptedException {
     InMemoryGapStore store = new InMemoryGapStore();
     fixture.builder.gapStore(store);
     fixture.broker.lateness(Duration.ofHours(1));
@@ -105,7 +105,7 @@ class ConsumerWatermarksTest {
   }
 
   @Test
-  void whatWatermarksSayIsWrittenDownForReports() throws InterruptedException {
+  void watermarksAreRecordedForReports() throws InterruptedException {
     InMemorySentLog log = new InMemorySentLog();
     fixture.builder.sentLog(log);
     ScriptedSubscription member = fixture.start();

@@ -94,7 +94,7 @@ class ConsumerWindowTest {
   }
 
   @Test
-  void whatHoldsHereIsForTheUserToSay() throws InterruptedException {
+  void theUserCanSetTheRedeliveryWindow() throws InterruptedException {
     fixture.builder.redeliveredFor(Duration.ofDays(6));
     starts();
   }

@@ -5,7 +5,6 @@ import io.bowline.attempt.AttemptStore;
 import io.bowline.backlog.BacklogLevel;
 import io.bowline.backlog.Team;
 import io.bowline.consumer.CircuitBreaker;
-import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandleContext;
 import io.bowline.consumer.engine.backlog.BacklogAlarm;
 import io.bowline.consumer.engine.backlog.BacklogMonitor;
@@ -14,20 +13,19 @@ import io.bowline.consumer.engine.backlog.LoadShedder;
 import io.bowline.consumer.engine.failure.AttemptCounter;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
 import io.bowline.consumer.engine.failure.DedupeClaims;
+import io.bowline.consumer.engine.failure.FailureHandler;
 import io.bowline.consumer.engine.failure.FailurePolicy;
 import io.bowline.consumer.engine.failure.ParkedKeys;
-import io.bowline.consumer.engine.handling.CallHooks;
 import io.bowline.consumer.engine.handling.Circuit;
 import io.bowline.consumer.engine.handling.Gate;
 import io.bowline.consumer.engine.handling.HandleObservations;
 import io.bowline.consumer.engine.handling.HandlerCall;
 import io.bowline.consumer.engine.handling.HandlerThreads;
-import io.bowline.consumer.engine.handling.KeyQueueRunner;
 import io.bowline.consumer.engine.handling.TokenBucket;
 import io.bowline.consumer.engine.handling.VirtualThreads;
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.health.HealthMonitor;
-import io.bowline.consumer.engine.health.HealthSnapshot;
+import io.bowline.consumer.engine.held.EarlierDeliveries;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
 import io.bowline.producer.ProducerBuilder;
@@ -45,6 +43,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the parts of a consumer and connects them. */
 public final class ConsumerAssembly {
+  /** The most threads that call asynchronous handlers. */
+  public static final int MAX_CALLING_THREADS = 16;
+
   /** How often claims are extended within their lease. */
   private static final int EXTENSIONS = 3;
 
@@ -80,26 +81,23 @@ public final class ConsumerAssembly {
     BacklogMonitor backlog = backlog(gate, shed);
     meters.lag(backlog::messages);
     EarlierDeliveries earlier = new EarlierDeliveries();
-    CallHooks watch =
-        new CallHooks(gate, monitor, meters.calls(), attempts(), claims(threads, meters), earlier);
+    AttemptCounter attempts = attempts();
+    CallHooks hooks =
+        new CallHooks(gate, monitor, meters.calls(), attempts, claims(threads, meters), earlier);
+    FailureHandler.Rules failures =
+        new FailureHandler.Rules(
+            handling, deadLetters, parked, attempts, broker.machine().random());
     KeyQueueRunner.Rules rules =
-        new KeyQueueRunner.Rules(
-            settings.concurrency(),
-            handling,
-            deadLetters,
-            parked,
-            shed,
-            broker.machine().random(),
-            watch);
+        new KeyQueueRunner.Rules(settings.concurrency(), failures, shed, hooks);
     KeyQueueRunner worker = new KeyQueueRunner(threads, call, rules);
     List<DeadLetterSender> copies =
         Stream.of(deadLetters, shed == null ? null : shed.parking())
             .flatMap(Stream::ofNullable)
             .toList();
-    PollLoop.Crew crew =
-        new PollLoop.Crew(
+    PollLoop.Shared shared =
+        new PollLoop.Shared(
             threads, worker, copies, gate, monitor, meters, backlog, broker.machine(), earlier);
-    return new ReceiveEngine(broker.transport(), settings, crew);
+    return new ReceiveEngine(broker.transport(), settings, shared);
   }
 
   /**
@@ -160,8 +158,7 @@ public final class ConsumerAssembly {
     Supplier<Backlog> question =
         () -> broker.transport().admin().backlog(settings.topic(), settings.group());
     BacklogMonitor.Question asked =
-        new BacklogMonitor.Question(
-            who(), settings.topic(), settings.group(), question, settings.lagEvery());
+        new BacklogMonitor.Question(who(), settings.group(), question, settings.lagEvery());
     ConsumerSettings.Alarm alarm = settings.alarm();
     if (alarm == null) {
       return new BacklogMonitor(asked, broker.machine(), null, shed);
@@ -169,6 +166,8 @@ public final class ConsumerAssembly {
     BacklogAlarm notifying =
         new BacklogAlarm(
             who(),
+            settings.topic(),
+            settings.group(),
             alarm.policy(),
             new BacklogNotifier(alarm.listener(), broker.machine()),
             (owned, lanes) -> team(gate, owned, lanes));
@@ -177,7 +176,7 @@ public final class ConsumerAssembly {
 
   /** Estimates the members of the group from the lanes that only this one has, if it has any. */
   private Team team(Gate gate, int owned, int lanes) {
-    HealthSnapshot.GateState state = gate.state();
+    Gate.State state = gate.state();
     String heldBack =
         state.paused() != null
             ? "it is paused"
@@ -267,9 +266,7 @@ public final class ConsumerAssembly {
     ThreadFactory threads = virtual ? VirtualThreads.kind().orElseThrow() : Thread::new;
     boolean blocking = kind == HandlerCall.Kind.BLOCKING;
     int most =
-        blocking
-            ? settings.concurrency()
-            : Math.min(settings.concurrency(), ConsumerBuilder.MAX_CALLING_THREADS);
+        blocking ? settings.concurrency() : Math.min(settings.concurrency(), MAX_CALLING_THREADS);
     return new HandlerThreads(broker.machine(), settings.group(), most, threads);
   }
 

@@ -5,11 +5,9 @@ import io.bowline.attempt.AttemptStore;
 import io.bowline.backlog.BacklogListener;
 import io.bowline.backlog.BacklogPolicy;
 import io.bowline.consumer.CircuitBreaker;
-import io.bowline.consumer.ConsumerBuilder;
-import io.bowline.consumer.engine.failure.FailureClasses;
+import io.bowline.consumer.engine.gap.GapSettings;
+import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.dedupe.DedupeStore;
-import io.bowline.gap.GapListener;
-import io.bowline.gap.GapStore;
 import io.bowline.message.Received;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
@@ -20,7 +18,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link ConsumerBuilder} collected.
+ * The settings of a consumer, as its builder collected them.
  *
  * @param concurrency the most messages at work at once
  * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
@@ -32,8 +30,6 @@ import org.jspecify.annotations.Nullable;
  * @param attempts null if no store counts attempts
  * @param dedupe null if no store remembers processed messages
  * @param window how long after its effect a message may come again
- * @param gapListener null for none
- * @param gapStore null if gaps are tracked in memory only
  * @param sentLog null if watermarks are not recorded
  * @param perSecond the most calls of the handler in a second; infinite for no limit
  * @param breaker null for no circuit breaker
@@ -54,8 +50,7 @@ public record ConsumerSettings(
     @Nullable AttemptStore attempts,
     @Nullable DedupeStore dedupe,
     RedeliveryWindow window,
-    @Nullable GapListener gapListener,
-    @Nullable GapStore gapStore,
+    GapSettings gaps,
     @Nullable SentLog sentLog,
     double perSecond,
     @Nullable CircuitBreaker breaker,

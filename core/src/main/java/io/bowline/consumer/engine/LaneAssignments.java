@@ -3,6 +3,8 @@ package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.gap.GapTracker;
 import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
 import java.time.Duration;
@@ -26,7 +28,7 @@ final class LaneAssignments implements LaneListener {
   /** Acknowledges what handlers finished. */
   interface Settler {
     /** Finishes the messages of these lanes if returning them costs much; returns the time left. */
-    Duration finishPrefetched(IntPredicate lanes, Duration longest);
+    Duration finishBeforeLeaving(IntPredicate lanes, Duration longest);
 
     /** Acknowledges finished messages until no handler of these lanes runs, or the time is over. */
     void settleUntilIdle(List<LaneMessages> lanes, Duration longest);
@@ -60,7 +62,7 @@ final class LaneAssignments implements LaneListener {
 
   @Override
   public void revoking(Set<Integer> lanes) {
-    Duration rest = settler.finishPrefetched(lanes::contains, settings.leaveWithin());
+    Duration rest = settler.finishBeforeLeaving(lanes::contains, settings.leaveWithin());
     owned.removeAll(lanes);
     List<LaneMessages> leaving = held.remove(lanes);
     settler.settleUntilIdle(leaving, rest);

@@ -10,9 +10,16 @@ import io.bowline.consumer.engine.gap.GapTracker;
 import io.bowline.consumer.engine.gap.WatermarkLog;
 import io.bowline.consumer.engine.handling.Gate;
 import io.bowline.consumer.engine.handling.HandlerThreads;
-import io.bowline.consumer.engine.handling.KeyQueueRunner;
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.health.HealthMonitor;
+import io.bowline.consumer.engine.held.EarlierDeliveries;
+import io.bowline.consumer.engine.held.FinishedMessages;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.consumer.engine.held.LaneRooms;
+import io.bowline.consumer.engine.held.RunnableMessages;
+import io.bowline.consumer.engine.held.UnfinishedMessages;
 import io.bowline.machine.Machine;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
@@ -40,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * One subscription, from joining to leaving: polls, passes messages to the handlers, acknowledges.
  * All methods are called by the polling thread. It decides nothing and runs no user code.
  */
-public final class PollLoop implements LaneAssignments.Settler {
+final class PollLoop implements LaneAssignments.Settler {
   private static final Logger log = LoggerFactory.getLogger(PollLoop.class);
 
   /** How often a subscription that prefetches learns what the handlers need. */
@@ -91,7 +98,7 @@ public final class PollLoop implements LaneAssignments.Settler {
   private Instant leaveBy = Instant.MAX;
 
   /** What consecutive loops of a consumer share. */
-  public record Crew(
+  record Shared(
       HandlerThreads threads,
       KeyQueueRunner worker,
       List<DeadLetterSender> copies,
@@ -102,33 +109,33 @@ public final class PollLoop implements LaneAssignments.Settler {
       Machine machine,
       EarlierDeliveries earlier) {}
 
-  PollLoop(Transport transport, ConsumerSettings settings, Crew crew, ConsumerGaps lost) {
+  PollLoop(Transport transport, ConsumerSettings settings, Shared shared, ConsumerGaps lost) {
     this.settings = settings;
-    this.machine = crew.machine;
+    this.machine = shared.machine;
     this.clock = machine.clock();
-    this.earlier = crew.earlier;
-    this.held = new HeldMessages(crew.earlier);
+    this.earlier = shared.earlier;
+    this.held = new HeldMessages(shared.earlier);
     this.rooms =
         new LaneRooms(
             held,
             settings.subscription().maxUnsettled(),
             settings.maxBytes(),
             settings.concurrency(),
-            crew.worker.largestBatch());
-    this.gaps = new GapTracker(settings, crew, lost, held);
+            shared.worker.largestBatch());
+    this.gaps = new GapTracker(lost, held);
     this.lanes = new LaneAssignments(settings, held, gaps, this);
     this.runnable = new RunnableMessages(settings.concurrency());
-    this.worker = crew.worker;
-    this.gate = crew.gate;
-    this.monitor = crew.monitor;
-    this.meters = crew.meters;
-    this.heldBacklog = crew.backlog.heldBacklog();
+    this.worker = shared.worker;
+    this.gate = shared.gate;
+    this.monitor = shared.monitor;
+    this.meters = shared.meters;
+    this.heldBacklog = shared.backlog.heldBacklog();
     this.subscription = transport.subscribe(settings.subscription(), lanes);
     this.pollWait = new PollWait(subscription.handsOutAfterSettling());
     this.seesGaps = subscription.holdsLanesAlone();
     gaps.begin(subscription);
     SentLog log = settings.sentLog();
-    this.sent = log == null ? null : new WatermarkLog(log, crew.threads::execute);
+    this.sent = log == null ? null : new WatermarkLog(log, shared.threads::execute);
     warnOfSeparateParking();
   }
 
@@ -207,8 +214,8 @@ public final class PollLoop implements LaneAssignments.Settler {
    * polled meanwhile.
    */
   @Override
-  public Duration finishPrefetched(IntPredicate leaving, Duration longest) {
-    if (closed || !(subscription.prefetches() || wouldRepeatMany(leaving))) {
+  public Duration finishBeforeLeaving(IntPredicate leaving, Duration longest) {
+    if (closed || !(subscription.prefetches() || wouldRedeliverMany(leaving))) {
       return longest;
     }
     Instant start = clock.instant();
@@ -235,7 +242,7 @@ public final class PollLoop implements LaneAssignments.Settler {
    * Whether many messages were handled ahead of unfinished ones that can be finished now, as with
    * runs of one key. A broker that keeps one position for each lane would deliver them all again.
    */
-  private boolean wouldRepeatMany(IntPredicate leaving) {
+  private boolean wouldRedeliverMany(IntPredicate leaving) {
     long ahead = 0;
     for (LaneMessages lane : held.all()) {
       InFlightMessage oldest = lane.oldest();
@@ -249,17 +256,17 @@ public final class PollLoop implements LaneAssignments.Settler {
   private void take(List<Delivery> deliveries) {
     if (!deliveries.isEmpty()) {
       pollWait.delivered();
-      List<InFlightMessage> works = new ArrayList<>(deliveries.size());
+      List<InFlightMessage> messages = new ArrayList<>(deliveries.size());
       gaps.arriving();
       for (Delivery delivery : deliveries) {
         Received message = delivery.asReceived();
         if (Watermark.is(message)) {
           marked(delivery, message);
         } else {
-          works.add(arrived(delivery, message));
+          messages.add(arrived(delivery, message));
         }
       }
-      worker.add(works, held.messages());
+      worker.add(messages, held.messages());
     }
   }
 
@@ -303,13 +310,13 @@ public final class PollLoop implements LaneAssignments.Settler {
     for (InFlightMessage inFlight = first;
         inFlight != null;
         inFlight = inFlight.takeNextFinished()) {
-      if (gaps.keeps()) {
+      if (gaps.saves()) {
         gaps.completed(inFlight);
       } else {
         accept(inFlight);
       }
     }
-    if (gaps.keeps()) {
+    if (gaps.saves()) {
       gaps.saved().forEach(this::accept);
     }
   }
@@ -377,7 +384,7 @@ public final class PollLoop implements LaneAssignments.Settler {
         subscription.prefetches()
             ? longest
             : Collections.min(List.of(longest, settings.leaveWithin()));
-    whileClosing(() -> finishPrefetched(lane -> true, finishing));
+    whileClosing(() -> finishBeforeLeaving(lane -> true, finishing));
     closed = true;
     int before = held.messages();
     long settledBefore = settled + skipped;

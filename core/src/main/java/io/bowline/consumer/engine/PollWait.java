@@ -14,7 +14,10 @@ final class PollWait {
   /** While handlers run. */
   static final Duration BUSY = Duration.ofMillis(10);
 
-  /** The same, if the broker delivers nothing more before the running messages are acknowledged. */
+  /**
+   * While handlers run, if the broker delivers nothing more before the running messages are
+   * acknowledged.
+   */
   static final Duration EAGER = Duration.ofMillis(1);
 
   /** This many polls after a delivery are eager: quick handlers have finished by then. */

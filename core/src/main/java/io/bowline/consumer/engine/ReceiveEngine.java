@@ -38,7 +38,7 @@ public final class ReceiveEngine implements ReliableConsumer {
 
   private final Transport transport;
   private final ConsumerSettings settings;
-  private final PollLoop.Crew crew;
+  private final PollLoop.Shared shared;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final CompletableFuture<Void> started = new CompletableFuture<>();
   private final CompletableFuture<DrainReport> ended = new CompletableFuture<>();
@@ -46,11 +46,13 @@ public final class ReceiveEngine implements ReliableConsumer {
   private final AtomicLong settledEarlier = new AtomicLong();
   private final ConsumerGaps gaps;
 
-  ReceiveEngine(Transport transport, ConsumerSettings settings, PollLoop.Crew crew) {
+  ReceiveEngine(Transport transport, ConsumerSettings settings, PollLoop.Shared shared) {
     this.transport = transport;
     this.settings = settings;
-    this.crew = crew;
-    this.gaps = new ConsumerGaps(settings, crew);
+    this.shared = shared;
+    this.gaps =
+        new ConsumerGaps(
+            settings.gaps(), shared.machine().clock(), shared.threads(), shared.meters().gaps());
   }
 
   /**
@@ -60,9 +62,9 @@ public final class ReceiveEngine implements ReliableConsumer {
    * @throws TransportException if it cannot be joined
    */
   public void start(Runnable atEnd) {
-    crew.machine().start(() -> run(atEnd), "bowline-poll-" + settings.group());
+    shared.machine().start(() -> run(atEnd), "bowline-poll-" + settings.group());
     try {
-      crew.machine().join(started);
+      shared.machine().join(started);
     } catch (CompletionException failure) {
       if (failure.getCause() instanceof RuntimeException cause) {
         throw cause;
@@ -79,7 +81,7 @@ public final class ReceiveEngine implements ReliableConsumer {
         loop = turn(loop);
       }
     } catch (Throwable failure) { // nothing else would log it
-      crew.monitor().died(failure);
+      shared.monitor().died(failure);
       log.error("Consumer {} of {} stopped", settings.group(), settings.topic(), failure);
     } finally {
       end(loop, atEnd);
@@ -88,12 +90,12 @@ public final class ReceiveEngine implements ReliableConsumer {
 
   private @Nullable PollLoop first() {
     try {
-      crew.copies().forEach(this::requireTopic);
-      PollLoop loop = new PollLoop(transport, settings, crew, gaps);
+      shared.copies().forEach(this::requireTopic);
+      PollLoop loop = new PollLoop(transport, settings, shared, gaps);
       log.info("Consumer {} of {} started", settings.group(), settings.topic());
-      crew.threads().every(crew.monitor().period(), crew.monitor()::check);
-      if (crew.backlog().isWanted() || crew.meters().on()) {
-        crew.backlog().begin(closing);
+      shared.threads().every(shared.monitor().period(), shared.monitor()::check);
+      if (shared.backlog().isWanted() || shared.meters().on()) {
+        shared.backlog().begin(closing);
       }
       started.complete(null);
       return loop;
@@ -142,13 +144,15 @@ public final class ReceiveEngine implements ReliableConsumer {
   }
 
   private @Nullable PollLoop rejoined() {
-    for (int tries = 1; !awaitClosing(REJOIN.delayAfter(tries, crew.machine().random())); tries++) {
+    for (int tries = 1;
+        !awaitClosing(REJOIN.delayAfter(tries, shared.machine().random()));
+        tries++) {
       try {
-        PollLoop loop = new PollLoop(transport, settings, crew, gaps);
+        PollLoop loop = new PollLoop(transport, settings, shared, gaps);
         log.info("Consumer {} of {} joined anew", settings.group(), settings.topic());
         return loop;
       } catch (RuntimeException | Error failure) {
-        crew.monitor().joinFailed();
+        shared.monitor().joinFailed();
         log.warn(
             "Joining group {} of {} failed, attempt {}",
             settings.group(),
@@ -162,7 +166,7 @@ public final class ReceiveEngine implements ReliableConsumer {
 
   private boolean awaitClosing(Duration longest) {
     try {
-      return crew.machine().await(closing, longest);
+      return shared.machine().await(closing, longest);
     } catch (InterruptedException interrupted) {
       log.warn(
           "The polling thread of consumer {} of {} was interrupted, which is ignored: it is ended"
@@ -175,7 +179,7 @@ public final class ReceiveEngine implements ReliableConsumer {
 
   private void end(@Nullable PollLoop loop, Runnable atEnd) {
     DrainReport report = new DrainReport(settledEarlier.get(), 0, 0, Map.of(), List.of());
-    crew.monitor().closing();
+    shared.monitor().closing();
     try {
       if (loop != null) {
         report = loop.drain(drainWithin, settledEarlier.get());
@@ -184,11 +188,11 @@ public final class ReceiveEngine implements ReliableConsumer {
       log.warn("Closing consumer {} of {} failed", settings.group(), settings.topic(), failure);
     } finally {
       gaps.close();
-      crew.threads().stop();
-      crew.copies().forEach(DeadLetterSender::close);
+      shared.threads().stop();
+      shared.copies().forEach(DeadLetterSender::close);
       log.info("Consumer {} of {} closed: {}", settings.group(), settings.topic(), report);
-      crew.monitor().closed();
-      crew.meters().close();
+      shared.monitor().closed();
+      shared.meters().close();
       try {
         atEnd.run();
       } finally {
@@ -214,31 +218,31 @@ public final class ReceiveEngine implements ReliableConsumer {
 
   @Override
   public void pause(String why) {
-    crew.gate().pause(Names.required("reason of a pause", why));
+    shared.gate().pause(Names.required("reason of a pause", why));
     log.info("Consumer {} of {} is paused: {}", settings.group(), settings.topic(), why);
   }
 
   @Override
   public void resume() {
-    if (crew.gate().resume()) {
+    if (shared.gate().resume()) {
       log.info("Consumer {} of {} goes on after a pause", settings.group(), settings.topic());
     }
   }
 
   @Override
   public boolean isPaused() {
-    return crew.gate().isPaused();
+    return shared.gate().isPaused();
   }
 
   @Override
   public Health health() {
-    return crew.monitor().health();
+    return shared.monitor().health();
   }
 
   @Override
   public BacklogView backlog() {
-    crew.backlog().begin(closing);
-    return crew.backlog().view();
+    shared.backlog().begin(closing);
+    return shared.backlog().view();
   }
 
   @Override
@@ -259,13 +263,13 @@ public final class ReceiveEngine implements ReliableConsumer {
 
   @Override
   public Set<String> parkedKeys() {
-    ParkedKeys parked = crew.worker().parked();
+    ParkedKeys parked = shared.worker().parked();
     return parked == null ? Set.of() : parked.keys();
   }
 
   @Override
   public boolean unpark(String key) {
-    ParkedKeys parked = crew.worker().parked();
+    ParkedKeys parked = shared.worker().parked();
     return parked != null && parked.unpark(key);
   }
 
@@ -280,8 +284,8 @@ public final class ReceiveEngine implements ReliableConsumer {
       drainWithin = timeout;
     }
     closing.countDown();
-    return crew.threads().isCurrent()
+    return shared.threads().isCurrent()
         ? ended.getNow(new DrainReport(settledEarlier.get(), 0, 1, Map.of(), List.of()))
-        : crew.machine().join(ended);
+        : shared.machine().join(ended);
   }
 }

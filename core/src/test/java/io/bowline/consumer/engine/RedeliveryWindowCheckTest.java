@@ -77,7 +77,7 @@ class RedeliveryWindowCheckTest {
   }
 
   @Test
-  void whatWasSetWithoutMeasureIsCounted() {
+  void hugeSettingsAreCountedWithoutOverflow() {
     Duration forEver = ChronoUnit.FOREVER.getDuration();
     Retry most = Retry.attempts(Integer.MAX_VALUE - 1).backoff(ofSeconds(1), forEver);
     RedeliveryWindowCheck rule =

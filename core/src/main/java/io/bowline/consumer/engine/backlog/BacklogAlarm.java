@@ -23,6 +23,8 @@ public final class BacklogAlarm {
   private static final Logger log = LoggerFactory.getLogger(BacklogAlarm.class);
 
   private final String who;
+  private final String topic;
+  private final String group;
   private final BacklogPolicy policy;
   private final BacklogLevel level;
   private final BacklogNotifier notifier;
@@ -46,8 +48,16 @@ public final class BacklogAlarm {
   /**
    * @param who for the log
    */
-  public BacklogAlarm(String who, BacklogPolicy policy, BacklogNotifier notifier, Teams teams) {
+  public BacklogAlarm(
+      String who,
+      String topic,
+      String group,
+      BacklogPolicy policy,
+      BacklogNotifier notifier,
+      Teams teams) {
     this.who = who;
+    this.topic = topic;
+    this.group = group;
     this.policy = policy;
     this.level = new BacklogLevel(policy);
     this.notifier = notifier;
@@ -57,10 +67,9 @@ public final class BacklogAlarm {
   /**
    * Adds one check.
    *
-   * @param where topic and group
    * @param nanos the time, by a steady clock
    */
-  void next(BacklogMonitor.Question where, BacklogView view, HeldBacklog.Seen seen, long nanos) {
+  void next(BacklogView view, HeldBacklog.Seen seen, long nanos) {
     if (seen.owned() != owned) {
       rates.restart(); // the rates of this member no longer apply
       owned = seen.owned();
@@ -74,8 +83,8 @@ public final class BacklogAlarm {
     boolean high = change == Change.ROSE;
     BacklogAlert alert =
         new BacklogAlert(
-            where.topic(),
-            where.group(),
+            topic,
+            group,
             high,
             view,
             BacklogAdvisor.advise(view, rates.rates(), team, policy.drainWithin()));

@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.backlog;
 
 import io.bowline.backlog.BacklogView;
-import io.bowline.consumer.engine.failure.SafeLogging;
+import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Backlog;
@@ -43,8 +43,7 @@ public final class BacklogMonitor {
    * @param who for the log
    * @param period from the end of one question to the beginning of the next
    */
-  public record Question(
-      String who, String topic, String group, Supplier<Backlog> backlog, Duration period) {}
+  public record Question(String who, String group, Supplier<Backlog> backlog, Duration period) {}
 
   public BacklogMonitor(
       Question question,
@@ -137,7 +136,7 @@ public final class BacklogMonitor {
         shed.next(now);
       }
       if (alarm != null) {
-        alarm.next(question, now, seen, clock.nanos());
+        alarm.next(now, seen, clock.nanos());
       }
     } catch (RuntimeException | Error failure) { // the next check is not affected
       log.error("{}: evaluating the backlog failed; the next check follows", question.who, failure);

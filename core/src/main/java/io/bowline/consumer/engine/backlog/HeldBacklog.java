@@ -3,10 +3,10 @@ package io.bowline.consumer.engine.backlog;
 
 import io.bowline.backlog.HeldLane;
 import io.bowline.backlog.WorkSum;
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
-import io.bowline.consumer.engine.LaneMessages;
 import io.bowline.consumer.engine.health.OldestMessageAge;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -61,12 +61,12 @@ public final class HeldBacklog {
 
   private static WorkSum counted(HeldMessages held, WorkSum before) {
     Map<String, Integer> keys = new HashMap<>();
-    int atWork = 0;
+    int running = 0;
     int looked = 0;
     int unkeyed = 0;
     int most = 0;
     for (LaneMessages lane : held.all()) {
-      atWork += lane.running();
+      running += lane.running();
       for (InFlightMessage inFlight = lane.oldest();
           inFlight != null && looked < MAX_SCANNED;
           inFlight = inFlight.next) {
@@ -79,7 +79,7 @@ public final class HeldBacklog {
         }
       }
     }
-    return before.plus(atWork, keys.size() + unkeyed, looked, most);
+    return before.plus(running, keys.size() + unkeyed, looked, most);
   }
 
   /** The state at the last check. */

@@ -4,8 +4,8 @@ package io.bowline.consumer.engine.backlog;
 import io.bowline.backlog.BacklogLevel;
 import io.bowline.backlog.BacklogView;
 import io.bowline.consumer.MessageShed;
-import io.bowline.consumer.engine.InFlightMessage;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.message.Received;
 import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Receipt;
@@ -82,7 +82,7 @@ public final class LoadShedder {
   /** Whether the front of a queue, or a message of its batch, is diverted now. */
   boolean wants(InFlightMessage front) {
     String now = why;
-    if ((now == null && front.sifted == InFlightMessage.Sifted.NOT_YET) || front.admitted) {
+    if ((now == null && front.shedding == InFlightMessage.Shedding.NOT_YET) || front.admitted) {
       return false;
     }
     boolean wanted = wanted(front, now);
@@ -93,11 +93,13 @@ public final class LoadShedder {
   }
 
   private boolean wanted(InFlightMessage inFlight, @Nullable String now) {
-    if (inFlight.sifted == InFlightMessage.Sifted.NOT_YET && now != null && inFlight.calls == 0) {
-      inFlight.sifted =
-          isChosen(inFlight) ? InFlightMessage.Sifted.SHED : InFlightMessage.Sifted.KEPT;
+    if (inFlight.shedding == InFlightMessage.Shedding.NOT_YET
+        && now != null
+        && inFlight.calls == 0) {
+      inFlight.shedding =
+          isChosen(inFlight) ? InFlightMessage.Shedding.SHED : InFlightMessage.Shedding.KEPT;
     }
-    return inFlight.sifted == InFlightMessage.Sifted.SHED;
+    return inFlight.shedding == InFlightMessage.Shedding.SHED;
   }
 
   private boolean isChosen(InFlightMessage inFlight) {

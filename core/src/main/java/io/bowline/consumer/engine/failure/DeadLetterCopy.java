@@ -103,7 +103,7 @@ final class DeadLetterCopy {
   private static String reason(Throwable failure) {
     try {
       return Objects.toString(failure.getMessage(), "");
-    } catch (RuntimeException | Error unspeakable) { // user code
+    } catch (RuntimeException | Error unreadable) { // user code
       return "";
     }
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.failure;
 
-import io.bowline.consumer.engine.InFlightMessage;
 import io.bowline.consumer.engine.handling.HandleObservations;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.failure;
 
-import io.bowline.consumer.engine.InFlightMessage;
+import io.bowline.consumer.engine.handling.ClaimBusy;
+import io.bowline.consumer.engine.handling.DedupeFailed;
 import io.bowline.consumer.engine.health.ClaimMeters;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
@@ -70,7 +72,7 @@ public final class DedupeClaims {
     Answer answer = claimed(inFlight);
     if (answer instanceof Answer.Mine mine) {
       held.put(inFlight, mine.claim());
-      inFlight.unrecorded = 0;
+      inFlight.deferrals = 0;
       return true;
     }
     if (answer instanceof Answer.Busy busy) {
@@ -111,7 +113,7 @@ public final class DedupeClaims {
     try {
       ours = store.done(claim);
     } catch (RuntimeException | Error unknown) { // user code
-      return DedupeFailed.toSayDone(unknown);
+      return DedupeFailed.toRecord(unknown);
     }
     held.remove(inFlight);
     if (!ours) {
@@ -158,7 +160,7 @@ public final class DedupeClaims {
     List<Claim> lasting = new ArrayList<>();
     held.forEach(
         (inFlight, claim) -> {
-          if (!inFlight.lane.isOpen() && !inFlight.isAtWork()) {
+          if (!inFlight.lane.isOpen() && !inFlight.isRunning()) {
             held.remove(inFlight, claim); // no handler here will continue with it
           } else if (now.add(claim) && seen.contains(claim)) {
             lasting.add(claim);

@@ -4,17 +4,17 @@ package io.bowline.consumer.engine.failure;
 import io.bowline.consumer.AttemptsExhausted;
 import io.bowline.consumer.KeyParked;
 import io.bowline.consumer.OutOfTurn;
-import io.bowline.consumer.engine.InFlightMessage;
 import io.bowline.consumer.engine.failure.FailurePolicy.Next;
-import io.bowline.consumer.engine.handling.HandlerThreads;
-import io.bowline.consumer.engine.handling.KeyQueue;
-import io.bowline.consumer.engine.handling.KeyQueueRunner;
-import io.bowline.consumer.engine.handling.KeyScheduler;
+import io.bowline.consumer.engine.handling.ClaimBusy;
+import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.handling.SafeLogging;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.transport.OncePerMinute;
-import io.bowline.transport.Receipt;
 import java.time.Duration;
-import java.util.OptionalInt;
-import java.util.concurrent.CompletableFuture;
+import java.util.Objects;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,26 +31,35 @@ public final class FailureHandler {
   /** How often a message that would go to the dead letters checks whether a pause has ended. */
   private static final Duration PAUSE_CHECK_INTERVAL = Duration.ofMillis(250);
 
-  private final KeyScheduler scheduler;
-  private final HandlerThreads threads;
-  private final KeyQueueRunner.Rules rules;
-  private final KeyQueueRunner.Steps steps;
+  private final QueueSteps steps;
+  private final Rules rules;
+  private final Gate gate;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  public FailureHandler(
-      KeyScheduler scheduler,
-      HandlerThreads threads,
-      KeyQueueRunner.Rules rules,
-      KeyQueueRunner.Steps steps) {
-    this.scheduler = scheduler;
-    this.threads = threads;
-    this.rules = rules;
+  /**
+   * What decides about failed messages, and where they go.
+   *
+   * @param deadLetters null without a dead-letter topic
+   * @param parked null if keys are never parked
+   * @param attempts null if no store counts attempts
+   * @param random thread-safe
+   */
+  public record Rules(
+      FailurePolicy policy,
+      @Nullable DeadLetterSender deadLetters,
+      @Nullable ParkedKeys parked,
+      @Nullable AttemptCounter attempts,
+      RandomGenerator random) {}
+
+  public FailureHandler(QueueSteps steps, Rules rules, Gate gate) {
     this.steps = steps;
+    this.rules = rules;
+    this.gate = gate;
   }
 
   /** Calls the handler again; the failure does not count. */
   public void again(KeyQueue queue, InFlightMessage inFlight) {
-    pause(queue, inFlight, Duration.ZERO);
+    steps.pause(queue, inFlight, Duration.ZERO);
   }
 
   /**
@@ -60,16 +69,16 @@ public final class FailureHandler {
   public void failed(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
     Next next =
         inFlight.followers.isEmpty()
-            ? rules.handling().failed(inFlight.countedCalls(), failure, rules.random())
-            : rules.handling().failedTogether(calls(inFlight, failure), failure, rules.random());
+            ? rules.policy.failed(inFlight.countedCalls(), failure, rules.random)
+            : rules.policy.failedTogether(calls(inFlight, failure), failure, rules.random);
     if (next instanceof Next.TryAgain later) {
-      pause(queue, inFlight, later.delay());
+      steps.pause(queue, inFlight, later.delay());
       SafeLogging.run(
           () ->
               log.debug(
                   "{} failed and is tried again in {}", inFlight.about(), later.delay(), failure));
     } else if (next instanceof Next.Hold later) {
-      pause(queue, inFlight, later.delay());
+      steps.pause(queue, inFlight, later.delay());
       SafeLogging.run(
           () ->
               log.warn(
@@ -94,21 +103,21 @@ public final class FailureHandler {
   }
 
   /** Defers a message without using up an attempt: a store or the handler asked for that. */
-  public void heldBack(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
-    inFlight.unrecorded++;
+  public void defer(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+    inFlight.deferrals++;
     if (failure instanceof OutOfTurn) {
       inFlight.end();
-      if (scheduler.letPass(queue)) {
+      if (steps.scheduler().letPass(queue)) {
         steps.schedule(queue);
         return;
       }
     }
-    Duration delay = rules.handling().heldBackDelay(scheduler.deferrals(queue), rules.random());
+    Duration delay = rules.policy.deferralDelay(steps.scheduler().deferrals(queue), rules.random);
     if (failure instanceof ClaimBusy busy) {
-      pause(queue, inFlight, busy.atMost(delay));
+      steps.pause(queue, inFlight, busy.atMost(delay));
       return;
     }
-    pause(queue, inFlight, delay);
+    steps.pause(queue, inFlight, delay);
     if (warnings.allows(failure.getClass().getName())) {
       SafeLogging.run(
           () ->
@@ -127,7 +136,7 @@ public final class FailureHandler {
   }
 
   private @Nullable String first(InFlightMessage inFlight) {
-    ParkedKeys parked = rules.parked();
+    ParkedKeys parked = rules.parked;
     String key = inFlight.delivery.key();
     if (parked == null || key == null) {
       return null;
@@ -142,29 +151,27 @@ public final class FailureHandler {
   public void follow(KeyQueue queue, InFlightMessage inFlight) {
     String first = first(inFlight);
     if (first == null || !inFlight.followers.isEmpty()) { // unparked meanwhile, or part of a batch
-      scheduler.takeApart(queue);
-      steps.schedule(queue);
-    } else if (rules.watch().gate().isPaused()) {
-      pause(queue, inFlight, PAUSE_CHECK_INTERVAL);
+      steps.takeApart(queue);
+    } else if (gate.isPaused()) {
+      steps.pause(queue, inFlight, PAUSE_CHECK_INTERVAL);
     } else if (inFlight.begin()) {
       inFlight.failedLast = true; // it counts among the dead letters
       deadLetter(queue, inFlight, new KeyParked(first));
     } else {
-      scheduler.done(queue);
-      steps.schedule(queue);
+      steps.drop(queue);
     }
   }
 
   /** Whether the message may go to the dead letters, which also parks its key if that is set. */
   private boolean parks(InFlightMessage inFlight) {
-    ParkedKeys parked = rules.parked();
+    ParkedKeys parked = rules.parked;
     String key = inFlight.delivery.key();
     return parked == null || key == null || parked.park(key, inFlight.message.id());
   }
 
   private void holdUnparked(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
-    Duration delay = rules.handling().heldFor();
-    pause(queue, inFlight, delay);
+    Duration delay = rules.policy.heldFor();
+    steps.pause(queue, inFlight, delay);
     if (warnings.allows("parked")) {
       SafeLogging.run(
           () ->
@@ -174,7 +181,7 @@ public final class FailureHandler {
                       + " keys, or set a higher limit by parkKey(most). Logged at most once a"
                       + " minute",
                   inFlight.about(),
-                  rules.parked() == null ? 0 : rules.parked().most(),
+                  rules.parked == null ? 0 : rules.parked.most(),
                   delay,
                   failure));
     }
@@ -183,8 +190,7 @@ public final class FailureHandler {
   private void takeApart(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
     int size = 1 + inFlight.followers.size();
     inFlight.end();
-    scheduler.takeApart(queue);
-    steps.schedule(queue);
+    steps.takeApart(queue);
     SafeLogging.run(
         () ->
             log.warn(
@@ -196,59 +202,29 @@ public final class FailureHandler {
                 failure));
   }
 
-  private void pause(KeyQueue queue, InFlightMessage inFlight, Duration delay) {
-    pause(queue, inFlight, delay, () -> steps.schedule(queue));
-  }
-
-  private void pause(KeyQueue queue, InFlightMessage inFlight, Duration delay, Runnable then) {
-    inFlight.end();
-    OptionalInt pause = scheduler.pause(queue);
-    if (pause.isEmpty()) {
-      steps.schedule(queue);
-      return;
-    }
-    threads.after(
-        delay,
-        () -> {
-          if (scheduler.resume(queue, pause.getAsInt())) {
-            steps.take(queue, then);
-          }
-        });
-  }
-
   private void deadLetter(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
-    var unused =
-        sent(inFlight, failure)
-            .whenComplete(
-                (receipt, refused) ->
-                    threads.execute(
-                        () ->
-                            steps.take(
-                                queue, () -> deadLettered(queue, inFlight, failure, refused))));
-  }
-
-  private CompletableFuture<Receipt> sent(InFlightMessage inFlight, Throwable failure) {
-    DeadLetterSender deadLetters = rules.deadLetters();
-    if (deadLetters == null) {
-      throw new IllegalStateException("Decided for a dead letter without a topic for it", failure);
-    }
-    return deadLetters.send(inFlight, failure);
+    steps.whenSent(
+        queue,
+        Objects.requireNonNull(rules.deadLetters).send(inFlight, failure),
+        refused -> deadLettered(queue, inFlight, failure, refused));
   }
 
   private void deadLettered(
       KeyQueue queue, InFlightMessage inFlight, Throwable failure, @Nullable Throwable refused) {
     if (refused == null) {
       inFlight.followed = failure instanceof KeyParked;
-      rules.watch().died(inFlight);
+      if (rules.attempts != null) {
+        rules.attempts.done(inFlight);
+      }
       inFlight.finish();
       steps.schedule(queue);
       SafeLogging.run(() -> logDeadLetter(inFlight, failure));
       return;
     }
     inFlight.deadLetterSends++;
-    Duration delay = rules.handling().deadLetterDelay(inFlight.deadLetterSends, rules.random());
-    pause(queue, inFlight, delay, () -> deadLetterAgain(queue, inFlight, failure));
-    DeadLetterSender deadLetters = rules.deadLetters();
+    Duration delay = rules.policy.deadLetterDelay(inFlight.deadLetterSends, rules.random);
+    steps.pause(queue, inFlight, delay, () -> deadLetterAgain(queue, inFlight, failure));
+    DeadLetterSender deadLetters = rules.deadLetters;
     if (deadLetters != null && deadLetters.mayWarnUnconfirmed()) {
       SafeLogging.run(
           () ->
@@ -276,7 +252,7 @@ public final class FailureHandler {
               + " Logged at most once a minute",
           inFlight.about(),
           failure.getMessage(),
-          rules.parked() == null ? 0 : rules.parked().keys().size());
+          rules.parked == null ? 0 : rules.parked.keys().size());
     }
   }
 

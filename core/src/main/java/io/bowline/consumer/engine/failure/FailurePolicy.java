@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.failure;
 
+import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
@@ -43,7 +44,7 @@ public final class FailurePolicy {
     return deadLetters ? new Next.DeadLetter() : new Next.Hold(heldFor());
   }
 
-  /** The same for a batch, of which one message may be the cause. */
+  /** Decides after this many failed calls for a batch, of which one message may be the cause. */
   Next failedTogether(int calls, Throwable failure, RandomGenerator random) {
     return mayYetSucceed(calls, failure)
         ? new Next.TryAgain(retry.delayAfter(calls, random))
@@ -64,7 +65,7 @@ public final class FailurePolicy {
    *
    * @param tries how often it was deferred in a row
    */
-  Duration heldBackDelay(int tries, RandomGenerator random) {
+  Duration deferralDelay(int tries, RandomGenerator random) {
     return retry.delayAfter(tries, random);
   }
 

@@ -53,7 +53,7 @@ final class StackSummary {
   private static @Nullable Throwable causeOf(Throwable failure) {
     try {
       return failure.getCause();
-    } catch (RuntimeException | Error unspeakable) { // user code
+    } catch (RuntimeException | Error unreadable) { // user code
       return null;
     }
   }
@@ -61,7 +61,7 @@ final class StackSummary {
   private static StackTraceElement[] traceOf(Throwable failure) {
     try {
       return failure.getStackTrace();
-    } catch (RuntimeException | Error unspeakable) { // user code
+    } catch (RuntimeException | Error unreadable) { // user code
       return new StackTraceElement[0];
     }
   }

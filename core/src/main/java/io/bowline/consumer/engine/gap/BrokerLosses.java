@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.consumer.engine.ConsumerSettings;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
@@ -51,10 +50,10 @@ final class BrokerLosses {
   /** Whether the store may have something that this member has not read. */
   private boolean stale = true;
 
-  BrokerLosses(ConsumerSettings settings, GapReporter reporter, GapView view, SteadyClock clock) {
+  BrokerLosses(GapSettings settings, GapReporter reporter, GapView view, SteadyClock clock) {
     this.topic = settings.topic();
     this.group = settings.group();
-    this.store = settings.gapStore();
+    this.store = settings.store();
     this.reporter = reporter;
     this.view = view;
     this.clock = clock;

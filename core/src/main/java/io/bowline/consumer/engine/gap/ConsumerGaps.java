@@ -1,20 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.consumer.engine.ConsumerSettings;
-import io.bowline.consumer.engine.PollLoop;
+import io.bowline.consumer.engine.handling.HandlerThreads;
+import io.bowline.retry.SteadyClock;
 
 /** What a consumer keeps about lost messages across its subscriptions. */
 public final class ConsumerGaps {
+  final GapSettings settings;
+  final SteadyClock clock;
+  final GapMeters meters;
   final GapView view;
   final GapReporter reporter;
   final BrokerLosses losses;
 
-  public ConsumerGaps(ConsumerSettings settings, PollLoop.Crew crew) {
-    GapMeters meters = crew.meters().gaps();
-    view = new GapView(crew.machine().clock());
-    reporter = new GapReporter(settings.gapListener(), crew.threads(), meters, view);
-    losses = new BrokerLosses(settings, reporter, view, crew.machine().clock());
+  public ConsumerGaps(
+      GapSettings settings, SteadyClock clock, HandlerThreads threads, GapMeters meters) {
+    this.settings = settings;
+    this.clock = clock;
+    this.meters = meters;
+    view = new GapView(clock);
+    reporter = new GapReporter(settings.listener(), threads, meters, view);
+    losses = new BrokerLosses(settings, reporter, view, clock);
     meters.open(view);
   }
 

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.consumer.engine.ConsumerSettings;
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
-import io.bowline.consumer.engine.PollLoop;
 import io.bowline.consumer.engine.gap.GapView.Asked;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
@@ -38,12 +36,12 @@ public final class GapTracker {
   private static final Logger log = LoggerFactory.getLogger(GapTracker.class);
 
   /** How often producers that stopped without being closed are searched: every second. */
-  private static final long LISTEN_AGAIN_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long SILENCE_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** How often to check whether lanes with open gaps have moved to another member: 1 s. */
   private static final long CHECK_INTERVAL_MILLIS = 1_000;
 
-  private final ConsumerSettings settings;
+  private final GapSettings settings;
   private final SteadyClock clock;
   private final GapView view;
   private final HeldMessages held;
@@ -63,24 +61,23 @@ public final class GapTracker {
   private List<InFlightMessage> completed = new ArrayList<>();
   private BooleanSupplier compacts = () -> false;
   private boolean compactionLogged;
-  private boolean looks;
-  private boolean keeps;
+  private boolean detects;
+  private boolean saves;
   private long now;
-  private long silenceAsked;
-  private long lookedAt;
+  private long silenceCheckedAt;
+  private long ownersCheckedAt;
 
-  public GapTracker(
-      ConsumerSettings settings, PollLoop.Crew crew, ConsumerGaps gaps, HeldMessages held) {
-    this.settings = settings;
-    this.clock = crew.machine().clock();
+  public GapTracker(ConsumerGaps gaps, HeldMessages held) {
+    this.settings = gaps.settings;
+    this.clock = gaps.clock;
     this.view = gaps.view;
     this.losses = gaps.losses;
     this.held = held;
     this.reporter = gaps.reporter;
-    this.checks = new ArrivalChecks(settings.topic(), crew.meters().gaps());
+    this.checks = new ArrivalChecks(settings.topic(), gaps.meters);
     this.detector = new GapDetector(settings.topic(), settings.group(), GapDetector.DEFAULT_GRACE);
     this.awaited = new LossesAwaitingNumbers(losses, 0);
-    GapStore store = settings.gapStore();
+    GapStore store = settings.store();
     this.claims =
         store == null ? null : new GapStoreClaims(store, settings.topic(), settings.group(), clock);
   }
@@ -94,9 +91,9 @@ public final class GapTracker {
     if (inTurns && claims != null) {
       turns = new RotatingLanes(subscription, detector, claims, held);
     }
-    looks = subscription.holdsLanesAlone() || turns != null;
-    keeps = looks && claims != null;
-    if (!looks && (settings.gapListener() != null || claims != null)) {
+    detects = subscription.holdsLanesAlone() || turns != null;
+    saves = detects && claims != null;
+    if (!detects && (settings.listener() != null || claims != null)) {
       log.warn(
           "Group {} of {}: lost messages are NOT detected, since this broker shares a lane among"
               + " members, and numbers that another member received would look missing{}",
@@ -107,8 +104,8 @@ public final class GapTracker {
   }
 
   /** Whether processed messages are saved before they are acknowledged. */
-  public boolean keeps() {
-    return keeps;
+  public boolean saves() {
+    return saves;
   }
 
   /** Lanes were assigned. */
@@ -125,7 +122,7 @@ public final class GapTracker {
       return;
     }
     boolean held = turns != null || ours.contains(loss.lane());
-    if (looks && held && loss.cause() == Gap.Cause.RETENTION && loss.messages() > 0) {
+    if (detects && held && loss.cause() == Gap.Cause.RETENTION && loss.messages() > 0) {
       awaited.add(gap);
     } else {
       losses.publish(gap);
@@ -137,7 +134,7 @@ public final class GapTracker {
     now = clock.millis();
     if (turns != null && !turns.arriving()) {
       turns = null;
-      looks = false;
+      detects = false;
       log.warn(
           "Group {} of {}: lost messages are NOT detected any more, since the broker does not"
               + " deliver this group in order",
@@ -148,7 +145,7 @@ public final class GapTracker {
 
   public void arrived(Delivery delivery, Received message) {
     checks.arrived(message);
-    if (!looks) {
+    if (!detects) {
       return;
     }
     int lane = delivery.lane();
@@ -158,7 +155,7 @@ public final class GapTracker {
 
   /** A watermark arrived. */
   public void arrived(Delivery delivery, Watermark mark) {
-    if (looks) {
+    if (detects) {
       taken(delivery.lane());
       detector.marked(delivery.lane(), mark, delivery.attempt() > 1, now);
     }
@@ -168,10 +165,10 @@ public final class GapTracker {
   public void caughtUp(IntPredicate lanes) {
     long asked = clock.nanos();
     // If members take turns, messages that do not arrive here may go to another one.
-    if (!looks || turns != null || asked - silenceAsked < LISTEN_AGAIN_NANOS) {
+    if (!detects || turns != null || asked - silenceCheckedAt < SILENCE_CHECK_NANOS) {
       return;
     }
-    silenceAsked = asked;
+    silenceCheckedAt = asked;
     Set<Integer> read = new HashSet<>();
     ours.stream().filter(lanes::test).forEach(read::add);
     detector.silent(clock.millis(), read::contains).forEach(reporter::report);
@@ -181,7 +178,7 @@ public final class GapTracker {
     awaited.arrived(lane, now);
     if (turns != null) {
       turns.arrived(lane, completed, now);
-    } else if (keeps) {
+    } else if (saves) {
       claimed(lane);
     }
   }
@@ -201,7 +198,7 @@ public final class GapTracker {
   public void report() {
     failIfRefused();
     losses.attend();
-    if (looks && keeps && turns == null && !fresh.isEmpty()) {
+    if (detects && saves && turns == null && !fresh.isEmpty()) {
       fresh.forEach(this::claimed); // shows their open gaps even if nothing arrives
       fresh.clear();
     }
@@ -219,9 +216,11 @@ public final class GapTracker {
         reporter.report(gap);
       }
     }
-    if (turns != null && !view.gaps().isEmpty() && moment - lookedAt >= CHECK_INTERVAL_MILLIS) {
-      lookedAt = moment;
-      lookAfter(turns);
+    if (turns != null
+        && !view.gaps().isEmpty()
+        && moment - ownersCheckedAt >= CHECK_INTERVAL_MILLIS) {
+      ownersCheckedAt = moment;
+      checkOwners(turns);
     }
     reporter.show(detector, moment);
   }
@@ -229,7 +228,7 @@ public final class GapTracker {
   private void logCompaction() {
     if (!compactionLogged) {
       compactionLogged = true;
-      log.atLevel(settings.gapListener() != null || claims != null ? Level.WARN : Level.INFO)
+      log.atLevel(settings.listener() != null || claims != null ? Level.WARN : Level.INFO)
           .log(
               "Group {} of {}: lost messages are NOT detected by their numbers, since the topic is"
                   + " compacted, and messages that later ones have replaced would look missing",
@@ -252,9 +251,9 @@ public final class GapTracker {
     }
   }
 
-  private void lookAfter(RotatingLanes taken) {
+  private void checkOwners(RotatingLanes taken) {
     for (Gap gap : view.gaps()) {
-      taken.isOurs(gap.lane(), completed, lookedAt);
+      taken.isOurs(gap.lane(), completed, ownersCheckedAt);
     }
   }
 
@@ -308,13 +307,13 @@ public final class GapTracker {
       return;
     }
     int lane = asked.gap().lane();
-    if (!looks || (turns == null && !ours.contains(lane))) {
+    if (!detects || (turns == null && !ours.contains(lane))) {
       asked.became(Dismissal.NOT_HELD);
       return;
     }
     if (turns != null) {
       turns.wanted(lane, completed, clock.millis());
-    } else if (keeps) {
+    } else if (saves) {
       claimed(lane);
     }
     if (!detector.explain(asked.gap(), State.DISMISSED)) {
@@ -323,7 +322,7 @@ public final class GapTracker {
     }
     log.info("Gap dismissed: {}. Reason: {}", asked.gap(), asked.reason());
     detector.due(clock.millis()).forEach(reporter::report);
-    if (keeps) {
+    if (saves) {
       onceSaved.add(asked);
     } else {
       asked.became(Dismissal.DISMISSED);
@@ -339,7 +338,7 @@ public final class GapTracker {
 
   /** All lanes are gone. */
   public void end() {
-    looks = false;
+    detects = false;
     awaited.publish(lane -> true);
     answerAll(Dismissal.NOT_HELD);
     reporter.showNothing();

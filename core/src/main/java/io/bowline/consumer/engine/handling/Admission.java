@@ -8,9 +8,6 @@ import org.jspecify.annotations.Nullable;
  * and not faster than the rate limit. Pure; not thread-safe.
  */
 final class Admission {
-  /** A wait without a known end. */
-  static final long UNKNOWN_WAIT = Long.MAX_VALUE;
-
   private final @Nullable TokenBucket limit;
   private final @Nullable Circuit circuit;
   private boolean paused;
@@ -44,7 +41,7 @@ final class Admission {
   /** The time until a call may start, in nanoseconds; 0 if now. */
   long untilNext(long now) {
     if (paused) {
-      return UNKNOWN_WAIT;
+      return Circuit.UNKNOWN_WAIT;
     }
     long byLimit = limit == null ? 0 : limit.untilNext(now);
     long byCircuit = circuit == null ? 0 : circuit.untilNext(now);

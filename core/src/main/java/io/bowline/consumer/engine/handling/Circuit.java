@@ -3,8 +3,6 @@ package io.bowline.consumer.engine.handling;
 
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.OutOfTurn;
-import io.bowline.consumer.engine.failure.ClaimBusy;
-import io.bowline.consumer.engine.failure.FailureClasses;
 import io.bowline.retry.Retry;
 import java.util.random.RandomGenerator;
 
@@ -19,6 +17,9 @@ public final class Circuit {
     OPEN,
     PROBING
   }
+
+  /** A wait without a known end. */
+  static final long UNKNOWN_WAIT = Long.MAX_VALUE;
 
   /** No chain of causes is followed further, since it may be a ring. */
   private static final int DEEPEST = 16;
@@ -77,7 +78,7 @@ public final class Circuit {
     return switch (state) {
       case CLOSED -> 0;
       case OPEN -> Math.max(0, openUntil - now);
-      case PROBING -> Admission.UNKNOWN_WAIT;
+      case PROBING -> UNKNOWN_WAIT;
     };
   }
 

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.handling;
 
-import io.bowline.consumer.engine.InFlightMessage;
 import io.bowline.consumer.engine.handling.Admission.Answer;
-import io.bowline.consumer.engine.health.HealthSnapshot.GateState;
-import io.bowline.consumer.engine.health.HealthSnapshot.Shut;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -42,13 +40,25 @@ public final class Gate {
   private long wakesAt;
   private volatile boolean free;
   private volatile boolean calm = true;
-  private volatile GateState state;
+  private volatile State state;
 
   /** A timer. */
   public interface Later {
     /** Runs a task after a delay. */
     void after(Duration delay, Runnable task);
   }
+
+  /**
+   * Whether calls of the handler may start.
+   *
+   * @param paused set during a pause
+   * @param broken set while the circuit is open
+   * @param open when calls were last allowed again; initially the start
+   */
+  public record State(@Nullable Obstacle paused, @Nullable Obstacle broken, long open) {}
+
+  /** Why calls may not start, and since when. */
+  public record Obstacle(String why, long since) {}
 
   private record Waiting(InFlightMessage inFlight, Runnable resume) {}
 
@@ -69,11 +79,11 @@ public final class Gate {
     this.nanos = nanos;
     this.later = later;
     this.free = admission.isFree();
-    this.state = new GateState(null, null, nanos.getAsLong());
+    this.state = new State(null, null, nanos.getAsLong());
   }
 
   /** Whether {@link #admits} need not be called; this costs one volatile read. */
-  boolean isFree() {
+  public boolean isFree() {
     return free;
   }
 
@@ -81,7 +91,7 @@ public final class Gate {
    * Whether this message may start now. If not, it waits, and {@code resume} is run when it may;
    * then this is called again and returns true.
    */
-  boolean admits(InFlightMessage inFlight, Runnable resume) {
+  public boolean admits(InFlightMessage inFlight, Runnable resume) {
     if (inFlight.admitted || !inFlight.lane.isOpen()) { // messages of revoked lanes end at once
       inFlight.admitted = false;
       return true;
@@ -144,7 +154,7 @@ public final class Gate {
   /** Forgets a probe whose lane was revoked before its handler was called: it would never end. */
   private void forgetLostProbe() {
     InFlightMessage lost = probe;
-    if (circuit != null && lost != null && !lost.lane.isOpen() && !lost.isAtWork()) {
+    if (circuit != null && lost != null && !lost.lane.isOpen() && !lost.isRunning()) {
       probe = null;
       circuit.wasInconclusive(nanos.getAsLong());
     }
@@ -152,10 +162,10 @@ public final class Gate {
 
   private void wakeInTime() {
     long wait = admission.untilNext(nanos.getAsLong());
-    if (wait == Admission.UNKNOWN_WAIT && probe != null) {
+    if (wait == Circuit.UNKNOWN_WAIT && probe != null) {
       wait = PROBE_CHECK_NANOS;
     }
-    if (wait == Admission.UNKNOWN_WAIT) {
+    if (wait == Circuit.UNKNOWN_WAIT) {
       return;
     }
     long at = nanos.getAsLong() + Math.max(wait, SHORTEST_WAIT);
@@ -180,9 +190,9 @@ public final class Gate {
     lock.lock();
     try {
       admission.pause();
-      Shut before = state.paused();
+      Obstacle before = state.paused();
       long since = before == null ? nanos.getAsLong() : before.since();
-      state = new GateState(new Shut(why, since), state.broken(), state.open());
+      state = new State(new Obstacle(why, since), state.broken(), state.open());
       free = false;
     } finally {
       lock.unlock();
@@ -197,7 +207,7 @@ public final class Gate {
       was = isPaused();
       if (was) {
         admission.resume();
-        state = new GateState(null, state.broken(), nanos.getAsLong());
+        state = new State(null, state.broken(), nanos.getAsLong());
         free = admission.isFree();
       }
     } finally {
@@ -216,7 +226,7 @@ public final class Gate {
    *
    * @return whether a failure counts against its message: not if every message would have failed
    */
-  boolean ended(InFlightMessage inFlight, @Nullable Throwable failure) {
+  public boolean ended(InFlightMessage inFlight, @Nullable Throwable failure) {
     if (circuit == null || (failure == null && calm)) {
       return true;
     }
@@ -259,11 +269,11 @@ public final class Gate {
   private void turned(Circuit circuit, @Nullable Throwable failure) {
     long now = nanos.getAsLong();
     if (circuit.isClosed()) {
-      state = new GateState(state.paused(), null, now);
+      state = new State(state.paused(), null, now);
       log.info("{} continues: a probe was successful", who);
     } else {
       String last = failure == null ? "nothing" : failure.getClass().getName();
-      state = new GateState(state.paused(), new Shut(last, now), state.open());
+      state = new State(state.paused(), new Obstacle(last, now), state.open());
       log.warn(
           "{} opened its circuit breaker after repeated failures of the handler, the last one {}."
               + " Messages wait without using up attempts; the first probe follows in {} ms",
@@ -274,7 +284,7 @@ public final class Gate {
   }
 
   /** The state for health checks. */
-  public GateState state() {
+  public State state() {
     return state;
   }
 }

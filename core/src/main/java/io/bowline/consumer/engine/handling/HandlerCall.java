@@ -4,7 +4,7 @@ package io.bowline.consumer.engine.handling;
 import io.bowline.consumer.AsyncHandler;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
-import io.bowline.consumer.engine.InFlightMessage;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.message.Received;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +84,7 @@ public final class HandlerCall {
   }
 
   /** Calls the handler; returns the stage that ends the call, or null if it has ended. */
-  @Nullable CompletionStage<?> call(InFlightMessage inFlight) throws Exception {
+  public @Nullable CompletionStage<?> call(InFlightMessage inFlight) throws Exception {
     return way.call(inFlight);
   }
 }

@@ -25,7 +25,7 @@ public final class HandlerThreads {
   private static final Logger log = LoggerFactory.getLogger(HandlerThreads.class);
 
   /** How long to wait for memory before a retry. */
-  private static final long BREATH = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MEMORY_WAIT = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The owner of the current thread. */
   private static final ThreadLocal<HandlerThreads> OWNER = new ThreadLocal<>();
@@ -77,19 +77,19 @@ public final class HandlerThreads {
   }
 
   /** Whether a task of {@link #execute} waits for a thread. */
-  boolean anyTaskWaits() {
+  public boolean anyTaskWaits() {
     return waitingTasks.get() > 0;
   }
 
   /** As {@link #execute}, for a long task that ends as soon as {@link #anyTaskWaits}. */
-  void executeYielding(Runnable task) {
+  public void executeYielding(Runnable task) {
     boolean taken = false;
     while (!taken) {
       try {
         handlers.execute(task);
         taken = true;
       } catch (OutOfMemoryError scarce) {
-        taken = queued(task, scarce) || !breathe();
+        taken = queued(task, scarce) || !waitForMemory();
       }
     }
   }
@@ -98,7 +98,7 @@ public final class HandlerThreads {
   private boolean queued(Runnable task, OutOfMemoryError scarce) {
     try {
       boolean queued = handlers.getQueue().offer(task);
-      after(Duration.ofNanos(BREATH), () -> {});
+      after(Duration.ofNanos(MEMORY_WAIT), () -> {});
       if (warnings.allows("thread")) {
         log.warn(
             "No thread can be started for a handler: the consumer continues with {} threads. Allow"
@@ -136,7 +136,9 @@ public final class HandlerThreads {
     every(timer, period, check);
   }
 
-  /** The same on a separate thread, for tasks that wait for a store. At most once. */
+  /**
+   * Runs a task at intervals on a separate thread, for tasks that wait for a store. At most once.
+   */
   public void everyApart(Duration period, Runnable check) {
     ScheduledExecutorService apart =
         machine.timer(task -> named(new Thread(task), "bowline-lease-" + name), true);
@@ -163,8 +165,8 @@ public final class HandlerThreads {
   }
 
   /** Waits a moment on the calling thread; false if these threads were stopped. */
-  boolean breathe() {
-    LockSupport.parkNanos(BREATH);
+  boolean waitForMemory() {
+    LockSupport.parkNanos(MEMORY_WAIT);
     return !handlers.isShutdown();
   }
 

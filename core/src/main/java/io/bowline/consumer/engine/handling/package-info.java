@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Decides which message is next and whether its handler may be called, and calls it. Not an API: it
- * may change in every version.
+ * Calls a handler: its threads, and whether a call may start. Not an API: it may change in every
+ * version.
  */
 @NullMarked
 package io.bowline.consumer.engine.handling;

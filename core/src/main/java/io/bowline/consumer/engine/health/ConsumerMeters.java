@@ -3,9 +3,9 @@ package io.bowline.consumer.engine.health;
 
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
 import io.bowline.consumer.engine.gap.GapMeters;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.telemetry.MeterSet;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.core.instrument.Counter;
@@ -174,7 +174,7 @@ public final class ConsumerMeters implements AutoCloseable {
 
   /** A message was acknowledged, perhaps after its dead letter. */
   public void acknowledged(InFlightMessage inFlight) {
-    boolean diverted = inFlight.sifted == InFlightMessage.Sifted.SHED && !inFlight.failedLast;
+    boolean diverted = inFlight.shedding == InFlightMessage.Shedding.SHED && !inFlight.failedLast;
     count(diverted ? shed : inFlight.failedLast ? deadLettered : acknowledged, 1);
     if (inFlight.followed) {
       count(parked, 1);

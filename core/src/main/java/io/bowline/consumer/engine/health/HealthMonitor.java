@@ -4,12 +4,13 @@ package io.bowline.consumer.engine.health;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.Postponed;
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
-import io.bowline.consumer.engine.failure.ClaimBusy;
+import io.bowline.consumer.engine.handling.ClaimBusy;
 import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.consumer.engine.handling.Gate.Obstacle;
 import io.bowline.consumer.engine.health.HealthSnapshot.Flow;
 import io.bowline.consumer.engine.health.HealthSnapshot.Phase;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Subscription;
 import java.time.Duration;
@@ -42,7 +43,7 @@ public final class HealthMonitor {
   private final Supplier<List<String>> lost;
   private final AtomicInteger failures = new AtomicInteger();
   private volatile String lastFailure = "";
-  private volatile HealthSnapshot.@Nullable Shut postponed;
+  private volatile @Nullable Obstacle postponed;
   private final HeldMessageScan sweep = new HeldMessageScan();
   private final WaitingLanes waitingLanes;
   private final OncePerMinute warnings = new OncePerMinute();
@@ -123,11 +124,11 @@ public final class HealthMonitor {
     }
   }
 
-  private HealthSnapshot.Shut postponed(Postponed failure) {
+  private Obstacle postponed(Postponed failure) {
     Throwable cause = failure.getCause();
     String why = (cause == null ? failure : cause).getClass().getName();
-    HealthSnapshot.Shut before = postponed;
-    return new HealthSnapshot.Shut(why, before == null ? nanos.getAsLong() : before.since());
+    Obstacle before = postponed;
+    return new Obstacle(why, before == null ? nanos.getAsLong() : before.since());
   }
 
   /**
@@ -161,9 +162,9 @@ public final class HealthMonitor {
     return true;
   }
 
-  private HealthSnapshot.Shut unreadable(String why, long now) {
-    HealthSnapshot.Shut before = flow.unreadable();
-    return new HealthSnapshot.Shut(why, before == null ? now : before.since());
+  private Obstacle unreadable(String why, long now) {
+    Obstacle before = flow.unreadable();
+    return new Obstacle(why, before == null ? now : before.since());
   }
 
   /** An attempt to join the group again has failed. */

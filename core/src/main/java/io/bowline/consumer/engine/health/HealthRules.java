@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.health;
 
+import static io.bowline.consumer.engine.health.HealthSnapshot.span;
+
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
+import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.consumer.engine.handling.Gate.Obstacle;
 import io.bowline.consumer.engine.health.HealthSnapshot.Phase;
 import io.bowline.consumer.engine.health.HealthSnapshot.Place;
 import java.util.ArrayList;
@@ -82,7 +86,7 @@ final class HealthRules {
     if (snapshot.gate().paused() == null && snapshot.gate().broken() == null) {
       WaitingLaneText.describe(snapshot.flow().lanes(), now, degraded);
     }
-    HealthSnapshot.Shut unreadable = snapshot.flow().unreadable();
+    Obstacle unreadable = snapshot.flow().unreadable();
     if (unreadable != null && now - unreadable.since() >= Math.min(UNREADABLE, stuckAfter)) {
       degraded.add(
           "reading has been failing for "
@@ -94,14 +98,14 @@ final class HealthRules {
 
   private void messages(
       HealthSnapshot.Held held, long now, List<String> stuck, List<String> degraded) {
-    Place atWork = held.atWork();
-    if (atWork != null && now - atWork.since() >= stuckAfter) {
+    Place running = held.running();
+    if (running != null && now - running.since() >= stuckAfter) {
       stuck.add(
           "the handler of "
-              + atWork.message()
+              + running.message()
               + " has been at work for "
-              + span(now - atWork.since())
-              + behind(atWork)
+              + span(now - running.since())
+              + behind(running)
               + ". See what it waits for in a thread dump; a longer stuckAfter is for handlers that"
               + " may take so long");
     }
@@ -159,13 +163,13 @@ final class HealthRules {
 
   private void progress(
       HealthSnapshot snapshot, long now, List<String> stuck, List<String> degraded) {
-    HealthSnapshot.GateState gate = snapshot.gate();
-    HealthSnapshot.Shut paused = gate.paused();
+    Gate.State gate = snapshot.gate();
+    Obstacle paused = gate.paused();
     if (paused != null) {
       degraded.add("paused for " + span(now - paused.since()) + ": " + paused.why());
     }
-    HealthSnapshot.Shut postponed = snapshot.calls().postponed();
-    HealthSnapshot.Shut broken = gate.broken();
+    Obstacle postponed = snapshot.calls().postponed();
+    Obstacle broken = gate.broken();
     if (broken != null) {
       degraded.add(
           "messages have been held back for "
@@ -194,7 +198,7 @@ final class HealthRules {
       degraded.add(none + ": handled ones wait for the gap store. The WARNs in the log say why");
     } else if (held.failing() != null) {
       degraded.add(none + ": they fail, or wait behind one that does");
-    } else if (held.atWork() != null) {
+    } else if (held.running() != null) {
       degraded.add(none + ": no call of the handler has returned");
     } else {
       (still >= stuckAfter ? stuck : degraded).add(none);
@@ -202,7 +206,7 @@ final class HealthRules {
   }
 
   private static void calls(HealthSnapshot.Calls calls, long now, List<String> degraded) {
-    HealthSnapshot.Shut postponed = calls.postponed();
+    Obstacle postponed = calls.postponed();
     if (postponed != null) {
       degraded.add(
           "its handler has been postponing messages for "
@@ -224,16 +228,5 @@ final class HealthRules {
   private static long lastProgress(HealthSnapshot snapshot) {
     long any = Math.max(snapshot.loop().settled(), snapshot.held().since());
     return Math.max(any, snapshot.gate().open());
-  }
-
-  /** A duration as text: {@code 6 min 10 s}. */
-  static String span(long nanos) {
-    long seconds = Math.max(0, nanos) / SECOND;
-    if (seconds < 60) {
-      return seconds + " s";
-    }
-    return seconds < 3_600
-        ? seconds / 60 + " min " + seconds % 60 + " s"
-        : seconds / 3_600 + " h " + seconds % 3_600 / 60 + " min";
   }
 }

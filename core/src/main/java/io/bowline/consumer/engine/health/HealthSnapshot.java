@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.health;
 
+import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.consumer.engine.handling.Gate.Obstacle;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param losses how often lanes were lost within the last 10 min
  */
 public record HealthSnapshot(
-    Loop loop, Held held, Calls calls, GateState gate, List<String> lost, Flow flow, int losses) {
+    Loop loop, Held held, Calls calls, Gate.State gate, List<String> lost, Flow flow, int losses) {
 
   /**
    * What keeps messages from arriving.
@@ -24,7 +26,7 @@ public record HealthSnapshot(
    * @param lanes the lanes that wait for a key
    * @param unreadable why the transport cannot read, and since when; null if it can
    */
-  record Flow(List<WaitingLane> lanes, @Nullable Shut unreadable) {
+  record Flow(List<WaitingLane> lanes, @Nullable Obstacle unreadable) {
     static final Flow FREE = new Flow(List.of(), null);
   }
 
@@ -88,7 +90,7 @@ public record HealthSnapshot(
    *
    * @param messages how many messages
    * @param since since when there are any
-   * @param atWork the message whose handler has been running for longest
+   * @param running the message whose handler has been running for longest
    * @param failing the message that has been failing, or was deferred, for longest
    * @param undelivered how many messages wait for the confirm of their dead letter
    * @param unsaved how many are done, and wait for the gap store before they are acknowledged
@@ -96,7 +98,7 @@ public record HealthSnapshot(
   record Held(
       int messages,
       long since,
-      @Nullable Place atWork,
+      @Nullable Place running,
       @Nullable Place failing,
       int undelivered,
       int unsaved) {
@@ -120,17 +122,16 @@ public record HealthSnapshot(
    * @param last the class of the last failure
    * @param postponed why messages are postponed, and since when; null if they are not
    */
-  record Calls(int failures, String last, @Nullable Shut postponed) {}
+  record Calls(int failures, String last, @Nullable Obstacle postponed) {}
 
-  /**
-   * Whether calls of the handler may start.
-   *
-   * @param paused set during a pause
-   * @param broken set while the circuit is open
-   * @param open when calls were last allowed again; initially the start
-   */
-  public record GateState(@Nullable Shut paused, @Nullable Shut broken, long open) {}
-
-  /** Why calls may not start, and since when. */
-  public record Shut(String why, long since) {}
+  /** A duration as text: {@code 6 min 10 s}. */
+  static String span(long nanos) {
+    long seconds = Math.max(0, nanos) / 1_000_000_000;
+    if (seconds < 60) {
+      return seconds + " s";
+    }
+    return seconds < 3_600
+        ? seconds / 60 + " min " + seconds % 60 + " s"
+        : seconds / 3_600 + " h " + seconds % 3_600 / 60 + " min";
+  }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.health;
 
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
-import io.bowline.consumer.engine.LaneMessages;
 import io.bowline.consumer.engine.health.HealthSnapshot.Held;
 import io.bowline.consumer.engine.health.HealthSnapshot.Place;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -21,17 +21,17 @@ public final class HeldMessageScan {
   private static final int MOST_LEFT = 1_000;
 
   private final List<InFlightMessage> left = new ArrayList<>();
-  private @Nullable InFlightMessage atWork;
+  private @Nullable InFlightMessage running;
   private @Nullable InFlightMessage failing;
   private int undelivered;
 
   /** Adds messages whose handlers were running when their lanes were removed. */
-  void leaves(List<InFlightMessage> works) {
-    works.stream().limit(Math.max(0, MOST_LEFT - left.size())).forEach(left::add);
+  void leaves(List<InFlightMessage> messages) {
+    messages.stream().limit(Math.max(0, MOST_LEFT - left.size())).forEach(left::add);
   }
 
   Held over(HeldMessages held, long heldSince, long now) {
-    atWork = null;
+    running = null;
     failing = null;
     undelivered = 0;
     int unsaved = 0;
@@ -42,12 +42,12 @@ public final class HeldMessageScan {
         unsaved += inFlight.isDone() ? 1 : 0;
       }
     }
-    left.removeIf(inFlight -> !inFlight.isAtWork());
+    left.removeIf(inFlight -> !inFlight.isRunning());
     left.forEach(inFlight -> see(inFlight, now));
     return new Held(
         held.messages(),
         heldSince,
-        atWork == null ? null : place(atWork, atWork.callSeen),
+        running == null ? null : place(running, running.callSeen),
         failing == null ? null : place(failing, failing.failureSeen),
         undelivered,
         unsaved);
@@ -59,8 +59,8 @@ public final class HeldMessageScan {
       inFlight.stepsSeen = steps;
       inFlight.callSeen = now;
     }
-    if (inFlight.isAtWork() && (atWork == null || inFlight.callSeen < atWork.callSeen)) {
-      atWork = inFlight;
+    if (inFlight.isRunning() && (running == null || inFlight.callSeen < running.callSeen)) {
+      running = inFlight;
     }
     if (inFlight.isFailing()) {
       if (!inFlight.failureWasSeen) {
@@ -83,6 +83,6 @@ public final class HeldMessageScan {
             inFlight.lane.lane,
             inFlight.message.origin().position());
     return new Place(
-        message, since, inFlight.calls + inFlight.unrecorded, inFlight.lane.takenAfter(inFlight));
+        message, since, inFlight.calls + inFlight.deferrals, inFlight.lane.takenAfter(inFlight));
   }
 }

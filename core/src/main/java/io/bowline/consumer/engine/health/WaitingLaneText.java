@@ -27,7 +27,7 @@ final class WaitingLaneText {
 
   private static String of(WaitingLane lane, long now) {
     String id = shown(lane.id());
-    String span = HealthRules.span(now - lane.since());
+    String span = HealthSnapshot.span(now - lane.since());
     String cause =
         switch (lane.cause()) {
           case FAILING ->

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.health;
 
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
-import io.bowline.consumer.engine.LaneMessages;
 import io.bowline.consumer.engine.health.HealthSnapshot.WaitingLane;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,7 +25,7 @@ final class WaitingLanes {
   /** A key that fails for a shorter time is not reported: most retries succeed by then. */
   static final long FAILING_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** The same for a call that has not returned, and for a key that is merely busy. */
+  /** A running call or a busy key is reported only after this time. */
   static final long SLOW_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** Under a prefetch, a key with fewer messages in memory is not taken to fill its lane. */
@@ -137,7 +137,7 @@ final class WaitingLanes {
     InFlightMessage front = run.front;
     return front.failureWasSeen
         ? now - front.failureSeen >= FAILING_NANOS
-        : idle && front.isAtWork() && now - front.callSeen >= SLOW_NANOS;
+        : idle && front.isRunning() && now - front.callSeen >= SLOW_NANOS;
   }
 
   private static WaitingLane waiting(Run run, @Nullable String limit) {

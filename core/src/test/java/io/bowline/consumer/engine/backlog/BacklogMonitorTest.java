@@ -37,12 +37,7 @@ class BacklogMonitorTest {
   private volatile boolean answers = true;
   private final BacklogMonitor watch =
       new BacklogMonitor(
-          new Question(
-              "Consumer billing of orders",
-              "orders",
-              "billing",
-              this::answer,
-              Duration.ofMillis(1)),
+          new Question("Consumer billing of orders", "billing", this::answer, Duration.ofMillis(1)),
           Machine.REAL,
           null,
           null);

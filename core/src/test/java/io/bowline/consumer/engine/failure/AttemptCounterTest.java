@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.consumer.ConsumerAttemptsTest;
 import io.bowline.consumer.MemoryAttempts;
-import io.bowline.consumer.engine.Arrivals;
-import io.bowline.consumer.engine.InFlightMessage;
-import io.bowline.consumer.engine.LaneMessages;
+import io.bowline.consumer.engine.handling.AttemptNotRecorded;
+import io.bowline.consumer.engine.handling.ClaimBusy;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.Map;
@@ -28,7 +30,7 @@ class AttemptCounterTest {
   }
 
   @Test
-  void whatWasNeverCountedIsNotForgiven() {
+  void anUncountedAttemptIsNotSubtracted() {
     store.counts.put("m", 2);
     attempts.ended(inFlight, new ClaimBusy(Duration.ofSeconds(1)), false);
     assertEquals(Map.of("m", 2), store.counts);

@@ -115,7 +115,7 @@ final class DeadLetterCopyTest {
 
   /** RocketMQ as installed takes 16 KiB of headers, and may write three bytes for one of these. */
   @Test
-  void whatIsAddedToTheHeadersIsBounded() {
+  void addedHeadersAreBounded() {
     String much = "ü".repeat(10_000);
     Exception wordy = new Exception(much, new Exception(much));
     String topic = "t".repeat(249); // the longest of any broker has 255

@@ -9,10 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.MemoryDedupe;
-import io.bowline.consumer.engine.Arrivals;
-import io.bowline.consumer.engine.InFlightMessage;
-import io.bowline.consumer.engine.LaneMessages;
+import io.bowline.consumer.engine.handling.ClaimBusy;
+import io.bowline.consumer.engine.handling.DedupeFailed;
 import io.bowline.consumer.engine.health.ClaimMeters;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.telemetry.MeterSet;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -39,7 +41,7 @@ class DedupeClaimsTest {
   }
 
   @Test
-  void whatTheStoreKnewIsCounted() {
+  void duplicatesAreCounted() {
     store.states.put("m", MemoryDedupe.DONE);
     assertFalse(claims.mayCall(inFlight));
     assertEquals(1, counted("done"));
@@ -54,7 +56,7 @@ class DedupeClaimsTest {
   }
 
   @Test
-  void whatTookEffectIsNotHandledAgainThoughTheStoreForgotIt() {
+  void aProcessedMessageIsNotHandledAgainIfTheStoreForgotIt() {
     assertTrue(claims.mayCall(inFlight));
     store.fails = "done";
     assertInstanceOf(DedupeFailed.class, claims.ended(inFlight, null));
@@ -88,15 +90,15 @@ class DedupeClaimsTest {
 
   @Test
   void onALaneThatWentAwayOnlyWhatIsAtWorkIsExtended() {
-    InFlightMessage atWork = Arrivals.stamped(lane, "n");
-    atWork.step();
+    InFlightMessage running = Arrivals.stamped(lane, "n");
+    running.step();
     assertTrue(claims.mayCall(inFlight));
-    assertTrue(claims.mayCall(atWork));
+    assertTrue(claims.mayCall(running));
     claims.extend();
     lane.close();
     claims.extend();
     assertEquals(List.of("claim m", "claim n", "extend n"), store.calls);
-    atWork.step();
+    running.step();
     claims.extend();
     assertEquals(3, store.calls.size());
   }

@@ -10,6 +10,7 @@ import io.bowline.consumer.engine.failure.FailurePolicy.Next.DeadLetter;
 import io.bowline.consumer.engine.failure.FailurePolicy.Next.Hold;
 import io.bowline.consumer.engine.failure.FailurePolicy.Next.TakeApart;
 import io.bowline.consumer.engine.failure.FailurePolicy.Next.TryAgain;
+import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Undecodable;
@@ -40,14 +41,14 @@ class FailurePolicyTest {
   }
 
   @Test
-  void whatIsUnprocessableIsNotTriedAgain() {
+  void anUnprocessableMessageIsNotRetried() {
     Unprocessable failure = new Unprocessable("no such bean");
     assertEquals(new DeadLetter(), withDeadLetters.failed(1, failure, random));
     assertEquals(new Hold(ofSeconds(30)), without.failed(1, failure, random));
   }
 
   @Test
-  void whatIsUndecodableIsNotTriedAgain() {
+  void anUndecodableMessageIsNotRetried() {
     Received message = Received.of(new Origin("t", 0, "1", "t/0/1"), null, Map.of(), new byte[0]);
     Undecodable failure = new Undecodable(message, "no bean");
     assertEquals(new DeadLetter(), withDeadLetters.failed(1, failure, random));

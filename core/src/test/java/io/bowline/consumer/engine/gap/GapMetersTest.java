@@ -68,7 +68,7 @@ class GapMetersTest {
   }
 
   @Test
-  void whatIsMissingShowsAndWhatBecameOfItIsCounted() throws InterruptedException {
+  void openGapsAreShownAndTheirChangesCounted() throws InterruptedException {
     ScriptedSubscription member = start();
     Numbers.deliver(member, 1, 2, 3, 6);
     Await.until("it shows", () -> gauge("bowline.consumer.gaps.open") == 2);
@@ -84,7 +84,7 @@ class GapMetersTest {
   }
 
   @Test
-  void whatMayStillComeShowsByItself() throws InterruptedException {
+  void suspectedGapsHaveTheirOwnGauge() throws InterruptedException {
     broker.lateness(Duration.ofHours(1));
     opened.add(
         new ConsumerBuilder(

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Seed;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.consumer.engine.failure.FailureClasses;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -63,7 +62,7 @@ class CircuitTest {
     assertEquals(0, circuit.untilNext(SECOND));
     assertTrue(circuit.begin());
     assertTrue(circuit.isProbing());
-    assertEquals(Admission.UNKNOWN_WAIT, circuit.untilNext(100 * SECOND));
+    assertEquals(Circuit.UNKNOWN_WAIT, circuit.untilNext(100 * SECOND));
   }
 
   @Test
@@ -90,7 +89,7 @@ class CircuitTest {
   }
 
   @Test
-  void whatWasBegunBeforeItOpenedNeitherClosesNorProlongsIt() {
+  void anEarlierCallNeitherClosesNorProlongsAnOpenCircuit() {
     opens(0);
     assertFalse(circuit.failed(false, SECOND / 2));
     circuit.succeeded(false);
@@ -134,7 +133,7 @@ class CircuitTest {
   }
 
   @Test
-  void whatNoFurtherTryCanMendNeverCounts() {
+  void aFatalFailureNeverCounts() {
     FailureClasses fatal = FailureClasses.DEFAULT.with(true, List.of(IOException.class));
     CircuitBreaker rule = CircuitBreaker.after(1).on(IOException.class);
     assertFalse(new Circuit(rule, fatal, () -> 0).counts(new EOFException()));

@@ -7,10 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.consumer.engine.Arrivals;
-import io.bowline.consumer.engine.InFlightMessage;
-import io.bowline.consumer.engine.LaneMessages;
-import io.bowline.consumer.engine.failure.FailureClasses;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -72,7 +71,7 @@ class GateTest {
   }
 
   @Test
-  void whatComesInAPauseGoesOnInItsOrderAfterIt() {
+  void arrivalsDuringAPauseContinueInOrder() {
     Gate gate = unlimited();
     gate.pause("for a test");
     assertFalse(asks(gate, "a"));
@@ -85,7 +84,7 @@ class GateTest {
   }
 
   @Test
-  void whoWasLetInMayOnce() {
+  void anAdmissionHoldsForOneCall() {
     Gate gate = gate(1);
     InFlightMessage inFlight = Arrivals.of(lane, "k", 1);
     assertTrue(asks(gate, "first"));
@@ -129,7 +128,7 @@ class GateTest {
   }
 
   @Test
-  void whatBelongsToALostLaneTakesNobodysTurn() {
+  void messagesOfALostLaneUseNoPermit() {
     Gate gate = gate(1);
     LaneMessages other = new LaneMessages(1);
     assertTrue(asks(gate, "a"));
@@ -143,7 +142,7 @@ class GateTest {
   }
 
   @Test
-  void whoWasLetInOnceIsHeldByTheNextPause() {
+  void anEarlierAdmissionDoesNotPassTheNextPause() {
     Gate gate = unlimited();
     InFlightMessage inFlight = Arrivals.of(lane, "k", 1);
     gate.pause("for a test");

@@ -42,7 +42,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void whatIsNotUsedIsKeptUpToTheBurst() {
+  void unusedTokensAreKeptUpToTheBurst() {
     TokenBucket bucket = new TokenBucket(100, 0);
     assertEquals(10, taken(bucket, 0));
     assertEquals(10, taken(bucket, 3_600 * SECOND));

@@ -80,9 +80,9 @@ class VirtualThreadsTest {
     keys.forEach(fixture::hold);
     ScriptedSubscription member = fixture.start();
     keys.forEach(key -> member.deliver(key, key));
-    Await.until("three are at work", () -> fixture.atWork.get() == 3);
+    Await.until("three are at work", () -> fixture.running.get() == 3);
     ConsumerFixture.turns(member, 3);
-    assertEquals(3, fixture.atWork.get());
+    assertEquals(3, fixture.running.get());
     keys.forEach(fixture::release);
     Await.until("all are accepted", () -> member.accepted().size() == keys.size());
     assertEquals(3, fixture.mostAtWork.get());

@@ -10,10 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.consumer.engine.Arrivals;
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
-import io.bowline.consumer.engine.LaneMessages;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
@@ -86,7 +86,7 @@ class ConsumerMetersTest {
   }
 
   @Test
-  void whatAConsumerDoesShows() throws InterruptedException {
+  void metricsShowTheWorkOfAConsumer() throws InterruptedException {
     ScriptedSubscription member = broker.nextSubscription();
     member.deliver("k", "a");
     awaitAccepted(member, "a");
@@ -105,7 +105,7 @@ class ConsumerMetersTest {
   }
 
   @Test
-  void whatIsParkedShows() throws InterruptedException {
+  void metricsShowParkedKeys() throws InterruptedException {
     ScriptedSubscription member = broker.nextSubscription();
     assertEquals(0, gauge("bowline.consumer.parked.keys"));
     member.deliver("k", "bad");
@@ -160,7 +160,7 @@ class ConsumerMetersTest {
   }
 
   @Test
-  void whatIsInMemoryShowsBesideItsBounds() throws InterruptedException {
+  void metricsShowMemoryAndItsLimits() throws InterruptedException {
     ScriptedSubscription member = broker.nextSubscription();
     member.deliver("k", "held");
     member.deliver("k", "next");

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Health.Status;
-import io.bowline.consumer.engine.Arrivals;
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
 import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.Subscription;
 import java.time.Duration;
@@ -99,7 +99,7 @@ class HealthMonitorTest {
   }
 
   @Test
-  void whatFailsSinceItsLaneWentAwayIsHeldAgainstNobody() {
+  void aFailureOnARevokedLaneIsNotCounted() {
     InFlightMessage work = arrives();
     work.lane.close();
     for (int i = 0; i < 2 * HealthRules.MANY_FAILURES; i++) {

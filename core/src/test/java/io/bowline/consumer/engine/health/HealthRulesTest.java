@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
+import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.consumer.engine.handling.Gate.Obstacle;
 import io.bowline.consumer.engine.health.HealthSnapshot.Calls;
 import io.bowline.consumer.engine.health.HealthSnapshot.Flow;
-import io.bowline.consumer.engine.health.HealthSnapshot.GateState;
 import io.bowline.consumer.engine.health.HealthSnapshot.Held;
 import io.bowline.consumer.engine.health.HealthSnapshot.Loop;
 import io.bowline.consumer.engine.health.HealthSnapshot.Phase;
 import io.bowline.consumer.engine.health.HealthSnapshot.Place;
-import io.bowline.consumer.engine.health.HealthSnapshot.Shut;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -23,19 +23,19 @@ class HealthRulesTest {
   private static final long SECOND = 1_000_000_000;
   private static final long MINUTE = 60 * SECOND;
   private static final Calls WELL = new Calls(0, "", null);
-  private static final GateState OPEN = new GateState(null, null, 0);
+  private static final Gate.State OPEN = new Gate.State(null, null, 0);
   private static final Loop TURNING =
       new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 60 * MINUTE, "");
 
   private final HealthRules diagnosis = new HealthRules(5 * MINUTE, 0);
 
-  private Health at60Min(Loop loop, Held held, Calls calls, GateState gate) {
+  private Health at60Min(Loop loop, Held held, Calls calls, Gate.State gate) {
     return diagnosis.of(
         new HealthSnapshot(loop, held, calls, gate, List.of(), Flow.FREE, 0), 60 * MINUTE);
   }
 
-  private static Held held(@Nullable Place atWork, @Nullable Place failing) {
-    return new Held(3, 0, atWork, failing, 0, 0);
+  private static Held held(@Nullable Place running, @Nullable Place failing) {
+    return new Held(3, 0, running, failing, 0, 0);
   }
 
   private static Place place(long sinceMinute, int calls) {
@@ -137,7 +137,7 @@ class HealthRulesTest {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
     Held came = new Held(12, 56 * MINUTE, null, null, 0, 0);
     assertEquals(Status.DEGRADED, at60Min(none, came, WELL, OPEN).status());
-    GateState resumed = new GateState(null, null, 56 * MINUTE);
+    Gate.State resumed = new Gate.State(null, null, 56 * MINUTE);
     Held longAgo = new Held(12, 0, null, null, 0, 0);
     assertEquals(Status.DEGRADED, at60Min(none, longAgo, WELL, resumed).status());
     assertEquals(Status.STUCK, at60Min(none, longAgo, WELL, OPEN).status());
@@ -173,7 +173,7 @@ class HealthRulesTest {
 
   @Test
   void aFailureToReadIsReportedOnceItLasts() {
-    Flow flow = new Flow(List.of(), new Shut("lane 2 has no leader", 60 * MINUTE));
+    Flow flow = new Flow(List.of(), new Obstacle("lane 2 has no leader", 60 * MINUTE));
     HealthSnapshot snapshot =
         new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), flow, 0);
     assertEquals(Status.UP, diagnosis.of(snapshot, 60 * MINUTE + 2 * SECOND).status());
@@ -192,9 +192,9 @@ class HealthRulesTest {
   }
 
   @Test
-  void whatIsPostponedDegradesAtOnceAndIsNoLackOfProgress() {
+  void postponingDegradesAtOnceAndIsNotStuck() {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
-    Shut since = new Shut("java.sql.SQLException", 50 * MINUTE);
+    Obstacle since = new Obstacle("java.sql.SQLException", 50 * MINUTE);
     Health health =
         at60Min(none, new Held(12, 0, null, null, 0, 0), new Calls(1, "Postponed", since), OPEN);
     assertEquals(Status.DEGRADED, health.status());
@@ -207,8 +207,8 @@ class HealthRulesTest {
   @Test
   void aPauseDegradesAndSaysWhy() {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
-    GateState paused =
-        new GateState(new Shut("the till is counted", 60 * MINUTE - 12 * SECOND), null, 0);
+    Gate.State paused =
+        new Gate.State(new Obstacle("the till is counted", 60 * MINUTE - 12 * SECOND), null, 0);
     Health health = at60Min(none, new Held(5, 0, null, null, 0, 0), WELL, paused);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals("paused for 12 s: the till is counted", health.reason());
@@ -217,7 +217,7 @@ class HealthRulesTest {
   @Test
   void anOpenCircuitDegradesAndIsNoLackOfProgress() {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
-    GateState broken = new GateState(null, new Shut("x.Down", 50 * MINUTE), 0);
+    Gate.State broken = new Gate.State(null, new Obstacle("x.Down", 50 * MINUTE), 0);
     Health health = at60Min(none, new Held(5, 0, null, null, 0, 0), WELL, broken);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals(
@@ -228,7 +228,7 @@ class HealthRulesTest {
 
   @Test
   void aHandlerThatHangsInAPauseIsStuckAllTheSame() {
-    GateState paused = new GateState(new Shut("the till is counted", 0), null, 0);
+    Gate.State paused = new Gate.State(new Obstacle("the till is counted", 0), null, 0);
     Health health = at60Min(TURNING, new Held(5, 0, place(1, 0), null, 0, 0), WELL, paused);
     assertEquals(Status.STUCK, health.status());
     assertTrue(health.reason().endsWith("paused for 1 h 0 min: the till is counted"));
@@ -272,9 +272,9 @@ class HealthRulesTest {
 
   @Test
   void spansAreInWords() {
-    assertEquals("0 s", HealthRules.span(-5));
-    assertEquals("59 s", HealthRules.span(59 * SECOND + 1));
-    assertEquals("1 min 0 s", HealthRules.span(MINUTE));
-    assertEquals("2 h 5 min", HealthRules.span(125 * MINUTE + 7));
+    assertEquals("0 s", HealthSnapshot.span(-5));
+    assertEquals("59 s", HealthSnapshot.span(59 * SECOND + 1));
+    assertEquals("1 min 0 s", HealthSnapshot.span(MINUTE));
+    assertEquals("2 h 5 min", HealthSnapshot.span(125 * MINUTE + 7));
   }
 }

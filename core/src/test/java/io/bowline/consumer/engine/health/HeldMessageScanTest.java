@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.bowline.consumer.engine.Arrivals;
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
-import io.bowline.consumer.engine.LaneMessages;
 import io.bowline.consumer.engine.health.HealthSnapshot.Held;
 import io.bowline.consumer.engine.health.HealthSnapshot.Place;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -41,14 +41,14 @@ class HeldMessageScanTest {
   void aCallCountsFromTheFirstLookThatSawItAndTheLongestIsReported() {
     InFlightMessage first = arrives(0);
     InFlightMessage second = arrives(1);
-    assertNull(update(10).atWork());
+    assertNull(update(10).running());
     first.step();
-    assertEquals(20, there(update(20).atWork()).since());
+    assertEquals(20, there(update(20).running()).since());
     second.step();
-    assertEquals(20, there(update(30).atWork()).since());
+    assertEquals(20, there(update(30).running()).since());
     first.step();
     Held later = update(40);
-    assertEquals(30, there(later.atWork()).since());
+    assertEquals(30, there(later.running()).since());
     assertEquals(2, later.messages());
     assertEquals(7, later.since());
   }
@@ -60,7 +60,7 @@ class HeldMessageScanTest {
     update(10);
     inFlight.step();
     inFlight.step();
-    assertEquals(20, there(update(20).atWork()).since());
+    assertEquals(20, there(update(20).running()).since());
   }
 
   @Test
@@ -77,14 +77,14 @@ class HeldMessageScanTest {
   }
 
   @Test
-  void whatWasTakenBehindItIsCounted() {
+  void laterMessagesOfTheLaneAreCounted() {
     InFlightMessage inFlight = arrives(3);
     inFlight.step();
     for (int i = 0; i < 4; i++) {
       held.settled(arrives(3));
     }
     arrives(1);
-    Place hung = there(update(10).atWork());
+    Place hung = there(update(10).running());
     assertEquals(4, hung.behind());
     assertEquals("message id of orders (lane 3, position 0)", hung.message());
   }
@@ -96,10 +96,10 @@ class HeldMessageScanTest {
     hung.step();
     update(10);
     held.remove(List.of(0));
-    assertEquals(10, there(update(20).atWork()).since());
+    assertEquals(10, there(update(20).running()).since());
     assertNull(hung.next, "it keeps no other in memory");
     hung.step();
-    assertNull(update(30).atWork());
+    assertNull(update(30).running());
   }
 
   @Test

@@ -4,9 +4,9 @@ package io.bowline.consumer.engine.health;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.consumer.engine.Arrivals;
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.retry.SteadyClock;
 import java.time.Clock;

@@ -4,9 +4,9 @@ package io.bowline.consumer.engine.health;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.consumer.engine.Arrivals;
-import io.bowline.consumer.engine.HeldMessages;
-import io.bowline.consumer.engine.InFlightMessage;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,7 +128,7 @@ class WaitingLanesTest {
 
   @Test
   void aPostponedMessageGetsNoAdviceAboutAttempts() {
-    arrive(0, "k", 5).unrecorded++;
+    arrive(0, "k", 5).deferrals++;
     full.add(0);
     at(0);
     assertTrue(at(2).contains("uses up no attempts. Provide what it waits for"));

@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.consumer.engine.backlog.LoadShedder;
+import io.bowline.consumer.engine.backlog.MessageDiverter;
+import io.bowline.consumer.engine.failure.FailureHandler;
+import io.bowline.consumer.engine.failure.ParkedKeys;
+import io.bowline.consumer.engine.handling.Deferral;
+import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.consumer.engine.handling.HandlerCall;
+import io.bowline.consumer.engine.handling.HandlerThreads;
+import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.handling.WrappedFailure;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.held.KeyScheduler;
+import io.bowline.consumer.engine.held.ReadyKeys;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the queues of keys on the handler threads: calls the handler, and passes failures to {@link
+ * FailureHandler}. It outlives subscriptions, so that a key has only one running handler also while
+ * the consumer joins its group again. Whatever user code throws, and whatever fails here, the queue
+ * continues. Thread-safe.
+ */
+final class KeyQueueRunner {
+  private final KeyScheduler scheduler;
+  private final HandlerThreads threads;
+  private final HandlerCall handler;
+  private final Rules rules;
+  private final ReadyKeys ready;
+  private final QueueSteps steps;
+  private final FailureHandler failureHandler;
+  private final @Nullable MessageDiverter shedding;
+  private volatile int inMemory;
+
+  /**
+   * The parts that decide about messages.
+   *
+   * @param concurrency the most running calls
+   * @param shed null if messages are never diverted
+   */
+  record Rules(
+      int concurrency,
+      FailureHandler.Rules failures,
+      @Nullable LoadShedder shed,
+      CallHooks hooks) {}
+
+  KeyQueueRunner(HandlerThreads threads, HandlerCall handler, Rules rules) {
+    this.threads = threads;
+    this.handler = handler;
+    this.rules = rules;
+    this.scheduler = new KeyScheduler(handler.most());
+    Runnable woken = () -> serve(true);
+    this.ready =
+        new ReadyKeys(
+            rules.concurrency,
+            handler.kind() == HandlerCall.Kind.STAGES,
+            () -> threads.executeYielding(woken));
+    this.steps = new QueueSteps(scheduler, ready, threads);
+    this.failureHandler = new FailureHandler(steps, rules.failures, rules.hooks.gate());
+    this.shedding =
+        rules.shed == null ? null : new MessageDiverter(rules.shed, rules.hooks.gate(), steps);
+  }
+
+  /** The parked keys; null if keys are never parked. */
+  @Nullable ParkedKeys parked() {
+    return rules.failures.parked();
+  }
+
+  /** The most messages of one call of the handler. */
+  int largestBatch() {
+    return handler.most();
+  }
+
+  /**
+   * Adds messages that arrived together; called in the order of arrival.
+   *
+   * @param held how many messages are in memory, with these
+   */
+  void add(List<InFlightMessage> arrived, int held) {
+    inMemory = held;
+    List<KeyQueue> idle = scheduler.add(arrived);
+    if (!idle.isEmpty()) {
+      ready.add(idle);
+    }
+  }
+
+  /** Runs waiting queues on this thread, until there is none or another task needs the thread. */
+  private void serve(boolean woken) {
+    for (KeyQueue queue = ready.take(woken); queue != null; queue = ready.take(false)) {
+      boolean asFailing = queue.takenAsFailing;
+      if (run(queue) != Turn.OPEN_STAGE) {
+        ready.ended(asFailing);
+      }
+      if (mustYield()) {
+        ready.leave();
+        return;
+      }
+    }
+  }
+
+  private boolean mustYield() {
+    return threads.anyTaskWaits() || threads.isStopped();
+  }
+
+  /** How the turn of a queue, or one call in it, has ended. */
+  private enum Turn {
+    /** The message is done, and the queue still belongs to this thread. */
+    DONE,
+    /** The queue is idle, or another thread will continue with it. */
+    OVER,
+    /** The call goes on in a stage, at whose end the queue continues. */
+    OPEN_STAGE
+  }
+
+  private Turn run(KeyQueue queue) {
+    while (true) {
+      try {
+        return advance(queue);
+      } catch (Throwable broken) { // out of memory, for example: no other thread has this queue
+        if (!steps.restored(queue, broken)) {
+          return Turn.OVER;
+        }
+      }
+    }
+  }
+
+  /**
+   * Processes one message of the queue, and more while nothing else waits. Passing the queue on to
+   * another thread is the last thing done.
+   */
+  private Turn advance(KeyQueue queue) {
+    InFlightMessage inFlight = scheduler.front(queue);
+    while (inFlight != null) {
+      boolean called = false;
+      if (!inFlight.isDone()) {
+        if (goesElsewhere(queue, inFlight) || !mayBegin(queue, inFlight)) {
+          return Turn.OVER;
+        }
+        called = inFlight.begin();
+        Turn turn = called ? work(queue, inFlight) : Turn.DONE;
+        if (turn != Turn.DONE) {
+          return turn;
+        }
+      }
+      inFlight = scheduler.next(queue);
+      if (inFlight != null && called && givesWay(queue)) {
+        steps.schedule(queue);
+        break;
+      }
+    }
+    return Turn.OVER;
+  }
+
+  private boolean givesWay(KeyQueue queue) {
+    return mustYield() || queue.takenAsFailing || (ready.anyWaits() && !isHot(queue));
+  }
+
+  /**
+   * Whether the key keeps its handler although others wait: its messages take longer than all the
+   * others together, so each of its pauses would delay its lane. That is so for at most half of the
+   * handlers.
+   */
+  private boolean isHot(KeyQueue queue) {
+    return (long) queue.length * rules.concurrency > 2L * inMemory;
+  }
+
+  /** Whether the message is diverted or parked, so that another thread continues with the queue. */
+  private boolean goesElsewhere(KeyQueue queue, InFlightMessage inFlight) {
+    if (failureHandler.isParked(inFlight)) {
+      failureHandler.follow(queue, inFlight);
+      return true;
+    }
+    if (shedding != null && shedding.wants(inFlight)) {
+      shedding.divert(queue, inFlight);
+      return true;
+    }
+    return false;
+  }
+
+  /** Whether the handler may be called now. If not, the queue runs again when it may. */
+  private boolean mayBegin(KeyQueue queue, InFlightMessage inFlight) {
+    Gate gate = rules.hooks.gate();
+    boolean may = gate.isFree() || gate.admits(inFlight, () -> steps.schedule(queue));
+    if (may) {
+      inFlight.admitted = false;
+    }
+    return may;
+  }
+
+  private Turn work(KeyQueue queue, InFlightMessage inFlight) {
+    rules.hooks.began(inFlight);
+    CompletionStage<?> stage = null;
+    Throwable thrown = null;
+    try {
+      stage = rules.hooks.mayCall(inFlight) ? handler.call(inFlight) : null;
+    } catch (Throwable failure) { // an Error of user code must not cost the message, nor the queue
+      thrown = failure;
+    }
+    Thread.interrupted(); // what a handler leaves set must reach neither a store nor the next one
+    if (stage == null || isDone(stage)) {
+      return ended(queue, inFlight, thrown) ? Turn.DONE : Turn.OVER;
+    }
+    StageEnd end = new StageEnd(queue, inFlight);
+    try {
+      stage.whenComplete(end);
+    } catch (Throwable broken) { // a stage of the user's own making
+      end.accept(null, broken);
+    }
+    return Turn.OPEN_STAGE;
+  }
+
+  private static boolean isDone(CompletionStage<?> stage) {
+    return stage instanceof CompletableFuture<?> future
+        && future.isDone()
+        && !future.isCompletedExceptionally();
+  }
+
+  /** Receives the end of a stage, on any thread; a second end is ignored. */
+  private final class StageEnd implements BiConsumer<@Nullable Object, @Nullable Throwable> {
+    private final KeyQueue queue;
+    private final InFlightMessage inFlight;
+    private final AtomicBoolean heard = new AtomicBoolean();
+
+    StageEnd(KeyQueue queue, InFlightMessage inFlight) {
+      this.queue = queue;
+      this.inFlight = inFlight;
+    }
+
+    @Override
+    public void accept(@Nullable Object value, @Nullable Throwable failure) {
+      if (heard.compareAndSet(false, true)) {
+        threads.execute(
+            () -> {
+              boolean asFailing = queue.takenAsFailing;
+              steps.take(queue, () -> resume(failure));
+              ready.ended(asFailing);
+              serve(false);
+            });
+      }
+    }
+
+    private void resume(@Nullable Throwable failure) {
+      if (ended(queue, inFlight, failure) && scheduler.next(queue) != null) {
+        steps.schedule(queue);
+      }
+    }
+  }
+
+  /** Whether the queue may continue with the next message at once. */
+  private boolean ended(KeyQueue queue, InFlightMessage inFlight, @Nullable Throwable thrown) {
+    Throwable failure =
+        rules.hooks.remembered(inFlight, thrown == null ? null : WrappedFailure.unwrapped(thrown));
+    boolean against = rules.hooks.ended(inFlight, failure);
+    queue.failing = failure != null;
+    if (failure == null) {
+      inFlight.finish();
+      return true;
+    }
+    if (!inFlight.lane.isOpen()) {
+      // It comes again elsewhere; that it failed here, perhaps interrupted by a closing, is nothing
+      // to hold against it.
+      inFlight.end();
+      return true;
+    }
+    if (failure instanceof Deferral || Deferral.isPostponed(failure)) {
+      failureHandler.defer(queue, inFlight, failure);
+    } else if (against) {
+      inFlight.failed();
+      failureHandler.failed(queue, inFlight, failure);
+    } else {
+      failureHandler.again(queue, inFlight); // once the gate lets it in
+    }
+    return false;
+  }
+}

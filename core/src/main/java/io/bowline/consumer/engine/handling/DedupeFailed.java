@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.handling;
+
+/** The dedupe store failed, so the message cannot continue. */
+public final class DedupeFailed extends Deferral {
+  private static final long serialVersionUID = 1;
+
+  private DedupeFailed(String message, Throwable cause) {
+    super(message + ": " + cause, cause);
+  }
+
+  /** It was not claimed, so its handler was not called. */
+  public static DedupeFailed toClaim(Throwable cause) {
+    return new DedupeFailed("The dedupe store did not claim the message", cause);
+  }
+
+  /** It was processed, but that is not recorded, so it is not acknowledged. */
+  public static DedupeFailed toRecord(Throwable cause) {
+    return new DedupeFailed(
+        "The message was processed, but the dedupe store did not record that", cause);
+  }
+}

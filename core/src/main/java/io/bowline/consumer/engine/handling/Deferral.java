@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.handling;
+
+import io.bowline.consumer.OutOfTurn;
+import io.bowline.consumer.Postponed;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message cannot be processed now, for a reason outside the message: it is retried without using
+ * up an attempt.
+ */
+public abstract class Deferral extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  /** Without a stack trace. */
+  Deferral(String message, @Nullable Throwable cause) {
+    super(message, cause, false, false);
+  }
+
+  /** Whether a handler deferred its message. */
+  public static boolean isPostponed(Throwable failure) {
+    return failure instanceof Postponed || failure instanceof OutOfTurn;
+  }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.handling;
+
+import io.bowline.consumer.Unprocessable;
+import io.bowline.message.Undecodable;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Which failures are retried: the closest superclass of the thrown exception that is named decides.
+ * If none is named, it is retried. Immutable and pure.
+ */
+public final class FailureClasses {
+  /** Only failures that no retry can fix are fatal. */
+  public static final FailureClasses DEFAULT =
+      new FailureClasses(Map.of(Unprocessable.class, true, Undecodable.class, true));
+
+  private final Map<Class<?>, Boolean> fatal;
+
+  private FailureClasses(Map<Class<?>, Boolean> fatal) {
+    this.fatal = fatal;
+  }
+
+  /**
+   * A copy in which these classes are fatal, or retryable.
+   *
+   * @throws IllegalArgumentException if none is named, or one was named as the opposite
+   */
+  public FailureClasses with(boolean isFatal, List<Class<? extends Throwable>> types) {
+    if (types.isEmpty()) {
+      throw new IllegalArgumentException("At least one class of failures is to be named");
+    }
+    Map<Class<?>, Boolean> all = new HashMap<>(fatal);
+    for (Class<? extends Throwable> type : types) {
+      Boolean before = all.put(type, isFatal);
+      if (before != null && before != isFatal) {
+        throw new IllegalArgumentException(
+            type.getName() + " cannot be both fatal and retryable: name it once");
+      }
+    }
+    return new FailureClasses(Collections.unmodifiableMap(all));
+  }
+
+  /** Whether a retry cannot help. */
+  public boolean isFatal(Throwable failure) {
+    for (Class<?> type = failure.getClass(); type != null; type = type.getSuperclass()) {
+      Boolean said = fatal.get(type);
+      if (said != null) {
+        return said;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.handling;
+
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.held.KeyScheduler;
+import io.bowline.consumer.engine.held.ReadyKeys;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The ways in which the current owner of a key's queue passes it on. No thread waits with a queue.
+ * Thread-safe.
+ */
+public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads threads) {
+  private static final Logger log = LoggerFactory.getLogger(QueueSteps.class);
+
+  /** Continues with the queue in its turn; it no longer belongs to the caller. */
+  public void schedule(KeyQueue queue) {
+    ready.add(List.of(queue));
+  }
+
+  /** Ends the work on the front, and continues with the queue after a delay. */
+  public void pause(KeyQueue queue, InFlightMessage front, Duration delay) {
+    pause(queue, front, delay, () -> schedule(queue));
+  }
+
+  /** Ends the work on the front, and takes a step after a delay. */
+  public void pause(KeyQueue queue, InFlightMessage front, Duration delay, Runnable then) {
+    front.end();
+    OptionalInt pause = scheduler.pause(queue);
+    if (pause.isEmpty()) {
+      schedule(queue);
+      return;
+    }
+    threads.after(
+        delay,
+        () -> {
+          if (scheduler.resume(queue, pause.getAsInt())) {
+            take(queue, then);
+          }
+        });
+  }
+
+  /** Takes a step on a handler thread when a copy is confirmed (null) or has failed. */
+  public void whenSent(
+      KeyQueue queue, CompletableFuture<?> copy, Consumer<@Nullable Throwable> then) {
+    var unused =
+        copy.whenComplete(
+            (receipt, failure) -> threads.execute(() -> take(queue, () -> then.accept(failure))));
+  }
+
+  /** Splits the batch at the front, and continues with its messages one by one. */
+  public void takeApart(KeyQueue queue) {
+    scheduler.takeApart(queue);
+    schedule(queue);
+  }
+
+  /** Drops the front, whose lane is no longer assigned, and continues. */
+  public void drop(KeyQueue queue) {
+    scheduler.done(queue);
+    schedule(queue);
+  }
+
+  /** Runs one step; if it throws, the queue continues at its front. */
+  public void take(KeyQueue queue, Runnable step) {
+    try {
+      step.run();
+    } catch (Throwable broken) {
+      if (restored(queue, broken)) {
+        schedule(queue);
+      }
+    }
+  }
+
+  /**
+   * Makes the queue ready to run again after an internal failure; false if the consumer has
+   * stopped.
+   */
+  public boolean restored(KeyQueue queue, Throwable broken) {
+    InFlightMessage front = scheduler.restored(queue);
+    if (front != null) {
+      front.restored();
+    }
+    boolean continues = threads.waitForMemory();
+    SafeLogging.run(
+        () ->
+            log.error(
+                "The engine failed at {}, {}",
+                front == null ? "an idle key" : front.about(),
+                continues ? "which is tried again" : "and is closed",
+                broken));
+    return continues;
+  }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.handling;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.UndeclaredThrowableException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+
+/** Finds the failure inside the wrappers of futures, reflection and proxies. */
+public final class WrappedFailure {
+  /** The longest chain that is followed, since it may be a ring. */
+  private static final int DEEPEST = 16;
+
+  private WrappedFailure() {}
+
+  public static Throwable unwrapped(Throwable thrown) {
+    Throwable failure = thrown;
+    for (int depth = 0; depth < DEEPEST && isWrapper(failure); depth++) {
+      Throwable cause = failure.getCause();
+      if (cause == null) {
+        break;
+      }
+      failure = cause;
+    }
+    return failure;
+  }
+
+  private static boolean isWrapper(Throwable failure) {
+    return failure instanceof CompletionException
+        || failure instanceof ExecutionException
+        || failure instanceof InvocationTargetException
+        || failure instanceof UndeclaredThrowableException;
+  }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import io.bowline.message.Digest;
+import io.bowline.transport.Delivery;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Remembers messages whose lane was lost, in case they are redelivered to this consumer: those that
+ * were processed are only acknowledged, and deliveries that never reached the handler do not count
+ * as attempts. It keeps the last {@value #MOST} of each. Thread-safe.
+ */
+public final class EarlierDeliveries {
+  static final int MOST = 10_000;
+
+  private final Set<String> handled = Collections.newSetFromMap(new Recent<>());
+  private final Map<String, Integer> unseen = new Recent<>();
+
+  /** Avoids all lookups until a lane is lost. */
+  private volatile boolean empty = true;
+
+  private static final class Recent<V> extends LinkedHashMap<String, V> {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    protected boolean removeEldestEntry(Map.Entry<String, V> eldest) {
+      return size() > MOST;
+    }
+  }
+
+  /** It was processed and not acknowledged. */
+  public synchronized void handled(Delivery delivery) {
+    handled.add(identity(delivery));
+    empty = false;
+  }
+
+  /** Its lane was lost before its handler was called. */
+  synchronized void unseen(InFlightMessage inFlight) {
+    unseen.put(inFlight.delivery.nativeId(), inFlight.deliveriesUnseen + 1);
+    empty = false;
+  }
+
+  /** Whether this is a redelivery of a processed message. */
+  public boolean wasHandled(Delivery delivery) {
+    if (empty || delivery.attempt() < 2) {
+      return false;
+    }
+    String identity = identity(delivery);
+    synchronized (this) {
+      return handled.contains(identity);
+    }
+  }
+
+  /**
+   * The broker's id alone may belong to another message too: in a recreated topic, or if a sender
+   * uses it again.
+   */
+  private static String identity(Delivery delivery) {
+    long body = new Digest(delivery.topic()).of(delivery.body());
+    int rest = Objects.hash(delivery.key(), delivery.headers());
+    return delivery.nativeId() + " " + delivery.asReceived().id() + " " + body + " " + rest;
+  }
+
+  /** How many deliveries of this message never reached the handler; removes the entry. */
+  public int takeUnseen(Delivery delivery) {
+    if (empty || delivery.attempt() < 2) {
+      return 0;
+    }
+    synchronized (this) {
+      Integer deliveries = unseen.remove(delivery.nativeId());
+      return deliveries == null ? 0 : deliveries;
+    }
+  }
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The messages that a consumer holds in memory, by lane. Confined to the polling thread. */
+public final class HeldMessages {
+  /** The assumed size of a message before any has arrived: 1 MiB. */
+  private static final int FIRST_GUESS = 1 << 20;
+
+  /** The most messages that are kept for {@link #takeLeft}. */
+  private static final int MOST_LEFT = 1_000;
+
+  private final EarlierDeliveries earlier;
+  private final Map<Integer, LaneMessages> lanes = new HashMap<>();
+  private final List<InFlightMessage> left = new ArrayList<>();
+  private int messages;
+  private long bytes;
+  private int largest = FIRST_GUESS;
+
+  public HeldMessages() {
+    this(new EarlierDeliveries());
+  }
+
+  public HeldMessages(EarlierDeliveries earlier) {
+    this.earlier = earlier;
+  }
+
+  /** A lane; null if nothing has arrived by it during this assignment. */
+  @Nullable LaneMessages find(int lane) {
+    return lanes.get(lane);
+  }
+
+  public LaneMessages lane(int lane) {
+    return lanes.computeIfAbsent(lane, LaneMessages::new);
+  }
+
+  /** Removes lanes: their messages no longer count, and no more of them are started. */
+  public List<LaneMessages> remove(Collection<Integer> gone) {
+    List<LaneMessages> removed = new ArrayList<>();
+    for (Integer lane : List.copyOf(gone)) {
+      LaneMessages ended = lanes.remove(lane);
+      if (ended != null) {
+        ended.close();
+        unlink(ended);
+        messages -= ended.messages;
+        bytes -= ended.bytes;
+        removed.add(ended);
+      }
+    }
+    return removed;
+  }
+
+  /** Unlinks all messages, so that one whose handler hangs does not keep the others in memory. */
+  private void unlink(LaneMessages lane) {
+    for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = lane.oldest()) {
+      lane.remove(inFlight);
+      if (inFlight.steps() == 0 && !inFlight.skipped) {
+        earlier.unseen(inFlight);
+      }
+      if (inFlight.isRunning() && left.size() < MOST_LEFT) {
+        left.add(inFlight);
+      }
+    }
+  }
+
+  /** Messages whose handlers were running when their lanes were removed, since the last call. */
+  public List<InFlightMessage> takeLeft() {
+    List<InFlightMessage> taken = List.copyOf(left);
+    left.clear();
+    return taken;
+  }
+
+  /** The lanes with messages in memory. */
+  public Collection<LaneMessages> all() {
+    return lanes.values();
+  }
+
+  /** Starts no more messages of any lane; they still count until their lanes are removed. */
+  public List<LaneMessages> close() {
+    lanes.values().forEach(LaneMessages::close);
+    return List.copyOf(lanes.values());
+  }
+
+  public Collection<Integer> lanes() {
+    return lanes.keySet();
+  }
+
+  public void arrived(InFlightMessage inFlight) {
+    int size = Math.max(0, inFlight.delivery.size());
+    inFlight.size = size;
+    largest = largest(largest, size);
+    inFlight.lane.largest = largest(inFlight.lane.largest, size);
+    inFlight.lane.add(inFlight);
+    inFlight.lane.messages++;
+    inFlight.lane.bytes += size;
+    messages++;
+    bytes += size;
+  }
+
+  /** A large message is forgotten within some hundred smaller ones. */
+  private static int largest(int before, int size) {
+    return Math.max(Math.max(1, size), before - before / 64);
+  }
+
+  public void settled(InFlightMessage inFlight) {
+    if (lanes.get(inFlight.lane.lane) == inFlight.lane) {
+      int size = inFlight.size;
+      inFlight.lane.remove(inFlight);
+      inFlight.lane.messages--;
+      inFlight.lane.bytes -= size;
+      messages--;
+      bytes -= size;
+    }
+  }
+
+  public int messages() {
+    return messages;
+  }
+
+  public long bytes() {
+    return bytes;
+  }
+
+  /** The size of the largest recent message of any lane; a guess at first. */
+  int largest() {
+    return largest;
+  }
+}

@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which message is next: one at a time for each key, in the order of arrival, and any
+ * number of keys in parallel. Each message without a key is a queue of its own. Batches have as
+ * many messages as are available, up to the limit, of one key or of one lane without keys. It has
+ * no threads and no clock. Thread-safe.
+ */
+public final class KeyScheduler {
+  private final Map<String, KeyQueue> queues = new HashMap<>();
+  private final ReentrantLock lock = new ReentrantLock();
+  private final int most;
+
+  /**
+   * @param most the most messages of a batch; 1 for no batches
+   */
+  public KeyScheduler(int most) {
+    this.most = most;
+  }
+
+  /**
+   * Adds messages in the order of their arrival; returns the queues that were idle and must run
+   * now.
+   */
+  public List<KeyQueue> add(List<InFlightMessage> arrived) {
+    List<KeyQueue> idle = new ArrayList<>();
+    lock.lock();
+    try {
+      for (InFlightMessage inFlight : arrived) {
+        add(inFlight).ifPresent(idle::add);
+      }
+    } finally {
+      lock.unlock();
+    }
+    return idle;
+  }
+
+  /** Adds a message; returns its queue if it was idle and must run now. */
+  public Optional<KeyQueue> add(InFlightMessage inFlight) {
+    String key = inFlight.delivery.key();
+    if (key == null) {
+      return addUnkeyed(inFlight);
+    }
+    lock.lock();
+    try {
+      KeyQueue queue = queues.get(key);
+      boolean idle = queue == null;
+      if (queue == null) {
+        queue = new KeyQueue(key, inFlight.lane);
+        queues.put(key, queue);
+      } else if (!queue.messages.isEmpty() && queue.messages.getLast().lane != inFlight.lane) {
+        queue.dropStale();
+      }
+      queue.lane = inFlight.lane;
+      queue.messages.add(inFlight);
+      boolean woken = queue.waitsForRevoked() || queue.isWokenByNewest();
+      if (woken) {
+        queue.paused = false;
+      }
+      return idle || woken ? Optional.of(queue) : Optional.empty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private Optional<KeyQueue> addUnkeyed(InFlightMessage inFlight) {
+    KeyQueue fresh = new KeyQueue(null, inFlight.lane);
+    fresh.messages.add(inFlight);
+    if (most == 1) {
+      return Optional.of(fresh);
+    }
+    lock.lock();
+    try {
+      KeyQueue gathering = inFlight.lane.gathering;
+      if (gathering != null && gathering.messages.size() < most) {
+        gathering.messages.add(inFlight);
+        return Optional.empty();
+      }
+      inFlight.lane.gathering = fresh;
+      return Optional.of(fresh);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Pauses the queue before its front; returns a number for {@link #resume}, or empty if it must
+   * run now.
+   */
+  public OptionalInt pause(KeyQueue queue) {
+    lock.lock();
+    try {
+      queue.paused = true;
+      if (queue.waitsForRevoked() || queue.continuesAtOnce()) {
+        queue.paused = false;
+        return OptionalInt.empty();
+      }
+      return OptionalInt.of(queue.pause());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Ends this pause; false if the queue has run for another reason meanwhile. */
+  public boolean resume(KeyQueue queue, int pause) {
+    lock.lock();
+    try {
+      return queue.resume(pause);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Defers the front behind other messages of its key: the next one that was not deferred becomes
+   * the front.
+   *
+   * @return false if there is none, or with batches: then the front must wait
+   */
+  public boolean letPass(KeyQueue queue) {
+    lock.lock();
+    try {
+      return most == 1 && queue.letPass();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** How often the front was deferred, which sets the back-off of the whole queue. */
+  public int deferrals(KeyQueue queue) {
+    lock.lock();
+    try {
+      return queue.messages.element().deferrals;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The message to process; null if the queue has become idle. */
+  public @Nullable InFlightMessage front(KeyQueue queue) {
+    lock.lock();
+    try {
+      return frontOf(queue);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Removes the front, which is done; returns the next message as {@link #front} does. */
+  public @Nullable InFlightMessage next(KeyQueue queue) {
+    lock.lock();
+    try {
+      queue.messages.remove();
+      queue.anew();
+      return frontOf(queue);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private @Nullable InFlightMessage frontOf(KeyQueue queue) {
+    InFlightMessage front = queue.messages.peek();
+    queue.length = queue.messages.size();
+    if (front == null && queue.key != null) {
+      queues.remove(queue.key);
+    }
+    if (front != null && most > 1) {
+      gather(queue, front);
+    }
+    return front;
+  }
+
+  /** A new front takes the new messages behind it into its batch. */
+  private void gather(KeyQueue queue, InFlightMessage front) {
+    if (front.lane.gathering == queue) {
+      front.lane.gathering = null; // messages that arrive from now on are too late for this batch
+    }
+    if (!front.joinsBatches() || !front.followers.isEmpty()) {
+      return;
+    }
+    queue.messages.remove();
+    List<InFlightMessage> followers = new ArrayList<>();
+    while (followers.size() < most - 1 && front.isFollowedBy(queue.messages.peek())) {
+      followers.add(queue.messages.remove());
+    }
+    queue.messages.addFirst(front);
+    front.followers = followers;
+  }
+
+  /** Splits the batch at the front: its messages are next, one by one and in order. */
+  public void takeApart(KeyQueue queue) {
+    lock.lock();
+    try {
+      InFlightMessage front = queue.messages.remove();
+      List<InFlightMessage> followers = front.followers;
+      for (int i = followers.size() - 1; i >= 0; i--) {
+        followers.get(i).alone();
+        queue.messages.addFirst(followers.get(i));
+      }
+      front.alone();
+      queue.messages.addFirst(front);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Removes the front, which is done. */
+  public void done(KeyQueue queue) {
+    lock.lock();
+    try {
+      queue.messages.remove();
+      queue.anew();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Resets a queue after an internal failure; returns its front, if it has one. */
+  public @Nullable InFlightMessage restored(KeyQueue queue) {
+    lock.lock();
+    try {
+      queue.paused = false;
+      queue.waitsForOthers = false;
+      return queue.messages.peek();
+    } finally {
+      lock.unlock();
+    }
+  }
+}

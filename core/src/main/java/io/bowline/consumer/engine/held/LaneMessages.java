@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The messages of a lane during one assignment. A new assignment of the same lane is a new object,
+ * so that messages of an earlier one are never taken for current.
+ */
+public final class LaneMessages {
+  public final int lane;
+
+  /** What has arrived and is not acknowledged; these two are confined to the polling thread. */
+  public int messages;
+
+  long bytes;
+
+  private @Nullable InFlightMessage oldest;
+  private @Nullable InFlightMessage newest;
+  private long taken;
+
+  /** Collects messages without a key for a batch; guarded by the scheduler's lock. */
+  public @Nullable KeyQueue gathering;
+
+  /** The queues that wait for a handler; guarded by the lock of {@code ReadyKeys}. */
+  public final Deque<KeyQueue> ready = new ArrayDeque<>();
+
+  /** The waiting queues of keys whose last call failed; guarded like {@link #ready}. */
+  public final Deque<KeyQueue> readyAfterFailure = new ArrayDeque<>(1);
+
+  /** How many queues are {@link #ready}. */
+  public final AtomicInteger readyKeys = new AtomicInteger();
+
+  /** How many queues wait at the gate, without those of failing keys. */
+  public final AtomicInteger gatedKeys = new AtomicInteger();
+
+  /** The size of its largest recent message; 0 before the first one. */
+  int largest;
+
+  /** How many more messages it may take; set by {@link LaneRooms}, as are the next two. */
+  int room;
+
+  /** Whether its share of the memory was used up at some time since the last check of health. */
+  public boolean full;
+
+  /** Whether it had no room at some time since this was last reset. */
+  boolean wasPaused;
+
+  private volatile boolean open = true;
+  private final AtomicInteger running = new AtomicInteger();
+
+  public LaneMessages(int lane) {
+    this.lane = lane;
+  }
+
+  /** Adds a message. As all methods about order, it is confined to the polling thread. */
+  void add(InFlightMessage inFlight) {
+    InFlightMessage before = newest;
+    inFlight.number = ++taken;
+    inFlight.listed = true;
+    inFlight.previous = before;
+    if (before == null) {
+      oldest = inFlight;
+    } else {
+      before.next = inFlight;
+    }
+    newest = inFlight;
+  }
+
+  /** Removes a message; does nothing if it was removed before. */
+  void remove(InFlightMessage inFlight) {
+    if (!inFlight.listed) {
+      return;
+    }
+    inFlight.listed = false;
+    InFlightMessage before = inFlight.previous;
+    InFlightMessage after = inFlight.next;
+    if (before == null) {
+      oldest = after;
+    } else {
+      before.next = after;
+    }
+    if (after == null) {
+      newest = before;
+    } else {
+      after.previous = before;
+    }
+    inFlight.previous = null;
+    inFlight.next = null;
+  }
+
+  /** The oldest message that is not acknowledged. */
+  public @Nullable InFlightMessage oldest() {
+    return oldest;
+  }
+
+  /** How many messages arrived after this one. */
+  public long takenAfter(InFlightMessage inFlight) {
+    return taken - inFlight.number;
+  }
+
+  /** Starts work on a message; false if the lane is no longer assigned. */
+  public boolean begin() {
+    running.incrementAndGet();
+    if (open) {
+      return true;
+    }
+    running.decrementAndGet();
+    return false;
+  }
+
+  /** Ends work on a message, after its result was passed to the polling thread. */
+  public void end() {
+    running.decrementAndGet();
+  }
+
+  /** Starts no more messages. */
+  public void close() {
+    open = false;
+  }
+
+  public boolean isOpen() {
+    return open;
+  }
+
+  public int running() {
+    return running.get();
+  }
+
+  /**
+   * How many of its keys wait for a handler or at the gate. Failing keys are no work that others
+   * should wait behind, and are not counted.
+   */
+  public int waitingKeys() {
+    return readyKeys.get() + gatedKeys.get();
+  }
+
+  /** How many messages have arrived. */
+  public long arrivals() {
+    return taken;
+  }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Function;
+
+/**
+ * Waiting queues in the order of their turns: lanes take turns, and so do the keys of a lane. A
+ * lane that occupies its share of the handlers is passed over while others wait, so that its slow
+ * calls do not slow down the others. Guarded by the lock of {@link ReadyKeys}.
+ */
+final class LaneTurns {
+  /** The lanes with waiting queues, the next one first. */
+  private final Deque<LaneMessages> lanes = new ArrayDeque<>();
+
+  private final Function<LaneMessages, Deque<KeyQueue>> line;
+  private final int concurrency;
+
+  /**
+   * @param line where a lane keeps these queues
+   */
+  LaneTurns(Function<LaneMessages, Deque<KeyQueue>> line, int concurrency) {
+    this.line = line;
+    this.concurrency = concurrency;
+  }
+
+  boolean isEmpty() {
+    return lanes.isEmpty();
+  }
+
+  void add(KeyQueue queue, LaneMessages lane) {
+    Deque<KeyQueue> queues = line.apply(lane);
+    if (queues.isEmpty()) {
+      lanes.add(lane);
+    }
+    queues.add(queue);
+    lane.readyKeys.setRelease(lane.ready.size());
+  }
+
+  KeyQueue remove() {
+    int count = lanes.size();
+    for (int i = 1; i < count && (long) lanes.element().running() * count >= concurrency; i++) {
+      lanes.add(lanes.remove());
+    }
+    LaneMessages lane = lanes.remove();
+    Deque<KeyQueue> queues = line.apply(lane);
+    KeyQueue queue = queues.remove();
+    lane.readyKeys.setRelease(lane.ready.size());
+    if (!queues.isEmpty()) {
+      lanes.add(lane);
+    }
+    return queue;
+  }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+/**
+ * Divides a limit, of messages or of bytes, among the lanes of a topic. Half of each lane's equal
+ * share is reserved for it. The other halves are a pool, from which a lane may borrow until it has
+ * as much as is left. What a stalled lane holds cannot be taken back, so this is what keeps room
+ * for the others, however many lanes stall. Pure; confined to one thread.
+ */
+final class MemoryShares {
+  private final long limit;
+  private int lanes;
+  private long reserve;
+  private long pool;
+  private int borrowers;
+
+  MemoryShares(long limit) {
+    this.limit = limit;
+  }
+
+  /** Starts a new count, for this many lanes that hold nothing. */
+  void reset(int lanes) {
+    this.lanes = lanes;
+    reserve = lanes == 1 ? limit : limit / (2L * lanes);
+    pool = limit - reserve * lanes;
+    borrowers = 0;
+  }
+
+  /** Counts what a lane holds. */
+  void add(long held) {
+    pool -= Math.max(0, held - reserve);
+    borrowers += held > 0 ? 1 : 0;
+  }
+
+  /** How much more a lane that holds this much may have in the end, if no other takes any. */
+  long free(long held) {
+    return Math.max(0, reserve - held) + loan(held);
+  }
+
+  /**
+   * How much more a lane that holds this much may take in one poll, in which all lanes may take
+   * their part at once.
+   */
+  long freeAtOnce(long held) {
+    return Math.max(0, reserve - held) + loan(held) / Math.max(1, held > 0 ? borrowers : lanes);
+  }
+
+  private long loan(long held) {
+    return Math.max(0, pool - Math.max(0, held - reserve)) / 2;
+  }
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queues that wait for a handler, in their {@linkplain LaneTurns turns}. Keys whose last call
+ * failed wait apart: they take turns with the others and leave them a quarter of the handlers,
+ * since failing calls are often slow. It has no threads and no clock. Thread-safe.
+ *
+ * <p>Threads are woken one at a time: each that takes a queue wakes the next one if more wait. So
+ * waking costs the polling thread little, and quick handlers wake few threads.
+ */
+public final class ReadyKeys {
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private final LaneTurns healthy;
+  private final LaneTurns failing;
+  private final int mostFailing;
+  private final boolean countsCalls;
+  private final Runnable wake;
+  private int free;
+  private int runningFailing;
+  private boolean failingIsNext;
+  private boolean waking;
+  private volatile boolean waiting;
+
+  /**
+   * @param concurrency the most running calls
+   * @param countsCalls whether the limit is kept here, for calls that occupy no thread
+   * @param wake makes a thread call {@code take(true)}
+   */
+  public ReadyKeys(int concurrency, boolean countsCalls, Runnable wake) {
+    this.healthy = new LaneTurns(lane -> lane.ready, concurrency);
+    this.failing = new LaneTurns(lane -> lane.readyAfterFailure, concurrency);
+    this.mostFailing = Math.max(1, (int) (concurrency * 3L / 4));
+    this.countsCalls = countsCalls;
+    this.wake = wake;
+    this.free = concurrency;
+  }
+
+  /** Adds queues, each behind the others of its lane. */
+  public void add(List<KeyQueue> queues) {
+    lock.lock();
+    try {
+      queues.forEach(this::append);
+    } finally {
+      unlockAndWake();
+    }
+  }
+
+  private void append(KeyQueue queue) {
+    (queue.failing ? failing : healthy).add(queue, queue.lane);
+    if (!waiting) {
+      waiting = true;
+    }
+  }
+
+  /**
+   * The next queue, which then belongs to the caller; null if none may run. Each must be followed
+   * by {@link #ended}.
+   *
+   * @param woken whether this is the first call of a thread that was woken
+   */
+  public @Nullable KeyQueue take(boolean woken) {
+    lock.lock();
+    try {
+      waking &= !woken;
+      if (!mayRun()) {
+        return null;
+      }
+      boolean retries = mayRetry() && (failingIsNext || healthy.isEmpty());
+      KeyQueue queue = (retries ? failing : healthy).remove();
+      failingIsNext = !retries;
+      runningFailing += retries ? 1 : 0;
+      queue.takenAsFailing = retries;
+      if (healthy.isEmpty() && failing.isEmpty()) {
+        waiting = false;
+      }
+      free -= countsCalls ? 1 : 0;
+      return queue;
+    } finally {
+      unlockAndWake();
+    }
+  }
+
+  /**
+   * The turn of a queue has ended; the caller then calls {@link #take} or {@link #leave}.
+   *
+   * @param asFailing its {@link KeyQueue#takenAsFailing} when it was taken
+   */
+  public void ended(boolean asFailing) {
+    if (countsCalls || asFailing) {
+      lock.lock();
+      try {
+        free += countsCalls ? 1 : 0;
+        runningFailing -= asFailing ? 1 : 0;
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  /** The caller takes no more: wakes another thread if queues wait. */
+  public void leave() {
+    lock.lock();
+    unlockAndWake();
+  }
+
+  /** Whether any queue waits; this costs one volatile read. */
+  public boolean anyWaits() {
+    return waiting;
+  }
+
+  private boolean mayRun() {
+    return free > 0 && (!healthy.isEmpty() || mayRetry());
+  }
+
+  private boolean mayRetry() {
+    return !failing.isEmpty() && runningFailing < mostFailing;
+  }
+
+  private void unlockAndWake() {
+    boolean wakes = !waking && mayRun();
+    waking |= wakes;
+    lock.unlock();
+    if (wakes) {
+      wake.run();
+    }
+  }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Counts the held messages that handlers can work on: not those that wait for a retry, and not the
+ * later ones of their keys. It reads what handler threads write, so a count may be slightly out of
+ * date. Confined to the polling thread.
+ */
+public final class RunnableMessages {
+  /** A call that takes longer blocks its key as a retry does, so that other keys are fetched. */
+  private static final Duration LONG_CALL = Duration.ofSeconds(5);
+
+  private final int concurrency;
+
+  /** When each running call was first seen. */
+  private Map<InFlightMessage, Instant> calls = new HashMap<>();
+
+  public RunnableMessages(int concurrency) {
+    this.concurrency = concurrency;
+  }
+
+  /** How many messages of a lane will be finished without a retry, if their handlers succeed. */
+  public static int in(LaneMessages lane) {
+    return in(lane, inFlight -> false, Integer.MAX_VALUE);
+  }
+
+  private static int in(LaneMessages lane, Predicate<InFlightMessage> hangs, int enough) {
+    Set<String> blockedKeys = new HashSet<>();
+    Set<InFlightMessage> blockedBatches = new HashSet<>();
+    int runnable = 0;
+    for (InFlightMessage inFlight = lane.oldest();
+        inFlight != null && runnable < enough;
+        inFlight = inFlight.next) {
+      String key = inFlight.delivery.key();
+      if (inFlight.failedLast || hangs.test(inFlight)) {
+        if (key == null) {
+          blockedBatches.addAll(inFlight.followers);
+        } else {
+          blockedKeys.add(key);
+        }
+      } else if (key == null ? !blockedBatches.contains(inFlight) : !blockedKeys.contains(key)) {
+        runnable++;
+      }
+    }
+    return runnable;
+  }
+
+  /** The lanes with room that need more messages although none of theirs was finished. */
+  public Set<Integer> starved(Collection<LaneMessages> lanes, Instant now) {
+    Map<InFlightMessage, Instant> before = calls;
+    calls = new HashMap<>();
+    Predicate<InFlightMessage> hangs =
+        inFlight -> {
+          if (!inFlight.isRunning()) {
+            return false;
+          }
+          Instant since = before.getOrDefault(inFlight, now);
+          calls.put(inFlight, since);
+          return since.plus(LONG_CALL).isBefore(now);
+        };
+    boolean few = lanes.stream().mapToInt(lane -> lane.messages).sum() < concurrency;
+    Set<Integer> starved = new HashSet<>();
+    for (LaneMessages lane : lanes) {
+      if (lane.room == 0) {
+        continue;
+      }
+      int runnable = in(lane, hangs, concurrency);
+      if (few || runnable < Math.min(concurrency, lane.messages - runnable)) {
+        starved.add(lane.lane);
+      }
+    }
+    return starved;
+  }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import io.bowline.consumer.DrainReport;
+import io.bowline.consumer.DrainReport.Left;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Collects what a closing consumer has not finished; messages whose handlers are running come
+ * first.
+ */
+public final class UnfinishedMessages {
+  private final Map<Integer, Integer> byLane = new HashMap<>();
+  private final List<Left> running = new ArrayList<>();
+  private final List<Left> waiting = new ArrayList<>();
+
+  public UnfinishedMessages(HeldMessages held) {
+    for (LaneMessages lane : held.all()) {
+      for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {
+        add(inFlight);
+      }
+    }
+  }
+
+  private void add(InFlightMessage inFlight) {
+    boolean runs = inFlight.isRunning();
+    byLane.merge(inFlight.lane.lane, 1, Integer::sum);
+    List<Left> where = runs ? running : waiting;
+    if (where.size() < DrainReport.MOST_LEFT) {
+      String position = inFlight.message.origin().position();
+      where.add(new Left(inFlight.message.id(), inFlight.lane.lane, position, runs));
+    }
+  }
+
+  public Map<Integer, Integer> byLane() {
+    return byLane;
+  }
+
+  public List<Left> named() {
+    List<Left> all = new ArrayList<>(running);
+    all.addAll(waiting);
+    return all.subList(0, Math.min(all.size(), DrainReport.MOST_LEFT));
+  }
+}

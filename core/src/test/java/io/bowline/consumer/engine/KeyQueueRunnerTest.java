@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.consumer.engine.failure.FailureHandler;
+import io.bowline.consumer.engine.failure.FailurePolicy;
+import io.bowline.consumer.engine.handling.FailureClasses;
+import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.consumer.engine.handling.HandlerCall;
+import io.bowline.consumer.engine.handling.HandlerThreads;
+import io.bowline.consumer.engine.health.CallMeters;
+import io.bowline.consumer.engine.health.HealthMonitor;
+import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.EarlierDeliveries;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.machine.Machine;
+import io.bowline.retry.Retry;
+import io.bowline.transport.Await;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.BrokenBarrierException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** What goes wrong in the engine itself, as when memory or threads run out, stops no key. */
+class KeyQueueRunnerTest {
+  private final LaneMessages lane = new LaneMessages(0);
+  private final List<InFlightMessage> handled = new CopyOnWriteArrayList<>();
+  private final List<InFlightMessage> finished = new CopyOnWriteArrayList<>();
+
+  private KeyQueueRunner worker(HandlerThreads threads) {
+    FailurePolicy handling = new FailurePolicy(Retry.attempts(3), FailureClasses.DEFAULT, false);
+    Gate gate = new Gate("test", null, null, System::nanoTime, threads::after);
+    HealthMonitor monitor =
+        new HealthMonitor("test", Long.MAX_VALUE, 0, 4, System::nanoTime, gate, List::of);
+    CallHooks watch =
+        new CallHooks(gate, monitor, CallMeters.NONE, null, null, new EarlierDeliveries());
+    KeyQueueRunner.Rules rules =
+        new KeyQueueRunner.Rules(
+            4, new FailureHandler.Rules(handling, null, null, null, new Random(1)), null, watch);
+    return new KeyQueueRunner(threads, HandlerCall.blocking(message -> {}), rules);
+  }
+
+  private InFlightMessage work(String key, Consumer<InFlightMessage> sink) {
+    return Arrivals.of(lane, key, sink);
+  }
+
+  @Test
+  void aKeyGoesOnWhereItsEngineBrokeOff() {
+    HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 1, Thread::new);
+    AtomicInteger toFail = new AtomicInteger(2);
+    Consumer<InFlightMessage> sink =
+        inFlight -> {
+          handled.add(inFlight);
+          if (toFail.getAndDecrement() > 0) {
+            throw new OutOfMemoryError("made by the test");
+          }
+          finished.add(inFlight);
+        };
+    KeyQueueRunner worker = worker(threads);
+    InFlightMessage first = work("k", sink);
+    InFlightMessage second = work("k", sink);
+    worker.add(List.of(first, second), 2);
+    Await.until("both are finished", () -> finished.size() == 2);
+    assertEquals(List.of(first, second), finished);
+    assertEquals(List.of(first, first, first, second), handled);
+    Await.until("nothing is at work", () -> lane.running() == 0);
+    threads.stop();
+  }
+
+  /** A machine out of threads lets no thread start, and says so by an OutOfMemoryError. */
+  private static final class Unstartable extends Thread {
+    private final AtomicInteger refusals;
+
+    Unstartable(Runnable task, AtomicInteger refusals) {
+      super(task);
+      this.refusals = refusals;
+    }
+
+    @Override
+    public synchronized void start() {
+      if (refusals.getAndDecrement() > 0) {
+        throw new OutOfMemoryError("unable to create native thread: made by the test");
+      }
+      super.start();
+    }
+  }
+
+  @Test
+  void aThreadThatCannotBeStartedCostsNoMessage() {
+    AtomicInteger refusals = new AtomicInteger(3);
+    ThreadFactory kind = task -> new Unstartable(task, refusals);
+    HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 4, kind);
+    KeyQueueRunner worker = worker(threads);
+    worker.add(List.of(work("a", finished::add), work("b", finished::add)), 2);
+    Await.until("both are finished", () -> finished.size() == 2);
+    threads.stop();
+  }
+
+  @Test
+  void threadsThatWereStoppedRunNothingMore() {
+    HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 1, Thread::new);
+    KeyQueueRunner worker = worker(threads);
+    Consumer<InFlightMessage> sink =
+        inFlight -> {
+          handled.add(inFlight);
+          threads.stop();
+          throw new OutOfMemoryError("made by the test");
+        };
+    worker.add(List.of(work("k", sink)), 2);
+    Await.until("the lane is left", () -> handled.size() == 1 && lane.running() == 0);
+    assertEquals(1, handled.size());
+  }
+
+  /** Each of these is finished only while all are at work. */
+  @Test
+  void asManyThreadsHelpAsThereAreLines() {
+    HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 8, Thread::new);
+    CyclicBarrier together = new CyclicBarrier(8);
+    Consumer<InFlightMessage> sink =
+        inFlight -> {
+          meet(together);
+          finished.add(inFlight);
+        };
+    List<InFlightMessage> works =
+        IntStream.range(0, 16).mapToObj(i -> work("k" + i, sink)).toList();
+    worker(threads).add(works, works.size());
+    Await.until("all are finished", () -> finished.size() == 16);
+    threads.stop();
+  }
+
+  private static void meet(CyclicBarrier together) {
+    try {
+      together.await(Await.PATIENCE_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException | BrokenBarrierException | TimeoutException alone) {
+      throw new IllegalStateException("not all are at work at once", alone);
+    }
+  }
+
+  /** What arrived with a message whose handler never returns is handled all the same. */
+  @Test
+  void aHungLineKeepsNoOtherBack() {
+    HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 2, Thread::new);
+    CountDownLatch never = new CountDownLatch(1);
+    CountDownLatch hanging = new CountDownLatch(1);
+    Consumer<InFlightMessage> hangs =
+        inFlight -> {
+          hanging.countDown();
+          try {
+            never.await();
+          } catch (InterruptedException stop) {
+            handled.add(inFlight);
+          }
+        };
+    List<InFlightMessage> works = new ArrayList<>();
+    works.add(work("hung", hangs));
+    IntStream.range(0, 50).forEach(i -> works.add(work("k" + i, finished::add)));
+    worker(threads).add(works, works.size());
+    Await.until("all others are finished", () -> finished.size() == 50);
+    // An earlier interrupt would reach the handler, after which the runner clears it.
+    Await.until("the first one hangs", () -> hanging.getCount() == 0);
+    threads.stop();
+    Await.until("the hung one was interrupted", () -> handled.size() == 1);
+  }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.held;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ReadyKeysTest {
+  private final LaneMessages one = new LaneMessages(0);
+  private final LaneMessages two = new LaneMessages(1);
+  private int woken;
+  private ReadyKeys ready = new ReadyKeys(4, false, () -> woken++);
+
+  private void add(LaneMessages lane, String... keys) {
+    ready.add(Arrays.stream(keys).map(key -> new KeyQueue(key, lane)).toList());
+  }
+
+  private List<String> takeAll() {
+    List<String> keys = new ArrayList<>();
+    for (KeyQueue queue = ready.take(false); queue != null; queue = ready.take(false)) {
+      keys.add(Objects.requireNonNull(queue.key));
+    }
+    return keys;
+  }
+
+  @Test
+  void lanesTakeTurnsAndSoDoTheirKeys() {
+    add(one, "a", "b", "c", "d");
+    add(two, "x", "y");
+    assertEquals(4, one.waitingKeys());
+    assertEquals(List.of("a", "x", "b", "y", "c", "d"), takeAll());
+    assertEquals(0, one.waitingKeys());
+    assertFalse(ready.anyWaits());
+  }
+
+  @Test
+  void aLaneThatOccupiesItsShareOfTheHandlersGetsOnlyWhatOthersLeave() {
+    one.begin();
+    one.begin();
+    add(one, "a", "b");
+    add(two, "x", "y", "z");
+    assertEquals(List.of("x", "y", "z", "a", "b"), takeAll());
+  }
+
+  @Test
+  void failingKeysTakeTurnsWithTheOthersAndLeaveThemAQuarterOfTheHandlers() {
+    List<KeyQueue> failing =
+        Stream.of("p", "q", "r", "s").map(key -> new KeyQueue(key, one)).toList();
+    failing.forEach(queue -> queue.failing = true);
+    ready.add(failing);
+    add(one, "a", "b");
+    assertEquals(2, one.waitingKeys());
+    assertEquals(List.of("a", "p", "b", "q", "r"), takeAll());
+    ready.ended(true);
+    assertEquals(List.of("s"), takeAll());
+  }
+
+  @Test
+  void threadsAreWokenOneAtATimeWhileQueuesWait() {
+    add(one, "a", "b");
+    add(two, "x");
+    assertEquals(1, woken);
+    ready.take(true);
+    assertEquals(2, woken);
+    ready.take(false);
+    assertEquals(2, woken, "the second thread is still on its way");
+    ready.take(true);
+    assertEquals(2, woken, "nothing waits");
+  }
+
+  @Test
+  void callsThatOccupyNoThreadAreLimitedHere() {
+    ready = new ReadyKeys(2, true, () -> woken++);
+    add(one, "a", "b", "c", "d");
+    assertEquals(List.of("a", "b"), takeAll());
+    assertNull(ready.take(true));
+    ready.ended(false);
+    ready.leave();
+    assertEquals(2, woken, "a thread that leaves wakes another");
+    assertEquals(List.of("c"), takeAll());
+  }
+}
