@@ -203,6 +203,7 @@ final class KafkaLane {
     }
     if (!known || limits.mayRefuse(next.message)) {
       alone = next.send;
+      next.send.testsLimits = true;
     }
     long left = credit - size(next.message);
     credit = left > 0 ? left : CREDIT_BYTES;
@@ -241,7 +242,7 @@ final class KafkaLane {
    * @param stored whether this producer has stored it
    */
   void settled(KafkaSend send, boolean stored) {
-    inClient.sweep();
+    inClient.ended();
     if (!open) {
       synchronized (this) {
         if (alone == send) {

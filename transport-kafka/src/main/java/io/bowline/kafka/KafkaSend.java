@@ -56,6 +56,12 @@ final class KafkaSend implements Callback {
    */
   private @Nullable Thread handingOver;
 
+  /**
+   * Whether its confirm may raise the {@link TopicLimits}; set before the hand-over. For all others
+   * the client's thread does not read the message, which is not in its cache.
+   */
+  boolean testsLimits;
+
   /** Released with the client's result. */
   private @Nullable Outgoing message;
 
@@ -123,7 +129,7 @@ final class KafkaSend implements Callback {
       return;
     }
     message = null;
-    if (byThisProducer) {
+    if (byThisProducer && testsLimits) {
       lane.limits().stored(sent);
     }
     lane.answered(sentAt);

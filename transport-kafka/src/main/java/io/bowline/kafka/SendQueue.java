@@ -10,11 +10,17 @@ import org.jspecify.annotations.Nullable;
  * lock, and leave from the front after their end.
  */
 final class SendQueue {
+  /** Ended sends are removed in groups of so many, which share the cost of the lock. */
+  private static final int SWEEP_EVERY = 32;
+
   private final ReentrantLock sweeping = new ReentrantLock();
   private final AtomicReference<KafkaSend> tail;
 
   /** The front: a send that has ended, followed by those in flight. */
   private KafkaSend head;
+
+  /** An estimate: concurrent threads may lose an update. */
+  private int endedSinceSweep;
 
   SendQueue(KafkaSend ended) {
     head = ended;
@@ -30,10 +36,11 @@ final class SendQueue {
     return tail.get() != send;
   }
 
-  /** Removes ended sends from the front, unless another thread is doing so. */
-  void sweep() {
-    if (sweeping.tryLock()) {
+  /** Counts a send that has ended, and at intervals removes ended sends from the front. */
+  void ended() {
+    if (++endedSinceSweep >= SWEEP_EVERY && sweeping.tryLock()) {
       try {
+        endedSinceSweep = 0;
         advance();
       } finally {
         sweeping.unlock();

@@ -29,6 +29,12 @@ public final class BatchingExecutor<T> {
   private final Executor thread;
   private final Consumer<T> work;
 
+  /**
+   * Whether the last run was busy. Then the next one waits for more from its first item on: on a
+   * loaded machine it displaces the adding thread, and would be woken for every few items.
+   */
+  private volatile boolean wasBusy;
+
   public BatchingExecutor(Executor thread, Consumer<T> work) {
     this.thread = thread;
     this.work = work;
@@ -46,10 +52,11 @@ public final class BatchingExecutor<T> {
       int done = 0;
       for (int some = drain(); some > 0; some = drain()) {
         done += some;
-        if (done >= BUSY) {
+        if (done >= BUSY || wasBusy) {
           LockSupport.parkNanos(LINGER_NANOS);
         }
       }
+      wasBusy = done >= BUSY;
       running.set(false);
       // An item that was added since the last check belongs to this run, if no new one has started.
     } while (!items.isEmpty() && running.compareAndSet(false, true));

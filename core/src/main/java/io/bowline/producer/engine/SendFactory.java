@@ -22,6 +22,7 @@ final class SendFactory {
   private final SteadyClock clock;
   private final SendObservations observations;
   private final SendOutcomes outcomes;
+  private final long lastTryNanos;
 
   SendFactory(
       ProducerSettings settings,
@@ -32,6 +33,7 @@ final class SendFactory {
     this.clock = clock;
     this.observations = observations;
     this.outcomes = outcomes;
+    lastTryNanos = settings.lastTryNanos();
   }
 
   /** A send that starts now. */
@@ -76,6 +78,6 @@ final class SendFactory {
   }
 
   private SendAttempts attempts() {
-    return new SendAttempts(settings.retry(), settings.lastTryNanos());
+    return new SendAttempts(settings.retry(), lastTryNanos);
   }
 }
