@@ -55,7 +55,7 @@ final class FetchedLane {
     return first.record;
   }
 
-  /** As {@link KafkaDelivery#size()} of the record that is taken next. */
+  /** The {@link KafkaDelivery#size()} of the record that is taken next. */
   int sizeOfFirst() {
     return (int) (records.element().bytes - OVERHEAD_BYTES);
   }

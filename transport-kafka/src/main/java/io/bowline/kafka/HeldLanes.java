@@ -76,7 +76,7 @@ final class HeldLanes {
     lanes.forEach(earlierAttempts::remove);
   }
 
-  /** The same for all lanes, also those that were revoked earlier. */
+  /** Forgets all lanes, also those that were revoked earlier. */
   void forgetAll() {
     held.clear();
     earlierAttempts.clear();
@@ -101,7 +101,7 @@ final class HeldLanes {
     int attempt = 1 + takeEarlierAttempts(record);
     progress.handedOut(record.offset(), attempt);
     progress.readFrom(record.leaderEpoch());
-    return new KafkaDelivery(record, progress.epoch(), attempt);
+    return new KafkaDelivery(record, progress.generation(), attempt);
   }
 
   private int takeEarlierAttempts(ConsumerRecord<byte[], byte[]> record) {
@@ -139,13 +139,13 @@ final class HeldLanes {
    */
   boolean isOurs(KafkaDelivery delivery) {
     PartitionProgress progress = held.get(delivery.lane());
-    return progress != null && progress.isOpen(delivery.epoch(), delivery.offset());
+    return progress != null && progress.isOpen(delivery.generation(), delivery.offset());
   }
 
   /** Marks a delivery as accepted; false if it can no longer be settled. */
   boolean succeeded(KafkaDelivery delivery) {
     PartitionProgress progress = held.get(delivery.lane());
-    return progress != null && progress.succeeded(delivery.epoch(), delivery.offset());
+    return progress != null && progress.succeeded(delivery.generation(), delivery.offset());
   }
 
   /** Whether a lane has reached its span limit. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** A delivered record. Key and headers are decoded by the first thread that reads them. */
 final class KafkaDelivery implements Delivery {
   private final ConsumerRecord<byte[], byte[]> record;
-  private final long epoch;
+  private final long generation;
   private final int attempt;
   private volatile @Nullable Map<String, String> headers;
 
@@ -24,9 +24,9 @@ final class KafkaDelivery implements Delivery {
   /** Written by the polling thread alone. */
   private boolean settled;
 
-  KafkaDelivery(ConsumerRecord<byte[], byte[]> record, long epoch, int attempt) {
+  KafkaDelivery(ConsumerRecord<byte[], byte[]> record, long generation, int attempt) {
     this.record = record;
-    this.epoch = epoch;
+    this.generation = generation;
     this.attempt = attempt;
   }
 
@@ -129,8 +129,8 @@ final class KafkaDelivery implements Delivery {
   }
 
   /** The assignment of the partition during which the record was handed out. */
-  long epoch() {
-    return epoch;
+  long generation() {
+    return generation;
   }
 
   /**
@@ -144,8 +144,8 @@ final class KafkaDelivery implements Delivery {
     return first;
   }
 
-  /** The same record for one more attempt. */
+  /** A delivery of this record for one more attempt. */
   KafkaDelivery again() {
-    return new KafkaDelivery(record, epoch, attempt + 1);
+    return new KafkaDelivery(record, generation, attempt + 1);
   }
 }

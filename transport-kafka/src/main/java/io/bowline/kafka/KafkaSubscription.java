@@ -49,7 +49,7 @@ final class KafkaSubscription implements Subscription {
   /** The longest poll of the client, which does not return when lanes are assigned. */
   private static final long LONGEST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The same while a lane waits for its position. */
+  /** The longest poll while a lane waits for its position. */
   private static final long WAITING_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** The longest wait for a replaced client to leave the group. */

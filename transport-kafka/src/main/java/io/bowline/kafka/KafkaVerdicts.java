@@ -92,12 +92,12 @@ final class KafkaVerdicts {
           || (what.getClass() == seen && String.valueOf(what.getMessage()).contains(words));
     }
 
-    /** The same for an exception whose message contains these words. */
+    /** This row, only for an exception whose message contains these words. */
     Row saying(String text) {
       return new Row(moment, seen, text, verdict, why, advice, ofMessage);
     }
 
-    /** The same as a fault of the message itself. */
+    /** This row, as a fault of the message itself. */
     Row ownFault() {
       return new Row(moment, seen, words, verdict, why, advice, true);
     }

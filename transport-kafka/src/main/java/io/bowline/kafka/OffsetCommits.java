@@ -64,7 +64,7 @@ final class OffsetCommits {
     commit(inTrouble ? IN_TROUBLE : PATIENCE);
   }
 
-  /** The same, waiting at most this long. */
+  /** Commits the offsets that have advanced, and waits at most this long. */
   void commit(Duration atMost) {
     Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committable();
     if (offsets.isEmpty()) {

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 final class PartitionProgress {
   private static final long NONE = -1;
 
-  private final long epoch;
+  private final long generation;
 
   private final OpenOffsets open = new OpenOffsets();
 
@@ -29,15 +29,15 @@ final class PartitionProgress {
   /**
    * Begins an assignment.
    *
-   * @param epoch distinguishes the assignments of the partition: deliveries of an earlier one
+   * @param generation distinguishes the assignments of the partition: deliveries of an earlier one
    *     cannot be settled any more
    */
-  PartitionProgress(long epoch) {
-    this.epoch = epoch;
+  PartitionProgress(long generation) {
+    this.generation = generation;
   }
 
-  long epoch() {
-    return epoch;
+  long generation() {
+    return generation;
   }
 
   /**
@@ -71,13 +71,13 @@ final class PartitionProgress {
    * @return false, changing nothing, if it was handed out during another assignment or accepted
    *     before
    */
-  boolean succeeded(long epoch, long offset) {
-    return epoch == this.epoch && open.remove(offset);
+  boolean succeeded(long generation, long offset) {
+    return generation == this.generation && open.remove(offset);
   }
 
   /** Whether a record was handed out during this assignment and is not settled. */
-  boolean isOpen(long epoch, long offset) {
-    return epoch == this.epoch && open.contains(offset);
+  boolean isOpen(long generation, long offset) {
+    return generation == this.generation && open.contains(offset);
   }
 
   /** The offset to commit; empty if it is committed already. Never decreases. */

@@ -173,8 +173,8 @@ final class ProducerInstance {
   private static void run(ExecutorService thread, Runnable task) {
     try {
       thread.execute(task);
-    } catch (RejectedExecutionException put) {
-      LOG.debug("The producer is closed, so nothing more is handed over", put);
+    } catch (RejectedExecutionException closed) {
+      LOG.debug("The producer is closed, so nothing more is handed over", closed);
     }
   }
 
@@ -289,7 +289,7 @@ final class ProducerInstance {
     lookups.shutdown();
   }
 
-  /** As {@link KafkaLane#checkDeadlines}, in all lanes; returns the longest wait. */
+  /** Ends the overdue sends of all lanes; returns the longest wait for progress. */
   long checkDeadlines(long now, long timeout, String noAnswer) {
     Long ahead = null;
     for (KafkaLane[] ofTopic : lanes.values()) {

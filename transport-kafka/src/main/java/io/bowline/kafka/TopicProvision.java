@@ -71,7 +71,7 @@ final class TopicProvision {
     this.settings = settings;
   }
 
-  /** The same, for a topic and its dead-letter topic. */
+  /** A copy that knows the dead-letter topic of this topic. */
   TopicProvision withDeadLettersOf(TopicSpec spec) {
     Map<String, String> origin =
         spec.deadLetters().map(dead -> Map.of(dead, spec.topic())).orElse(Map.of());

@@ -23,7 +23,7 @@ final class TopicWatch {
   /** The answers in a row that prove a topic to be another one. */
   static final int PROOF = 3;
 
-  /** The same for a return to the previous id, which is what a lagging broker usually reports. */
+  /** The answers in a row that prove a return to the previous id, which lagging brokers report. */
   static final int PROOF_OF_RETURN = 20;
 
   /** The interval between such answers. */
@@ -192,7 +192,7 @@ final class TopicWatch {
     return isOfAnother(committed, id, cluster);
   }
 
-  /** The same for the topic of this id in this cluster. */
+  /** Whether a commit was made in this cluster for a topic with another id. */
   static boolean isOfAnother(OffsetAndMetadata committed, Uuid id, String cluster) {
     String metadata = committed.metadata();
     return metadata != null

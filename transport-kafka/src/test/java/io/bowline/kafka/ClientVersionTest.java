@@ -12,13 +12,13 @@ final class ClientVersionTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"3.9.2", "3.9.10", "4.0.2", "4.1.2", "4.2.0", "4.4.0", "5.0.0", "4.2.0-ccs", "?"})
-  void withoutTheBugTheyAreTaken(String version) {
+  void clientVersionsWithoutTheBugAreAccepted(String version) {
     assertTrue(ClientVersion.isSafe(version));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"2.8.2", "3.8.1", "3.9.0", "3.9.1", "4.0.1", "4.1.1", "4.1.0-rc1", "4.1"})
-  void withItTheyAreNot(String version) {
+  void clientVersionsWithTheBugAreNotAccepted(String version) {
     assertFalse(ClientVersion.isSafe(version));
   }
 

@@ -14,19 +14,19 @@ class GroupBacklogTest {
   }
 
   @Test
-  void itIsWhatLiesBehindTheCommit() {
+  void theBacklogIsTheMessagesAfterTheCommit() {
     assertEquals(60, GroupBacklog.unread(at(40), 10, 100));
     assertEquals(0, GroupBacklog.unread(at(100), 10, 100));
   }
 
   @Test
-  void withoutACommitItIsAllThatIsKept() {
+  void withoutACommitTheBacklogIsAllRetainedMessages() {
     assertEquals(90, GroupBacklog.unread(null, 10, 100));
     assertEquals(0, GroupBacklog.unread(null, 100, 100));
   }
 
   @Test
-  void whatRetentionTookIsNotCounted() {
+  void messagesDeletedByRetentionAreNotCounted() {
     assertEquals(90, GroupBacklog.unread(at(3), 10, 100));
   }
 

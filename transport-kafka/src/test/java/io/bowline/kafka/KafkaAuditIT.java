@@ -116,7 +116,7 @@ final class KafkaAuditIT {
   }
 
   @Test
-  void whatDiffersIsReportedWithBothSidesAndLeft() {
+  void aDifferentSettingIsReportedWithBothValuesAndNotChanged() {
     Map<String, String> settings = Map.of("unclean.leader.election.enable", "true");
     String topic = made(new NewTopic(PlainKafka.name(), 2, (short) 1).configs(settings));
     Provisioning found = bowline.admin().ensure(TopicSpec.of(topic).lanes(2).groups("billing"));
@@ -193,7 +193,7 @@ final class KafkaAuditIT {
 
   @Test
   @Tag("long")
-  void whoIsAwayIsMissed() {
+  void aBrokerThatIsDownIsReported() {
     String last = made(new NewTopic(PlainKafka.name(), Map.of(0, List.of(3))));
     cluster.kill(3);
     try {
@@ -281,7 +281,7 @@ final class KafkaAuditIT {
 
   @Test
   @Tag("long")
-  void whatMayNotBeReadIsNoPass() {
+  void aCheckWithoutPermissionDoesNotPass() {
     try (SecuredKafka secured = new SecuredKafka()) {
       String topic = "audited-" + PlainKafka.name();
       secured.user("reader", SecuredKafka.SECRET);

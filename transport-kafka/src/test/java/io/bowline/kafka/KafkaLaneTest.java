@@ -141,7 +141,7 @@ final class KafkaLaneTest {
   }
 
   @Test
-  void whatWaitsIsBoundedAtTheCostOfTheLaneThatHasMost() {
+  void waitingBytesAreBoundedAtTheCostOfTheFullestLane() {
     byte[] body = new byte[1 << 20];
     Outgoing large = new Outgoing("m", "orders", 2, "key", Map.of(), body);
     List<CompletableFuture<Receipt>> sends =
@@ -168,7 +168,7 @@ final class KafkaLaneTest {
 
   /** If they were sent, a permission that returns would let them overtake the first. */
   @Test
-  void whatWaitsBehindARefusedPermissionIsRefusedToo() {
+  void sendsBehindARefusedPermissionAreRefusedToo() {
     var unused = fixture.send("a");
     CompletableFuture<Receipt> second = fixture.send("b");
     fixture.producer().errorNext(new TopicAuthorizationException("orders"));

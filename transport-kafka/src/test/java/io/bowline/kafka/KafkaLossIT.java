@@ -181,7 +181,7 @@ class KafkaLossIT {
   }
 
   @Test
-  void whatExpiredBeforeAGroupExistedIsNoLoss() {
+  void messagesThatExpiredBeforeAGroupExistedAreNoLoss() {
     create(1);
     kafka.store(topic, 0, "a", "b");
     expire(1);

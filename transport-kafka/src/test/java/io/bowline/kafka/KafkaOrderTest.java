@@ -89,7 +89,7 @@ final class KafkaOrderTest {
 
   /** The sender of "d" does not know yet that "c" has failed. */
   @Test
-  void whatComesWhileWaitingSendsFailFailsToo() {
+  void aSendThatArrivesWhileWaitingOnesFailFailsToo() {
     var unused = fixture.send("a");
     CompletableFuture<Receipt> second = fixture.send("b");
     CompletableFuture<Receipt> third = fixture.send("c");
@@ -103,7 +103,7 @@ final class KafkaOrderTest {
   }
 
   @Test
-  void whatWaitsForTheFirstIsSentBeforeTheClosing() {
+  void sendsThatWaitForTheFirstAreSentBeforeTheClosing() {
     CompletableFuture<Receipt> first = fixture.send("a");
     CompletableFuture<Receipt> second = fixture.send("b");
     Thread closing = new Thread(fixture::close, "closing");

@@ -135,7 +135,7 @@ final class KafkaReadingIT {
   }
 
   @Test
-  void whatAPlainClientWroteIsRead() {
+  void recordsOfAPlainClientAreRead() {
     transport.admin().ensure(TopicSpec.of(topic).lanes(1));
     try (KafkaProducer<byte[], byte[]> plain = kafka.producer(Map.of())) {
       PlainKafka.write(plain, new ProducerRecord<>(topic, 0, null, "bare".getBytes(UTF_8)));

@@ -178,7 +178,7 @@ final class KafkaSecurityIT {
   }
 
   @Test
-  void aCertificateThatNobodyTrusts() {
+  void anUntrustedCertificate() {
     String why = refused(kafka.at(LocalKafkaListener.UNTRUSTED, SecuredKafka.trusting()));
     assertTrue(why.contains("certification path"), why);
     refused(kafka.at(LocalKafkaListener.TLS, SecuredKafka.trustingOthers()));
@@ -393,7 +393,7 @@ final class KafkaSecurityIT {
   }
 
   @Test
-  void topicsAreCreatedByWhoMayCreateAndDescribeThem() {
+  void creatingTopicsNeedsOnlyCreateAndDescribe() {
     try (Transport transport = with("creator", AclOperation.CREATE, AclOperation.DESCRIBE)) {
       String created = TOPICS + PlainKafka.name();
       Provisioning made = transport.admin().ensure(TopicSpec.of(created).lanes(2));

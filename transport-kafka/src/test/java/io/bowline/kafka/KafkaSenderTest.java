@@ -148,7 +148,7 @@ final class KafkaSenderTest {
   }
 
   @Test
-  void whatIsUnderWayAtCloseIsUnknown() {
+  void aSendInFlightAtCloseIsUnknown() {
     CompletableFuture<Receipt> send = fixture.send("a");
     fixture.close();
     assertEquals(Verdict.UNKNOWN, failure(send).verdict());

@@ -124,7 +124,7 @@ final class KafkaSubscriptionTest {
   }
 
   @Test
-  void whatIsFetchedButNotHandedOutIsNotCommitted() {
+  void fetchedButUndeliveredRecordsAreNotCommitted() {
     store(LANE_0, 0, 3);
     List<Delivery> one = subscription.poll(1, PATIENCE);
     subscription.accept(one.get(0));
@@ -464,7 +464,7 @@ final class KafkaSubscriptionTest {
   }
 
   @Test
-  void afterCloseNothingIsOurs() {
+  void afterCloseAcceptAndPollAreRefused() {
     store(LANE_0, 0, 1);
     Delivery one = subscription.poll(10, PATIENCE).get(0);
     subscription.close();

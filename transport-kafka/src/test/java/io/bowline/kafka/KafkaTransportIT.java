@@ -107,7 +107,7 @@ final class KafkaTransportIT {
   }
 
   @Test
-  void whatFailsToOpenLeavesNoThread() {
+  void aTransportThatFailsToOpenLeavesNoThread() {
     Set<String> before = clientThreads();
     TransportConfig nowhere =
         TransportConfig.of(BrokerAddress.parse("kafka://127.0.0.1:1"))

@@ -63,7 +63,7 @@ final class KafkaUseAuditIT {
   }
 
   @Test
-  void whatWaitsForMoreThanHalfOfItsTimeIsFound() {
+  void aBacklogOlderThanHalfTheRetentionIsFound() {
     String kept = made(Map.of("retention.ms", Long.toString(KEPT.toMillis())));
     Audited use = Audited.topic(kept).groups(group);
     assertEquals(Status.PASS, status(use, "backlog-age"));
@@ -80,7 +80,7 @@ final class KafkaUseAuditIT {
   }
 
   @Test
-  void whatIsKeptForEverIsNeverLate() {
+  void aBacklogWithUnlimitedRetentionIsNoFinding() {
     String kept = made(Map.of("retention.ms", "-1"));
     write(kept, Duration.ofDays(400));
     assertEquals(Status.PASS, status(Audited.topic(kept).groups(group), "backlog-age"));
@@ -97,7 +97,7 @@ final class KafkaUseAuditIT {
   }
 
   @Test
-  void theWindowIsHeldAgainstTheRetention() {
+  void theRedeliveryWindowIsComparedWithTheRetention() {
     String kept = made(Map.of("retention.ms", Long.toString(KEPT.toMillis())));
     Audited use = Audited.topic(kept);
     assertEquals(Status.PASS, status(use.dedupeWindow(KEPT), "dedupe-window"));

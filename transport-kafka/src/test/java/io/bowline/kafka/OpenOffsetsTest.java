@@ -31,7 +31,7 @@ final class OpenOffsetsTest {
   }
 
   @Test
-  void whatIsNotThereIsNotRemoved() {
+  void anAbsentOffsetIsNotRemoved() {
     assertFalse(open.remove(5));
     open.put(5, 1);
     open.put(9, 1);

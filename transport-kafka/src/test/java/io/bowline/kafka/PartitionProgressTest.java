@@ -49,7 +49,7 @@ final class PartitionProgressTest {
   }
 
   @Test
-  void whatIsCommittedIsNotCommittableAgain() {
+  void aCommittedOffsetIsNotCommittableAgain() {
     progress.handedOut(5, 1);
     progress.succeeded(1, 5);
     progress.committed(6);
@@ -92,7 +92,7 @@ final class PartitionProgressTest {
   }
 
   @Test
-  void openOffsetsTellTheirLastAttempt() {
+  void openOffsetsKeepTheirLastAttempt() {
     progress.handedOut(5, 1);
     progress.handedOut(6, 1);
     progress.handedOut(5, 2);
@@ -172,7 +172,7 @@ final class PartitionProgressTest {
     }
 
     private void succeed(Long offset) {
-      assertTrue(progress.succeeded(progress.epoch(), offset), name);
+      assertTrue(progress.succeeded(progress.generation(), offset), name);
       open.remove(offset);
       unprocessed.remove(offset);
     }
@@ -193,8 +193,8 @@ final class PartitionProgressTest {
 
     private void assignAnew() {
       PartitionProgress old = progress;
-      progress = new PartitionProgress(old.epoch() + 1);
-      open.forEach(offset -> assertFalse(progress.succeeded(old.epoch(), offset), name));
+      progress = new PartitionProgress(old.generation() + 1);
+      open.forEach(offset -> assertFalse(progress.succeeded(old.generation(), offset), name));
       open.clear();
       next = 0;
       while (next < records.size() && records.get(next) < committed) {

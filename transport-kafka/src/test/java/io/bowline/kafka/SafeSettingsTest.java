@@ -54,7 +54,7 @@ final class SafeSettingsTest {
     "bootstrap.servers,h:1",
     "bootstrap.controllers,h:1"
   })
-  void whatWouldBreakAPromiseIsRefusedWithTheReason(String name, String value) {
+  void anUnsafePropertyIsRefusedWithTheReason(String name, String value) {
     TransportException refused =
         assertThrows(
             TransportException.class,
@@ -86,7 +86,7 @@ final class SafeSettingsTest {
     "sasl.mechanism,PLAIN",
     "ssl.endpoint.identification.algorithm,https"
   })
-  void whatBreaksNothingIsPassedOn(String name, String value) {
+  void aSafePropertyIsPassedOn(String name, String value) {
     SafeSettings settings = SafeSettings.of(config("kafka://h").properties(Map.of(name, value)));
     assertDoesNotThrow(() -> new ProducerConfig(settings.producer()));
     assertDoesNotThrow(() -> new ConsumerConfig(settings.consumer(SPEC, 1)));
