@@ -309,7 +309,7 @@ final class ArchitectureTest {
   @Test
   void anImpureDecisionIsCaught() {
     for (String impure :
-        List.of("io.bowline.producer.engine.SendThreads", "io.bowline.retry.SteadyClock")) {
+        List.of("io.bowline.producer.engine.send.SendThreads", "io.bowline.retry.SteadyClock")) {
       assertFalse(PureClasses.only(Set.of(impure)).evaluate(ALL).getFailureReport().isEmpty());
     }
   }

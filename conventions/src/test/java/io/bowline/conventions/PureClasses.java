@@ -25,7 +25,7 @@ final class PureClasses {
           "io.bowline.gap.LaneTrack",
           "io.bowline.gap.Completed",
           "io.bowline.gap.KeyTable",
-          "io.bowline.producer.engine.SendAttempts",
+          "io.bowline.producer.engine.send.SendAttempts",
           "io.bowline.producer.engine.lane.KeyQueue",
           "io.bowline.producer.engine.lane.KeyQueues",
           "io.bowline.producer.engine.lane.LaneChain",

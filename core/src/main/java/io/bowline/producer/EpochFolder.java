@@ -24,7 +24,7 @@ import java.util.OptionalLong;
  * Thread-safe.
  */
 public final class EpochFolder implements EpochStore {
-  private static final int MOST_OF_A_NAME = 100;
+  private static final int MAX_NAME_LENGTH = 100;
 
   private final Path folder;
 
@@ -59,12 +59,12 @@ public final class EpochFolder implements EpochStore {
     }
   }
 
-  /** Letters of any kind, and a length that file systems take. */
+  /** A valid file name for a source of any characters and length. */
   private static String name(String source) {
     String name = HexFormat.of().formatHex(source.getBytes(UTF_8));
-    return name.length() <= MOST_OF_A_NAME
+    return name.length() <= MAX_NAME_LENGTH
         ? name
-        : name.substring(0, MOST_OF_A_NAME) + "-" + Integer.toHexString(source.hashCode());
+        : name.substring(0, MAX_NAME_LENGTH) + "-" + Integer.toHexString(source.hashCode());
   }
 
   private static OptionalLong read(Path file) throws IOException {
@@ -83,7 +83,7 @@ public final class EpochFolder implements EpochStore {
     }
   }
 
-  /** Whole, or not at all, and on the disk. */
+  /** Replaces the file atomically, with its content forced to disk. */
   private static void write(Path file, String text) throws IOException {
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
     try (FileChannel out = FileChannel.open(fresh, CREATE, TRUNCATE_EXISTING, WRITE)) {

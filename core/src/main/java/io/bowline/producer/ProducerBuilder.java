@@ -4,12 +4,11 @@ package io.bowline.producer;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Names;
-import io.bowline.producer.engine.ProducerInstance;
-import io.bowline.producer.engine.ProducerSettings;
-import io.bowline.producer.engine.ProducerSettings.SentTo;
-import io.bowline.producer.engine.ProducerSettings.Window;
 import io.bowline.producer.engine.SendEngine;
-import io.bowline.producer.engine.SendWindow;
+import io.bowline.producer.engine.flow.Window;
+import io.bowline.producer.engine.send.ProducerInstance;
+import io.bowline.producer.engine.send.ProducerSettings;
+import io.bowline.producer.engine.send.ProducerSettings.SentTo;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.sequence.KeySequences;
@@ -33,8 +32,8 @@ public final class ProducerBuilder {
   /** The default {@link #window} in bytes of bodies: 16 MiB. */
   public static final long DEFAULT_WINDOW_BYTES = 16L << 20;
 
-  private static final Duration SHORTEST_PACE = Duration.ofMillis(10);
-  private static final Duration LONGEST_PACE = Duration.ofHours(1);
+  private static final Duration SHORTEST_INTERVAL = Duration.ofMillis(10);
+  private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
 
   private final Connected broker;
   private final String source;
@@ -66,7 +65,12 @@ public final class ProducerBuilder {
     return source;
   }
 
-  /** The registries for the producer's metrics and observations: those of its {@code Bowline}. */
+  /**
+   * The registries for the producer's metrics and observations: those of its {@code Bowline}.
+   *
+   * @hidden for the outbox relay
+   */
+  @SuppressWarnings("InvalidBlockTag")
   public Telemetry telemetry() {
     return broker.telemetry();
   }
@@ -76,7 +80,9 @@ public final class ProducerBuilder {
    *
    * @throws io.bowline.transport.TransportException if the broker does not know the topic, or does
    *     not answer
+   * @hidden for the outbox relay
    */
+  @SuppressWarnings("InvalidBlockTag")
   public int lanesOf(String topic) {
     return broker.transport().lanes(topic);
   }
@@ -123,29 +129,14 @@ public final class ProducerBuilder {
   }
 
   /**
-   * The most that is in flight: messages (10,000 by default) and bytes of their bodies (16 MiB by
-   * default). A message larger than that is sent alone. The last sixteenth is reserved for lanes
-   * that hold little, so that a topic or lane without confirms does not block the others.
+   * The most sends without an outcome: messages (10,000 by default) and bytes of their bodies (16
+   * MiB by default). A message larger than that is sent alone. The last sixteenth is reserved for
+   * lanes that hold little, so that a topic or lane without confirms does not block the others.
    *
    * @throws IllegalArgumentException unless the limits are from 1 to 8,388,607 messages and half a
    *     tebibyte
    */
   public ProducerBuilder window(int messages, long bytes) {
-    if (messages < 1 || bytes < 1) {
-      throw new IllegalArgumentException(
-          "A window holds at least 1 message and 1 byte, but it was " + messages + " and " + bytes);
-    }
-    if (messages > SendWindow.MOST_MESSAGES || bytes > SendWindow.MOST_BYTES) {
-      throw new IllegalArgumentException(
-          "A window holds at most "
-              + SendWindow.MOST_MESSAGES
-              + " messages and "
-              + SendWindow.MOST_BYTES
-              + " bytes, but it was "
-              + messages
-              + " and "
-              + bytes);
-    }
     this.window = new Window(messages, bytes);
     return this;
   }
@@ -168,7 +159,7 @@ public final class ProducerBuilder {
    * @throws IllegalArgumentException unless it is from 10 ms to 1 h
    */
   public ProducerBuilder watermarks(Duration every) {
-    this.watermarks = paced("Watermarks are", every);
+    this.watermarks = checkedInterval("Watermarks are", every);
     return this;
   }
 
@@ -181,7 +172,7 @@ public final class ProducerBuilder {
    * @throws IllegalArgumentException unless it is from 10 ms to 1 h
    */
   public ProducerBuilder sentLog(SentLog log, Duration every) {
-    this.sent = new SentTo(Objects.requireNonNull(log), paced("What was sent is", every));
+    this.sent = new SentTo(Objects.requireNonNull(log), checkedInterval("What was sent is", every));
     return this;
   }
 
@@ -197,14 +188,14 @@ public final class ProducerBuilder {
     return this;
   }
 
-  private static Duration paced(String what, Duration every) {
-    if (every.compareTo(SHORTEST_PACE) < 0 || every.compareTo(LONGEST_PACE) > 0) {
+  private static Duration checkedInterval(String what, Duration every) {
+    if (every.compareTo(SHORTEST_INTERVAL) < 0 || every.compareTo(LONGEST_INTERVAL) > 0) {
       throw new IllegalArgumentException(
           what
               + " written every "
-              + SHORTEST_PACE
+              + SHORTEST_INTERVAL
               + " to "
-              + LONGEST_PACE
+              + LONGEST_INTERVAL
               + ", but it was "
               + every);
     }

@@ -22,7 +22,7 @@ public final class SendContext extends SenderContext<Map<String, String>> {
   private volatile @Nullable Receipt receipt;
 
   /**
-   * Who sends.
+   * The producer of a message.
    *
    * @param system the kind of broker, such as {@code kafka}
    * @param source the producer's source
@@ -44,7 +44,7 @@ public final class SendContext extends SenderContext<Map<String, String>> {
     }
   }
 
-  /** Who sends. */
+  /** The producer of the message. */
   public Sender sender() {
     return sender;
   }
@@ -59,7 +59,7 @@ public final class SendContext extends SenderContext<Map<String, String>> {
     return Optional.ofNullable(outcome);
   }
 
-  /** Where the message lies, once it was confirmed. */
+  /** Where the message is stored; empty until it is confirmed. */
   public Optional<Receipt> receipt() {
     return Optional.ofNullable(receipt);
   }
@@ -68,7 +68,9 @@ public final class SendContext extends SenderContext<Map<String, String>> {
    * Records how the send ended; called by the producer, before the observation stops.
    *
    * @param receipt null unless it was confirmed
+   * @hidden
    */
+  @SuppressWarnings("InvalidBlockTag")
   public void ended(Outcome outcome, @Nullable Receipt receipt) {
     this.outcome = outcome;
     this.receipt = receipt;

@@ -35,7 +35,7 @@ public final class SendException extends RuntimeException {
     return outcome;
   }
 
-  /** Whether the broker refused it: proven not stored, and to send it again cannot help. */
+  /** Whether the broker refused the message: it is not stored, and a retry cannot help. */
   public boolean isRefused() {
     return outcome == Outcome.REJECTED
         && getCause() instanceof TransportException broker

@@ -2,9 +2,9 @@
 package io.bowline.gap;
 
 import io.bowline.message.LaneNumber;
-import io.bowline.producer.ChainWriter;
-import io.bowline.producer.ChainWriter.Written;
 import io.bowline.producer.Outcome;
+import io.bowline.producer.engine.lane.ChainWriter;
+import io.bowline.producer.engine.lane.ChainWriter.Written;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -74,7 +74,7 @@ final class ConfirmOrderTest {
    * Otherwise a message would seem to be stored after later ones, which would be logged as WARN.
    */
   @Test
-  void theyAreHeardInTheOrderOfTheirTelling() throws InterruptedException {
+  void confirmsAreAppliedInTheOrderOfTheirArrival() throws InterruptedException {
     for (String key : List.of(here, elsewhere)) { // a key's first message goes alone
       var first = send(key, "1");
       broker.nextSend().confirm();

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.machine.Machine;
 import io.bowline.message.LaneNumber;
-import io.bowline.producer.engine.ProducerInstance;
+import io.bowline.producer.engine.send.ProducerInstance;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -23,7 +23,7 @@ final class EpochsTest {
   @TempDir Path folder;
 
   @Test
-  void whoeverWasClosedIsFollowedOnce() {
+  void theEpochOfAClosedProducerIsReturnedOnce() {
     RecentEpochs epochs = new RecentEpochs();
     assertEquals(OptionalLong.empty(), epochs.begin("shop", 1));
     epochs.end("shop", 1);
@@ -33,7 +33,7 @@ final class EpochsTest {
   }
 
   @Test
-  void whoeverIsOpenIsFollowedByNobody() {
+  void theEpochOfAnOpenProducerIsNotReturned() {
     RecentEpochs epochs = new RecentEpochs();
     assertEquals(OptionalLong.empty(), epochs.begin("shop", 1));
     assertEquals(OptionalLong.empty(), epochs.begin("shop", 2));
@@ -96,7 +96,7 @@ final class EpochsTest {
   }
 
   @Test
-  void nothingRememberedIsNothingKnown() {
+  void withoutAStoredEpochThePreviousOneIsUnknown() {
     ProducerInstance instance = ProducerInstance.begin("shop", new RecentEpochs(), Machine.REAL);
     assertEquals(LaneNumber.NOT_KNOWN, instance.previous());
   }

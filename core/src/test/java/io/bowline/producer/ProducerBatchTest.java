@@ -101,7 +101,7 @@ class ProducerBatchTest {
   }
 
   @Test
-  void nothingIsSentIfOneIsNone() {
+  void nothingIsSentIfOneMessageIsNull() {
     assertThrows(NullPointerException.class, () -> producer.sendAll(withNull()));
     assertEquals(0, broker.sendsWaiting());
     assertTrue(producer.sendAll(List.of()).join().allConfirmed());

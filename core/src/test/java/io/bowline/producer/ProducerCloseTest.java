@@ -61,7 +61,8 @@ class ProducerCloseTest {
   }
 
   @Test
-  void whatIsUnderWayAfterThatIsUnknownAndWhatWaitedBehindItRejected() throws InterruptedException {
+  void afterTheCloseTimeoutSendsInFlightAreUnknownAndWaitingOnesRejected()
+      throws InterruptedException {
     var first = producer.send(MESSAGE);
     var second = producer.send(MESSAGE);
     Sent sent = broker.nextSend();
@@ -74,7 +75,7 @@ class ProducerCloseTest {
   }
 
   @Test
-  void whatWaitsForItsNextTryIsWhatItsTriesProved() throws InterruptedException {
+  void aSendClosedDuringItsBackOffEndsAsItsAttemptsProved() throws InterruptedException {
     var notStored = producer.send(MESSAGE.key("a"));
     var unknown = producer.send(MESSAGE.key("b"));
     broker.nextSend().fail(Verdict.NOT_STORED);
@@ -89,7 +90,7 @@ class ProducerCloseTest {
   }
 
   @Test
-  void closingWakesWhoWaitsForRoom() throws InterruptedException {
+  void closingWakesCallersThatWaitForRoom() throws InterruptedException {
     ReliableProducer narrow = builder.window(1, 1).maxBlock(Await.limit()).open();
     var first = narrow.send(MESSAGE);
     Thread[] waiting = new Thread[1];
@@ -108,7 +109,7 @@ class ProducerCloseTest {
   }
 
   @Test
-  void whatWasRejectedByTheCloseDuringALookUpIsNeverSent() throws InterruptedException {
+  void aSendRejectedByClosingDuringALookupIsNeverSent() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(1);
     CompletableFuture<Integer> answer = new CompletableFuture<>();
     broker.lookup(

@@ -53,7 +53,7 @@ class ProducerIdsTest {
   }
 
   @Test
-  void anIdIsDrawnForAMessageThatHasNone() throws InterruptedException {
+  void anIdIsGeneratedForAMessageThatHasNone() throws InterruptedException {
     ids.left.add("orders-1");
     var drawn = producer.send(MESSAGE);
     broker.nextSend().confirm();
@@ -82,7 +82,7 @@ class ProducerIdsTest {
   }
 
   @Test
-  void inABatchNoIdIsDrawnAfterOneThatFailed() throws InterruptedException {
+  void inABatchNoIdIsGeneratedAfterOneThatFailed() throws InterruptedException {
     ids.left.add("one");
     var batch =
         producer.sendAll(List.of(MESSAGE, MESSAGE.id("own"), MESSAGE, MESSAGE, MESSAGE.id("last")));
@@ -106,7 +106,7 @@ class ProducerIdsTest {
   }
 
   @Test
-  void aBatchWithAMessageThatIsNoneSendsNothing() {
+  void aBatchWithANullMessageSendsNothing() {
     ids.left.add("one");
     List<Message> odd = Arrays.asList(MESSAGE, null);
     assertThrows(NullPointerException.class, () -> producer.sendAll(odd));

@@ -94,7 +94,7 @@ class ProducerLimitsTest {
   }
 
   @Test
-  void aLookUpThatFailedIsMadeAnew() throws InterruptedException {
+  void aFailedLookupIsRepeated() throws InterruptedException {
     AtomicInteger asked = new AtomicInteger();
     broker.lookup(
         topic -> {
@@ -137,7 +137,7 @@ class ProducerLimitsTest {
   }
 
   @Test
-  void aTransportThatReturnsNonsenseRejectsAndFreesTheWindow() throws InterruptedException {
+  void anInvalidLaneCountRejectsAndFreesTheWindow() throws InterruptedException {
     broker.lookup(topic -> topic.equals("odd") ? 0 : 4);
     for (int i = 0; i < 5; i++) {
       rejectedUnsent(producer.send(Message.to("odd")));
@@ -185,7 +185,7 @@ class ProducerLimitsTest {
   }
 
   @Test
-  void anIdThatIsNoneIsTheCallersMistake() throws InterruptedException {
+  void aBlankGeneratedIdThrowsToTheCaller() throws InterruptedException {
     try (ReliableProducer odd =
         new ProducerBuilder(broker.connected(), "shop").ids(() -> " ").window(1, 1).open()) {
       for (int i = 0; i < 3; i++) {
@@ -198,7 +198,7 @@ class ProducerLimitsTest {
   }
 
   @Test
-  void waitsOfAgesAreNoError() throws InterruptedException {
+  void veryLongTimeoutsDoNotOverflow() throws InterruptedException {
     Duration ages = Duration.ofSeconds(Long.MAX_VALUE);
     try (ReliableProducer patient =
         new ProducerBuilder(broker.connected(), "shop").maxBlock(ages).deadline(ages).open()) {

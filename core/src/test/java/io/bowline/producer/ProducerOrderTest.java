@@ -131,7 +131,7 @@ class ProducerOrderTest {
   }
 
   @Test
-  void whatWaitedTooLongIsRejectedUnsentAndUsesNoNumber() throws InterruptedException {
+  void aMessageThatWaitedTooLongIsRejectedUnsentAndUsesNoNumber() throws InterruptedException {
     Duration oneTry = Duration.ofSeconds(1);
     ManualMachine machine = new ManualMachine();
     ProducerBuilder briefly =

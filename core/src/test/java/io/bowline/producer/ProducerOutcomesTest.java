@@ -262,7 +262,7 @@ class ProducerOutcomesTest {
   }
 
   @Test
-  void whatIsChainedToAFutureMayBlockWithoutHoldingUpMessages() throws InterruptedException {
+  void aBlockingDependentStageDelaysNoMessage() throws InterruptedException {
     CompletableFuture<Void> release = new CompletableFuture<>();
     CompletableFuture<Void> blocked = send("k", "a").thenAccept(receipt -> release.join());
     CompletableFuture<Receipt> next = send("k", "b");

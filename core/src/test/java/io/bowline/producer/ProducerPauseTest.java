@@ -143,7 +143,7 @@ class ProducerPauseTest {
   }
 
   @Test
-  void whatIsNeverTriedIsRejectedWithTheCauseOfThePause() {
+  void anUntriedMessageIsRejectedWithTheCauseOfThePause() {
     fixture.failure = message -> nack;
     var sends = fixture.send("one", 1_000, 10);
     assertWithin(ProducerBuilder.DEFAULT_DEADLINE, fixture.finish(sends));

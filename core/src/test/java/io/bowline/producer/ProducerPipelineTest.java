@@ -12,7 +12,6 @@ import ch.qos.logback.core.read.ListAppender;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
-import io.bowline.producer.engine.lane.SendDispatcher;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.ScriptedTransport;
@@ -169,10 +168,10 @@ class ProducerPipelineTest {
   }
 
   @Test
-  void whatIsStoredBehindLaterOnesIsReported() throws InterruptedException {
+  void aMessageStoredBehindLaterOnesIsReported() throws InterruptedException {
     ListAppender<ILoggingEvent> reported = new ListAppender<>();
     reported.start();
-    Logger log = (Logger) LoggerFactory.getLogger(SendDispatcher.class);
+    Logger log = (Logger) LoggerFactory.getLogger("io.bowline.producer.engine.lane.SendDispatcher");
     log.addAppender(reported);
     var two = send("2");
     var three = send("3");

@@ -57,7 +57,7 @@ class ProducerPressureTest {
   }
 
   @Test
-  void whoWaitsForABlockedBrokerSendsWhenItIsOver() throws InterruptedException {
+  void aWaitingCallerSendsWhenTheBrokerIsUnblocked() throws InterruptedException {
     try (ReliableProducer producer = producer(Await.limit())) {
       state.blocked("memory alarm", "low");
       CountDownLatch asked = new CountDownLatch(1);
@@ -77,7 +77,7 @@ class ProducerPressureTest {
   }
 
   @Test
-  void closingWakesWhoWaitsForABlockedBroker() {
+  void closingWakesCallersThatWaitForABlockedBroker() {
     ReliableProducer producer = producer(Await.limit());
     state.blocked("memory alarm", "low");
     Thread[] waiting = new Thread[1];
@@ -96,7 +96,7 @@ class ProducerPressureTest {
   }
 
   @Test
-  void theFiguresTellOutcomesRetriesAndWhatIsInFlight() throws InterruptedException {
+  void metricsShowOutcomesRetriesAndSendsInFlight() throws InterruptedException {
     ReliableProducer producer = producer(Duration.ofMillis(50));
     var stored = producer.send(MESSAGE);
     assertEquals(1, registry.get("bowline.producer.inflight.messages").gauge().value());

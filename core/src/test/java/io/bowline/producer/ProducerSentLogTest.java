@@ -56,7 +56,7 @@ class ProducerSentLogTest {
   }
 
   @Test
-  void whatIsPromisedIsWrittenDownAndNothingElse() throws InterruptedException {
+  void onlyPromisedNumbersAreLogged() throws InterruptedException {
     try (ReliableProducer producer = builder(log, Duration.ofMillis(10)).open()) {
       var unused = producer.send(MESSAGE);
       var open = producer.send(MESSAGE.key("other"));
@@ -72,7 +72,7 @@ class ProducerSentLogTest {
   }
 
   @Test
-  void theCloseWritesTheLastOfItDown() throws InterruptedException {
+  void closingWritesTheLastEntry() throws InterruptedException {
     ReliableProducer producer = builder(log, Duration.ofHours(1)).open();
     var unused = producer.send(MESSAGE);
     broker.nextSend().confirm();

@@ -105,7 +105,7 @@ class ProducerSequencesTest extends SequencedProducers {
   }
 
   @Test
-  void anAnswerThatIsNoneIsRejected() {
+  void anInvalidAnswerOfTheStoreRejectsTheSend() {
     for (List<Long> odd : List.of(List.of(1L, 2L), List.<Long>of(), List.of(0L))) {
       ReliableProducer answered = open(builder().keySequences((source, keys, longest) -> odd));
       SendException failure = failureOf(answered.send(message("a", "x")));
@@ -138,7 +138,7 @@ class ProducerSequencesTest extends SequencedProducers {
   }
 
   @Test
-  void whoWaitsForTheStoreHoldsUpItsKeyOnlyAndNotForLong() throws Exception {
+  void aWaitForTheStoreBlocksOnlyItsKeyAndAtMostForMaxBlock() throws Exception {
     ReliableProducer brief = open(builder().maxBlock(BRIEFLY));
     assertEquals(1, sent(brief, "known").sequence());
     CountDownLatch gate = new CountDownLatch(1);
@@ -197,14 +197,14 @@ class ProducerSequencesTest extends SequencedProducers {
   }
 
   @Test
-  void aClosedProducerDrawsNothing() {
+  void aClosedProducerRequestsNoNumber() {
     producer.close();
     assertEquals(Outcome.REJECTED, failureOf(producer.send(message("a", "x"))).outcome());
     assertEquals(List.of(), sequences.calls);
   }
 
   @Test
-  void whatIsClosedWhileItDrawsIsRejectedAndNotSent() throws Exception {
+  void closingRejectsASendThatWaitsForItsNumber() throws Exception {
     CountDownLatch gate = new CountDownLatch(1);
     sequences.held = gate;
     var late = CompletableFuture.supplyAsync(() -> failureOf(producer.send(message("a", "x"))));

@@ -44,7 +44,7 @@ class ProducerWatermarksTest {
   }
 
   @Test
-  void whatWasConfirmedIsPromisedWithoutALaterMessage() throws InterruptedException {
+  void aWatermarkCoversConfirmedMessagesWithoutALaterMessage() throws InterruptedException {
     try (ReliableProducer producer = builder.open()) {
       var send = producer.send(MESSAGE);
       broker.nextSend().confirm();
@@ -69,7 +69,7 @@ class ProducerWatermarksTest {
   }
 
   @Test
-  void whatHasNoOutcomeIsNotPromised() throws InterruptedException {
+  void aNumberWithoutOutcomeIsNotPromised() throws InterruptedException {
     try (ReliableProducer producer = builder.open()) {
       var unused = producer.send(MESSAGE);
       Sent first = broker.nextSend();
@@ -81,7 +81,7 @@ class ProducerWatermarksTest {
   }
 
   @Test
-  void aWatermarkThatIsNotConfirmedIsSaidAgain() throws InterruptedException {
+  void anUnconfirmedWatermarkIsSentAgain() throws InterruptedException {
     try (ReliableProducer producer = builder.open()) {
       var unused = producer.send(MESSAGE);
       broker.nextSend().confirm();
@@ -94,7 +94,7 @@ class ProducerWatermarksTest {
   }
 
   @Test
-  void theLastOneSaysThatTheChainEnds() throws InterruptedException {
+  void theLastWatermarkEndsTheChain() throws InterruptedException {
     ReliableProducer producer = builder.watermarks(Duration.ofHours(1)).open();
     var unused = producer.send(MESSAGE);
     broker.nextSend().confirm();
@@ -115,7 +115,7 @@ class ProducerWatermarksTest {
   }
 
   @Test
-  void withoutBeingAskedItWritesNone() throws InterruptedException {
+  void watermarksAreOffByDefault() throws InterruptedException {
     try (ReliableProducer producer = new ProducerBuilder(broker.connected(), "bare").open()) {
       var send = producer.send(MESSAGE);
       broker.nextSend().confirm();

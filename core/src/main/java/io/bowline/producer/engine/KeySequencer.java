@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine;
 
+import io.bowline.producer.engine.lane.LaneSend;
+import io.bowline.producer.engine.send.SendOutcomes;
 import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.KeySequences;
 import io.bowline.sequence.SequenceKey;
@@ -31,20 +33,18 @@ final class KeySequencer {
   private final KeySequences sequences;
   private final String source;
   private final SendAdmission admission;
-  private final Rejecting rejecting;
+  private final SendOutcomes<LaneSend> outcomes;
   private final ReentrantLock[] stripes = new ReentrantLock[STRIPES];
 
-  /** Rejects a message that was not handed over. */
-  interface Rejecting {
-    void reject(PendingSend send, String why, @Nullable Throwable cause);
-  }
-
   KeySequencer(
-      KeySequences sequences, String source, SendAdmission admission, Rejecting rejecting) {
+      KeySequences sequences,
+      String source,
+      SendAdmission admission,
+      SendOutcomes<LaneSend> outcomes) {
     this.sequences = sequences;
     this.source = source;
     this.admission = admission;
-    this.rejecting = rejecting;
+    this.outcomes = outcomes;
     for (int i = 0; i < STRIPES; i++) {
       stripes[i] = new ReentrantLock();
     }
@@ -56,11 +56,11 @@ final class KeySequencer {
    *
    * @param start when the caller began to wait
    */
-  boolean offer(List<PendingSend> sends, long start) {
+  boolean offer(List<LaneSend> sends, long start) {
     BitSet held = new BitSet();
     try {
-      boolean mine = lock(stripesOf(sends), held, start);
-      boolean numbered = mine ? number(sends, start) : reject(sends, BUSY, null);
+      boolean locked = lock(stripesOf(sends), held, start);
+      boolean numbered = locked ? number(sends, start) : reject(sends, BUSY, null);
       if (numbered) {
         sends.forEach(send -> send.lane().offer(send));
       }
@@ -73,9 +73,9 @@ final class KeySequencer {
     }
   }
 
-  private static BitSet stripesOf(List<PendingSend> sends) {
+  private static BitSet stripesOf(List<LaneSend> sends) {
     BitSet needed = new BitSet();
-    for (PendingSend send : sends) {
+    for (LaneSend send : sends) {
       if (send.key != null) {
         needed.set(
             Math.floorMod(31 * send.message.topic().hashCode() + send.key.hashCode(), STRIPES));
@@ -96,10 +96,10 @@ final class KeySequencer {
     return true;
   }
 
-  private boolean number(List<PendingSend> sends, long start) {
-    List<PendingSend> keyed = new ArrayList<>(sends.size());
+  private boolean number(List<LaneSend> sends, long start) {
+    List<LaneSend> keyed = new ArrayList<>(sends.size());
     List<SequenceKey> keys = new ArrayList<>(sends.size());
-    for (PendingSend send : sends) {
+    for (LaneSend send : sends) {
       if (send.key != null) {
         keyed.add(send);
         keys.add(new SequenceKey(send.message.topic(), send.key));
@@ -111,8 +111,7 @@ final class KeySequencer {
       checked(numbers, keys.size());
       boolean again = !numbers.isEmpty() && sequences.again();
       for (int i = 0; i < numbers.size(); i++) {
-        keyed.get(i).number = numbers.get(i);
-        keyed.get(i).again = again;
+        keyed.get(i).assign(numbers.get(i), again);
       }
       return true;
     } catch (RuntimeException failed) {
@@ -131,8 +130,8 @@ final class KeySequencer {
     }
   }
 
-  private boolean reject(List<PendingSend> sends, String why, @Nullable Throwable cause) {
-    sends.forEach(send -> rejecting.reject(send, why, cause));
+  private boolean reject(List<LaneSend> sends, String why, @Nullable Throwable cause) {
+    sends.forEach(send -> outcomes.rejected(send, why, cause));
     return false;
   }
 }

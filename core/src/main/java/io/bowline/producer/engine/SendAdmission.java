@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine;
 
+import io.bowline.producer.engine.flow.SendWindow;
+import io.bowline.producer.engine.flow.WindowShare;
+import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.metrics.SendMeters;
+import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.BrokerState;
 import java.time.Duration;
@@ -12,10 +16,7 @@ import org.jspecify.annotations.Nullable;
  * broker nowhere else. Thread-safe.
  */
 final class SendAdmission {
-  /**
-   * How often a caller that waits for a blocked broker checks whether the producer was closed: 100
-   * ms.
-   */
+  /** How often a caller that waits for a blocked broker checks whether the producer is closed. */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
   private static final Refusal CLOSED = new Refusal("the producer is closed", false);
@@ -50,7 +51,7 @@ final class SendAdmission {
    * Takes a place in the window, and waits for it within {@code maxBlock} since the start; null if
    * it succeeded, otherwise the reason.
    */
-  @Nullable Refusal enter(PendingSend send, long start) throws InterruptedException {
+  @Nullable Refusal enter(LaneSend send, long start) throws InterruptedException {
     if (enterNow(send)) {
       return null;
     }
@@ -62,7 +63,7 @@ final class SendAdmission {
       if (!awaitBroker(start)) {
         return brokerBlocked();
       }
-      WindowShare share = send.lane().share;
+      WindowShare share = send.share();
       SendWindow.Entry entry = window.enter(share, send.size, left(start));
       return entered(send, entry) ? null : refusal(entry, share);
     } finally {
@@ -71,11 +72,11 @@ final class SendAdmission {
   }
 
   /** Takes a place in the window if that needs no wait; whether it did. */
-  boolean enterNow(PendingSend send) {
-    return !broker.blocked() && entered(send, window.tryEnter(send.lane().share, send.size));
+  boolean enterNow(LaneSend send) {
+    return !broker.blocked() && entered(send, window.tryEnter(send.share(), send.size));
   }
 
-  private static boolean entered(PendingSend send, SendWindow.Entry entry) {
+  private static boolean entered(LaneSend send, SendWindow.Entry entry) {
     send.reserved = entry == SendWindow.Entry.RESERVED;
     return entry.isIn();
   }
@@ -120,7 +121,6 @@ final class SendAdmission {
       return CLOSED;
     }
     boolean ofLane = entry == SendWindow.Entry.SHARE_FULL;
-    long held = share.held.get();
     return new Refusal(
         "the window of "
             + settings.window().messages()
@@ -129,13 +129,8 @@ final class SendAdmission {
             + " bytes stayed full for "
             + settings.maxBlock()
             + (ofLane ? ", except for the part that is reserved for other topics and lanes" : "")
-            + "; lane "
-            + share.lane
-            + " of this topic holds "
-            + Load.messages(held)
-            + " messages and "
-            + Load.bytes(held)
-            + " bytes",
+            + "; "
+            + share.describe(),
         ofLane);
   }
 

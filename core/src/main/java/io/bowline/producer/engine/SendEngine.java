@@ -3,26 +3,26 @@ package io.bowline.producer.engine;
 
 import io.bowline.message.Message;
 import io.bowline.producer.BatchResult;
-import io.bowline.producer.Order;
-import io.bowline.producer.Outcome;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendContext;
 import io.bowline.producer.SendReport;
 import io.bowline.producer.SendResult;
 import io.bowline.producer.engine.SendAdmission.Refusal;
-import io.bowline.producer.engine.lane.KeyOptions;
+import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.lane.LaneSender;
-import io.bowline.producer.engine.lane.SendDispatcher;
-import io.bowline.producer.engine.lane.Stamping;
+import io.bowline.producer.engine.lane.SendChecks;
+import io.bowline.producer.engine.lane.SendProgress;
 import io.bowline.producer.engine.lane.TopicLanes;
 import io.bowline.producer.engine.metrics.SendMeters;
 import io.bowline.producer.engine.metrics.SendObservations;
-import io.bowline.producer.engine.watermark.SendProgress;
+import io.bowline.producer.engine.send.ProducerInstance;
+import io.bowline.producer.engine.send.ProducerSettings;
+import io.bowline.producer.engine.send.SendOutcomes;
+import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.KeySequences;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Receipt;
-import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,9 +50,10 @@ public final class SendEngine implements ReliableProducer {
   private static final Refusal INTERRUPTED =
       new Refusal("its thread was interrupted before the message was handed over", false);
   private static final String NO_LOOKUP = "its topic could not be looked up";
+  private static final String CLOSED = "the producer was closed meanwhile";
 
   /** How long a closing waits for results that are being recorded. */
-  private static final Duration LAST_WORDS = Duration.ofSeconds(5);
+  private static final Duration CLOSING_GRACE = Duration.ofSeconds(5);
 
   private final ProducerSettings settings;
   private final SteadyClock clock;
@@ -60,7 +61,7 @@ public final class SendEngine implements ReliableProducer {
   private final SendMeters meters;
   private final SendFactory factory;
   private final SendAdmission admission;
-  private final SendOutcomes outcomes;
+  private final SendOutcomes<LaneSend> outcomes;
   private final TopicLanes topics;
   private final SendChecks checks;
   private final SendProgress progress;
@@ -75,7 +76,7 @@ public final class SendEngine implements ReliableProducer {
   private enum Admitted {
     YES,
     /** The reason concerns only its topic or lane. */
-    NOT_THERE,
+    NOT_IN_LANE,
     /** The rest of its batch is rejected too. */
     NO_MORE
   }
@@ -85,60 +86,46 @@ public final class SendEngine implements ReliableProducer {
     clock = broker.machine().clock();
     threads = new SendThreads(broker.machine(), settings.source());
     meters = new SendMeters(broker.telemetry(), settings.source());
-    SendWindow window = new SendWindow(settings.window());
-    meters.inFlight(window::messages, window::bytes);
+    outcomes = new SendOutcomes<>(settings.window(), threads, clock, meters);
+    meters.inFlight(outcomes.window::messages, outcomes.window::bytes);
     meters.window(settings.window().messages(), settings.window().bytes());
-    admission = new SendAdmission(broker.state(), window, clock, settings, meters);
-    outcomes =
-        new SendOutcomes(
-            window,
-            new BatchingExecutor<>(threads.completions(), PendingSend::complete),
-            clock,
-            meters);
+    admission = new SendAdmission(broker.state(), outcomes.window, clock, settings, meters);
     SendContext.Sender sender = new SendContext.Sender(broker.system(), settings.source());
     factory =
         new SendFactory(
             settings, clock, new SendObservations(broker.telemetry(), sender), outcomes);
     this.instance = instance;
-    Transport transport = broker.transport();
-    SendDispatcher dispatcher =
-        new SendDispatcher(broker, settings, new Stamping(instance), outcomes, threads);
-    boolean pipelined =
-        transport.keepsStrictOrder()
-            || (settings.order() == Order.PIPELINED && transport.keepsPipelinedOrder());
+    topics = new TopicLanes(broker, settings, instance, outcomes, threads);
+    topics.measure(meters);
+    checks = new SendChecks(topics);
     KeySequences sequences = settings.sequences();
-    KeyOptions keys = new KeyOptions(pipelined ? Integer.MAX_VALUE : 1, sequences != null);
-    topics = new TopicLanes(transport, dispatcher, threads, keys);
-    checks = new SendChecks(dispatcher, outcomes, topics, threads);
-    meters.limit(dispatcher.flow::limitMessages, dispatcher.flow::limitBytes);
-    meters.pausedLanes(() -> (double) topics.used().filter(LaneSender::isPaused).count());
     sequencing =
         sequences == null
             ? null
-            : new KeySequencer(sequences, settings.source(), admission, this::reject);
-    progress = new SendProgress(settings, instance.epoch(), topics, threads, clock);
+            : new KeySequencer(sequences, settings.source(), admission, outcomes);
+    progress = new SendProgress(settings, topics);
     progress.start();
     log.info("Producer {} opened, epoch {}", instance.source(), Long.toHexString(instance.epoch()));
   }
 
   @Override
   public CompletableFuture<Receipt> send(Message message) {
-    PendingSend send = factory.named(message);
-    if (send.failure == null && findLane(send, send.began) == Admitted.YES) {
+    LaneSend send = factory.create(message);
+    if (!send.hasFailed() && findLane(send, send.began) == Admitted.YES) {
       enter(send, send.began);
     }
-    return send.future;
+    return send.future();
   }
 
   @Override
   public CompletableFuture<BatchResult> sendAll(List<Message> messages) {
     long start = clock.nanos();
-    List<PendingSend> sends = factory.named(messages, start);
-    List<PendingSend> run = new ArrayList<>();
+    List<LaneSend> sends = factory.create(messages, start);
+    List<LaneSend> run = new ArrayList<>();
     Set<LaneSender> full = new HashSet<>();
     boolean room = true;
-    for (PendingSend send : sends) {
-      if (send.failure != null) {
+    for (LaneSend send : sends) {
+      if (send.hasFailed()) {
         room = false;
       } else if (!room) {
         refused(send, EARLIER);
@@ -157,17 +144,17 @@ public final class SendEngine implements ReliableProducer {
    * @param full the lanes in which a message of this batch found no room
    */
   private Admitted enterInBatch(
-      PendingSend send, long start, List<PendingSend> run, Set<LaneSender> full) {
+      LaneSend send, long start, List<LaneSend> run, Set<LaneSender> full) {
     Admitted found = findLane(send, start);
     if (found != Admitted.YES) {
       return found;
     }
     if (full.contains(send.lane())) {
       refused(send, EARLIER);
-      return Admitted.NOT_THERE;
+      return Admitted.NOT_IN_LANE;
     }
     Admitted entered = sequencing == null ? enter(send, start) : join(run, send, start, sequencing);
-    if (entered == Admitted.NOT_THERE) {
+    if (entered == Admitted.NOT_IN_LANE) {
       full.add(send.lane());
     }
     return entered;
@@ -177,10 +164,10 @@ public final class SendEngine implements ReliableProducer {
    * Collects messages of a batch that find room at once, so that their numbers are assigned
    * together.
    */
-  private Admitted join(List<PendingSend> run, PendingSend send, long start, KeySequencer numbers) {
+  private Admitted join(List<LaneSend> run, LaneSend send, long start, KeySequencer numbers) {
     if (run.size() == KeySequences.MOST_AT_ONCE || !admission.enterNow(send)) {
-      boolean offered =
-          numbers.offer(run, start); // its messages hold the room that this one waits for
+      // First, since its messages hold the room that this one waits for.
+      boolean offered = numbers.offer(run, start);
       run.clear();
       Admitted entered = offered ? awaitRoom(send, start) : refused(send, EARLIER);
       if (entered != Admitted.YES) {
@@ -193,37 +180,36 @@ public final class SendEngine implements ReliableProducer {
     return Admitted.YES;
   }
 
-  private static CompletableFuture<?>[] futures(List<PendingSend> sends) {
-    return sends.stream().map(send -> send.future).toArray(CompletableFuture<?>[]::new);
+  private static CompletableFuture<?>[] futures(List<LaneSend> sends) {
+    return sends.stream().map(LaneSend::future).toArray(CompletableFuture<?>[]::new);
   }
 
-  private static List<SendResult> results(List<PendingSend> sends) {
-    return sends.stream().map(PendingSend::result).toList();
+  private static List<SendResult> results(List<LaneSend> sends) {
+    return sends.stream().map(LaneSend::result).toList();
   }
 
   /** Finds the lane of a message, or rejects it. A slow lookup holds no place in the window. */
-  private Admitted findLane(PendingSend send, long start) {
-    send.lane = topics.known(send);
+  private Admitted findLane(LaneSend send, long start) {
     try {
-      if (send.lane == null) {
+      if (!topics.routeNow(send)) {
         Refusal refusal = admission.awaitLookup(start);
         if (refusal != null) {
           return refused(send, refusal);
         }
-        send.lane = topics.find(send, admission.left(start));
+        topics.route(send, admission.left(start));
       }
       return Admitted.YES;
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       return refused(send, INTERRUPTED);
     } catch (TransportException unreachable) {
-      outcomes.notEntered(send, send.failure(Outcome.REJECTED, NO_LOOKUP, unreachable));
-      return Admitted.NOT_THERE;
+      outcomes.notEntered(send, NO_LOOKUP, unreachable);
+      return Admitted.NOT_IN_LANE;
     }
   }
 
   /** Passes a message to its lane, or rejects it. */
-  private Admitted enter(PendingSend send, long start) {
+  private Admitted enter(LaneSend send, long start) {
     Admitted entered = awaitRoom(send, start);
     if (entered == Admitted.YES && begin(send)) {
       if (sequencing != null && send.key != null) {
@@ -235,7 +221,7 @@ public final class SendEngine implements ReliableProducer {
     return entered;
   }
 
-  private Admitted awaitRoom(PendingSend send, long start) {
+  private Admitted awaitRoom(LaneSend send, long start) {
     try {
       Refusal refusal = admission.enter(send, start);
       return refusal == null ? Admitted.YES : refused(send, refusal);
@@ -246,8 +232,8 @@ public final class SendEngine implements ReliableProducer {
   }
 
   /** Registers a message that has its place in the window; false if the closing rejects it. */
-  private boolean begin(PendingSend send) {
-    outcomes.unresolved.add(send);
+  private boolean begin(LaneSend send) {
+    outcomes.entered(send);
     checks.start();
     if (abandoning) {
       abandon(send);
@@ -256,18 +242,14 @@ public final class SendEngine implements ReliableProducer {
     return true;
   }
 
-  private Admitted refused(PendingSend send, Refusal refusal) {
-    outcomes.notEntered(send, send.failure(Outcome.REJECTED, refusal.why(), null));
-    return refusal.ofLane() ? Admitted.NOT_THERE : Admitted.NO_MORE;
-  }
-
-  private void reject(PendingSend send, String why, @Nullable Throwable cause) {
-    outcomes.failed(send, send.failure(Outcome.REJECTED, why, cause));
+  private Admitted refused(LaneSend send, Refusal refusal) {
+    outcomes.notEntered(send, refusal.why(), null);
+    return refusal.ofLane() ? Admitted.NOT_IN_LANE : Admitted.NO_MORE;
   }
 
   @Override
   public List<String> flush(Duration timeout) {
-    List<PendingSend> open = outcomes.open();
+    List<LaneSend> open = outcomes.open();
     try {
       CompletableFuture.allOf(futures(open)).get(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
     } catch (InterruptedException interrupted) {
@@ -291,16 +273,16 @@ public final class SendEngine implements ReliableProducer {
   @Override
   public SendReport close(Duration timeout) {
     outcomes.window.close();
-    Set<PendingSend> closing = new LinkedHashSet<>(outcomes.open());
+    Set<LaneSend> closing = new LinkedHashSet<>(outcomes.open());
     boolean all = outcomes.window.awaitEmpty(timeout);
-    abandoning = true; // before the look at what is unresolved: what comes later sees this
-    List<PendingSend> rest = outcomes.open();
+    abandoning = true; // before listing the open sends: any that enters later sees this
+    List<LaneSend> rest = outcomes.open();
     closing.addAll(rest);
     rest.forEach(this::abandon);
-    progress.end(timeout.compareTo(LAST_WORDS) < 0 ? timeout : LAST_WORDS);
+    progress.end(timeout.compareTo(CLOSING_GRACE) < 0 ? timeout : CLOSING_GRACE);
     topics.close();
     if (!all) {
-      outcomes.window.awaitEmpty(LAST_WORDS);
+      outcomes.window.awaitEmpty(CLOSING_GRACE);
     }
     SendReport report = outcomes.report(results(List.copyOf(closing)));
     if (threads.close(TimeUnit.SECONDS.toNanos(5))) {
@@ -324,10 +306,7 @@ public final class SendEngine implements ReliableProducer {
   /**
    * Ends the send before it asks for the state, so that its lane cannot hand it over in between.
    */
-  private void abandon(PendingSend send) {
-    if (outcomes.unresolved.remove(send)) {
-      Outcome outcome = send.lane().abandoned(send);
-      outcomes.ended(send, send.failure(outcome, "the producer was closed meanwhile", null));
-    }
+  private void abandon(LaneSend send) {
+    outcomes.failed(send, () -> send.failure(send.lane().abandoned(send), CLOSED, null));
   }
 }

@@ -3,16 +3,19 @@ package io.bowline.producer.engine;
 
 import io.bowline.message.Message;
 import io.bowline.message.Names;
-import io.bowline.producer.Outcome;
+import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.metrics.SendObservation;
 import io.bowline.producer.engine.metrics.SendObservations;
+import io.bowline.producer.engine.send.ProducerSettings;
+import io.bowline.producer.engine.send.SendAttempts;
+import io.bowline.producer.engine.send.SendOutcomes;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Creates a {@link PendingSend} for a message, with its own id or a generated one. If no id can be
+ * Creates a {@link LaneSend} for a message, with its own id or a generated one. If no id can be
  * generated, the send is REJECTED here. Thread-safe.
  */
 final class SendFactory {
@@ -21,14 +24,14 @@ final class SendFactory {
   private final ProducerSettings settings;
   private final SteadyClock clock;
   private final SendObservations observations;
-  private final SendOutcomes outcomes;
+  private final SendOutcomes<LaneSend> outcomes;
   private final long lastTryNanos;
 
   SendFactory(
       ProducerSettings settings,
       SteadyClock clock,
       SendObservations observations,
-      SendOutcomes outcomes) {
+      SendOutcomes<LaneSend> outcomes) {
     this.settings = settings;
     this.clock = clock;
     this.observations = observations;
@@ -37,44 +40,46 @@ final class SendFactory {
   }
 
   /** A send that starts now. */
-  PendingSend named(Message message) {
-    return named(message, settings.maxBlock(), clock.nanos());
+  LaneSend create(Message message) {
+    return create(message, settings.maxBlock(), clock.nanos());
   }
 
   /**
    * The sends of a batch that started at this moment. All their ids are generated within one {@code
    * maxBlock}; after one failed, none is generated any more.
    */
-  List<PendingSend> named(List<Message> messages, long start) {
-    List<PendingSend> sends = new ArrayList<>(messages.size());
+  List<LaneSend> create(List<Message> messages, long start) {
+    List<LaneSend> sends = new ArrayList<>(messages.size());
     boolean generated = true;
     for (Message message : messages) {
       long began = clock.nanos();
       Duration left = settings.maxBlock().minusNanos(began - start);
-      PendingSend send =
+      LaneSend send =
           generated
-              ? named(message, left, began)
-              : new PendingSend(message, message.id().orElse(""), attempts(), began);
-      generated = generated && send.failure == null;
+              ? create(message, left, began)
+              : new LaneSend(message, message.id().orElse(""), attempts(), began);
+      generated = generated && !send.hasFailed();
       sends.add(send);
     }
     return sends;
   }
 
-  private PendingSend named(Message message, Duration longest, long began) {
+  private LaneSend create(Message message, Duration longest, long began) {
     String own = message.id().orElse(null);
     String generated;
     try {
       generated = own == null ? settings.ids().next(longest) : own;
     } catch (RuntimeException failed) {
-      PendingSend without = new PendingSend(message, "", attempts(), began);
-      outcomes.notEntered(without, without.failure(Outcome.REJECTED, NO_ID, failed));
+      LaneSend without = new LaneSend(message, "", attempts(), began);
+      outcomes.notEntered(without, NO_ID, failed);
       return without;
     }
     String id = own == null ? Names.required("message id", generated) : own;
     SendObservation observation = observations.on() ? observations.begin(message.id(id)) : null;
     Message sent = observation == null ? message : observation.message();
-    return new PendingSend(sent, id, attempts(), began).observed(observation);
+    LaneSend send = new LaneSend(sent, id, attempts(), began);
+    send.observe(observation);
+    return send;
   }
 
   private SendAttempts attempts() {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Sends messages: from a call of {@code send} to the outcome in its future. Not an API: it may
- * change in every version.
+ * Admits messages and passes them to their lanes. Not an API. Each of these packages uses only
+ * those after it: this one, {@code lane}, {@code send}, and {@code flow} or {@code metrics}.
  */
 @NullMarked
 package io.bowline.producer.engine;

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
-import io.bowline.producer.engine.Load;
-import io.bowline.producer.engine.LoadCounter;
-import io.bowline.producer.engine.ProducerSettings.Window;
-
 /**
  * A congestion window in messages and bytes, driven by the delay of confirms. The lowest delay is
  * taken as the latency of the link, and the rest as time in a queue. The limit grows while that is
@@ -50,7 +46,7 @@ final class AdaptiveLimit {
     return Load.messages(inFlight) < messages && Load.bytes(inFlight) < bytes;
   }
 
-  /** The same; it reads what other threads write only near the limit. */
+  /** Whether one more message may join; reads the confirming threads' count only near the limit. */
   boolean allows(LoadCounter inFlight) {
     return allows(inFlight.atMost()) || allows(inFlight.get());
   }

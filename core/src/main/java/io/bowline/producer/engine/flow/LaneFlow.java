@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
-import io.bowline.producer.engine.Load;
-import io.bowline.producer.engine.LoadCounter;
-import io.bowline.producer.engine.PendingSend;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -45,7 +42,7 @@ public final class LaneFlow {
     return limit.allows(inFlight) && (producer.isOpen() || inFlight.get() == 0);
   }
 
-  /** The same for a waiting message. If it may not, the lane is resumed when that changes. */
+  /** Whether a waiting message may be handed over; if not, the lane is resumed when it may. */
   public boolean claim() {
     if (!limit.allows(inFlight)) {
       return false;
@@ -84,8 +81,8 @@ public final class LaneFlow {
   }
 
   /** Counts an attempt that begins. */
-  public void handedOver(PendingSend send, int attempt) {
-    long load = Load.of(send.size);
+  public void handedOver(int size) {
+    long load = Load.of(size);
     // Fields are written only if they change: the confirming thread reads their cache line.
     if (hasTurn) {
       hasTurn = false;
@@ -98,49 +95,42 @@ public final class LaneFlow {
       }
     }
     producer.handedOver(load);
-    send.startCounting(attempt);
   }
 
-  /** Frees the room of a confirmed message, and adapts the limits. Needs no lock. */
-  public void confirmed(PendingSend send, int attempt) {
+  /** Notes a confirm of any attempt, for {@link #lastConfirm}. Needs no lock. */
+  public void noteConfirm() {
     if (!confirmedLately) {
       confirmedLately = true;
     }
-    int counted = send.stopCounting();
-    if (counted == 0) {
-      return;
-    }
-    long began = send.tryBegan;
-    free(send);
+  }
+
+  /** Frees the room of a confirmed attempt, and adapts the limits. Needs no lock. */
+  public void confirmed(int size, long began) {
+    free(size);
     boolean wanted = waits;
     // A fast confirm changes no limit unless messages wait, so the clock is not read for it.
     if (wanted || producer.isContended() || producer.wasChecked(began)) {
-      if (counted == attempt) {
-        long now = producer.clock.nanos();
-        limit.confirmed(now - began, send.size, inFlight.get() + Load.of(send.size), wanted);
-        producer.confirmed(began, now, send.size, wanted);
-      }
+      long now = producer.clock.nanos();
+      limit.confirmed(now - began, size, inFlight.get() + Load.of(size), wanted);
+      producer.confirmed(began, now, size, wanted);
       roomFreed();
     }
   }
 
-  /** Frees the room of a failed attempt, and lowers the limits by it. */
-  public void failed(PendingSend send) {
-    limit.failed(send.size);
-    producer.failed(send.size);
-    ended(send);
+  /** Lowers the limits by the size of a failed attempt. */
+  public void failed(int size) {
+    limit.failed(size);
+    producer.failed(size);
   }
 
-  /** Frees the room of a message, if an attempt is still counted. */
-  public void ended(PendingSend send) {
-    if (send.stopCounting() != 0) {
-      free(send);
-      roomFreed();
-    }
+  /** Frees the room of an attempt without a confirm of its own. Needs no lock. */
+  public void ended(int size) {
+    free(size);
+    roomFreed();
   }
 
-  private void free(PendingSend send) {
-    long load = Load.of(send.size);
+  private void free(int size) {
+    long load = Load.of(size);
     producer.ended(load);
     inFlight.subtract(load);
   }
@@ -173,7 +163,7 @@ public final class LaneFlow {
     return lastConfirm;
   }
 
-  /** As {@link AdaptiveLimit#age}; returns the highest {@link Load} since the last call. */
+  /** Lowers an unused limit; returns the highest {@link Load} since the last call. */
   public long age(long periods) {
     long highest = peak;
     peak = inFlight.get();

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
-import io.bowline.producer.engine.Load;
-import io.bowline.producer.engine.LoadCounter;
-import io.bowline.producer.engine.ProducerSettings;
-import io.bowline.producer.engine.ProducerSettings.Window;
 import io.bowline.producer.engine.flow.AdaptiveLimit.Delays;
 import io.bowline.retry.SteadyClock;
 import java.util.Queue;
@@ -56,24 +52,24 @@ public final class ProducerFlow {
   }
 
   /**
+   * @param timeout the confirm timeout, in nanoseconds
    * @param progress runs the turns of lanes, one at a time
    */
-  public ProducerFlow(ProducerSettings settings, SteadyClock clock, Executor progress) {
+  public ProducerFlow(Window window, long timeout, SteadyClock clock, Executor progress) {
     this.clock = clock;
     this.progress = progress;
-    window = settings.window();
-    long timeout = SteadyClock.nanos(settings.confirmTimeout());
+    this.window = window;
     limit = new AdaptiveLimit(INITIAL, window, new Delays(timeout, 20, 10));
     // More lenient, so that a lane can gain its share of a link that others keep busy.
     laneDelays = new Delays(timeout, 5, 3);
   }
 
-  /** The flow of one of so many lanes of a topic. */
-  public LaneFlow lane(int lanes, LaneFlow.Sender sender) {
+  /** The flow of the lane that has this share. */
+  public LaneFlow lane(WindowShare share, LaneFlow.Sender sender) {
     Window initial =
         new Window(
-            Math.max(LEAST_OF_LANE.messages(), INITIAL.messages() / lanes),
-            Math.max(LEAST_OF_LANE.bytes(), INITIAL.bytes() / lanes));
+            Math.max(LEAST_OF_LANE.messages(), INITIAL.messages() / share.lanes),
+            Math.max(LEAST_OF_LANE.bytes(), INITIAL.bytes() / share.lanes));
     return new LaneFlow(this, new AdaptiveLimit(initial, window, laneDelays), sender);
   }
 
@@ -156,7 +152,7 @@ public final class ProducerFlow {
     return made;
   }
 
-  /** As {@link AdaptiveLimit#age}. */
+  /** Lowers an unused limit, given the sum of what {@link LaneFlow#age} returned. */
   public void age(long peak, long periods) {
     limit.age(peak, periods);
     planTurns();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Limits what is handed to the transport. Not an API: it may change in every version. */
+/** Limits the sends of a producer: by its window, and by the rate of confirms. Not an API. */
 @NullMarked
 package io.bowline.producer.engine.flow;
 

@@ -2,9 +2,9 @@
 package io.bowline.producer.engine.lane;
 
 /**
- * The same for all keys of a producer.
+ * The rules for all keys of a producer.
  *
  * @param maxInFlight how many messages of a key may be in flight
  * @param assigned whether a store assigns their numbers; otherwise each queue counts
  */
-public record KeyOptions(int maxInFlight, boolean assigned) {}
+record KeyOptions(int maxInFlight, boolean assigned) {}

@@ -3,7 +3,6 @@ package io.bowline.producer.engine.lane;
 
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.PendingSend;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,29 +17,22 @@ import org.jspecify.annotations.Nullable;
  * is sent. Guarded by the lock of its lane, except {@link #failureReported}. There may be 100,000
  * of these, so it is small: collections exist only while they are needed.
  */
-public final class KeyQueue {
+final class KeyQueue {
   /** The most ranges of voided numbers that are kept; beyond that the oldest are dropped. */
   static final int MAX_VOIDED = 64;
 
   private static final AtomicIntegerFieldUpdater<KeyQueue> UNHANDLED_FAILURES =
       AtomicIntegerFieldUpdater.newUpdater(KeyQueue.class, "unhandledFailures");
 
-  final String key;
-
-  /** For {@link KeyQueues}. */
-  final int hash;
-
   private final KeyOptions rules;
 
-  /**
-   * What waits for its first attempt, linked by {@link PendingSend#next}; bounded by the window.
-   */
-  private @Nullable PendingSend firstWaiting;
+  /** What waits for its first attempt, linked by {@link LaneSend#next}; bounded by the window. */
+  private @Nullable LaneSend firstWaiting;
 
-  private @Nullable PendingSend lastWaiting;
+  private @Nullable LaneSend lastWaiting;
 
   /** What failed and waits for a retry. */
-  private @Nullable Deque<PendingSend> failed;
+  private @Nullable Deque<LaneSend> failed;
 
   private @Nullable Deque<Voided> voided;
   private int inFlight;
@@ -75,22 +67,20 @@ public final class KeyQueue {
   private record Voided(long from, long to) {}
 
   /** A queue whose numbers continue after {@code last}. */
-  public KeyQueue(String key, int hash, long last, KeyOptions rules) {
-    this.key = key;
-    this.hash = hash;
+  KeyQueue(long last, KeyOptions rules) {
     this.last = last;
     this.rules = rules;
   }
 
   /** Whether the store of numbers went back, so that this one may have been used before. */
-  public boolean tooLow(PendingSend send) {
-    PendingSend ahead = lastWaiting;
+  boolean tooLow(LaneSend send) {
+    LaneSend ahead = lastWaiting;
     long before = ahead == null || ahead.again ? last : ahead.number;
     return rules.assigned() && !send.again && send.number <= before;
   }
 
   /** Adds a message: true if it may start, and then counts as in flight; false if it waits. */
-  public boolean admit(PendingSend send) {
+  boolean admit(LaneSend send) {
     if (mayBegin() && nothingWaits()) {
       inFlight++;
       return true;
@@ -100,7 +90,7 @@ public final class KeyQueue {
   }
 
   /** Adds a message that waits. */
-  void add(PendingSend send) {
+  void add(LaneSend send) {
     if (lastWaiting == null) {
       firstWaiting = send;
     } else {
@@ -114,7 +104,7 @@ public final class KeyQueue {
    * first message is confirmed, only one is in flight, since consumers take it as the beginning of
    * the key.
    */
-  @Nullable PendingSend peek() {
+  @Nullable LaneSend peek() {
     if (failed != null) {
       return resending && unhandledFailures == 0 ? failed.peek() : null;
     }
@@ -122,8 +112,8 @@ public final class KeyQueue {
   }
 
   /** Removes what {@link #peek} returns, which then counts as in flight. */
-  @Nullable PendingSend next() {
-    PendingSend next = peek();
+  @Nullable LaneSend next() {
+    LaneSend next = peek();
     if (next == null) {
       return null;
     }
@@ -149,13 +139,13 @@ public final class KeyQueue {
   /**
    * Assigns the next number to a message that starts, or keeps the one that a store assigned to it.
    */
-  public void begins(PendingSend send) {
+  void begins(LaneSend send) {
     KeyNumber number = send.again ? again(send.number) : next(send);
     send.keyNumber = number;
     send.number = number.sequence();
   }
 
-  private KeyNumber next(PendingSend send) {
+  private KeyNumber next(LaneSend send) {
     return rules.assigned() ? number(send.number) : number();
   }
 
@@ -169,7 +159,7 @@ public final class KeyQueue {
   }
 
   /** Gives up a message that counted as in flight but was never sent. */
-  public void neverBegins(PendingSend send) {
+  void neverBegins(LaneSend send) {
     answered();
     if (rules.assigned() && !send.again) {
       number(send.number);
@@ -217,12 +207,12 @@ public final class KeyQueue {
   }
 
   /** One message in flight has its result. */
-  public void answered() {
+  void answered() {
     inFlight--;
   }
 
   /** A message failed and is to be resent after this many nanoseconds. */
-  void failed(PendingSend send, long delay) {
+  void failed(LaneSend send, long delay) {
     if (failed == null) {
       failed = new ArrayDeque<>(2);
     }
@@ -232,7 +222,7 @@ public final class KeyQueue {
   }
 
   /** A failed message no longer waits for its retry. */
-  void removeFailed(PendingSend send) {
+  void removeFailed(LaneSend send) {
     if (failed != null && failed.remove(send) && failed.isEmpty()) {
       failed = null;
     }
@@ -254,7 +244,7 @@ public final class KeyQueue {
   void resend() {
     resendPlanned = false;
     if (failed != null && inFlight == 0) {
-      List<PendingSend> again = new ArrayList<>(failed);
+      List<LaneSend> again = new ArrayList<>(failed);
       again.sort(Comparator.comparingLong(send -> send.number));
       failed = new ArrayDeque<>(again);
       backOff = 0;
@@ -266,15 +256,15 @@ public final class KeyQueue {
    * Records a confirmed number; whether a later one was confirmed before, so that the order is
    * broken.
    */
-  public boolean confirmed(KeyNumber number) {
+  boolean confirmed(KeyNumber number) {
     if (voided != null && number.voided() > 0) {
       announced(voided, number);
     }
     return confirmed(number.sequence());
   }
 
-  /** As {@link #confirmed(KeyNumber)}, for a number without voided ones. */
-  public boolean confirmed(long number) {
+  /** Records a confirmed number that names no voided ones; whether it was overtaken. */
+  boolean confirmed(long number) {
     stuck = false;
     boolean overtaken = number < highestConfirmed;
     highestConfirmed = Math.max(highestConfirmed, number);
@@ -299,7 +289,7 @@ public final class KeyQueue {
    * Gives up a message. Its number is used again only if no consumer can have seen it and no store
    * assigned it.
    */
-  public void givenUp(PendingSend send, Outcome outcome) {
+  void givenUp(LaneSend send, Outcome outcome) {
     if (send.again) {
       return; // its number was sent before and may have arrived
     }

@@ -4,7 +4,6 @@ package io.bowline.producer.engine.lane;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.PendingSend;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * have their outcome, so that consumers do not report one that is only being retried. Guarded by
  * the lock of its lane, except {@link #confirmedInOrder}. Pure.
  */
-public final class LaneChain {
+final class LaneChain {
   /**
    * The most ranges of voided numbers that wait to be announced; beyond that the sequence starts
    * anew.
@@ -33,15 +32,15 @@ public final class LaneChain {
   private long opens = 1;
 
   /**
-   * @param previousEpoch as in {@link LaneNumber}
+   * @param previousEpoch the epoch that the producer follows, or {@link LaneNumber#NOT_KNOWN}
    */
-  public LaneChain(int lane, long previousEpoch) {
+  LaneChain(int lane, long previousEpoch) {
     this.lane = lane;
     this.previousEpoch = previousEpoch;
   }
 
   /** Assigns the next number to a message. */
-  public LaneNumber begin(PendingSend send) {
+  LaneNumber begin(LaneSend send) {
     long number = open.last() + 1;
     long notPromised = notPromised(number);
     LaneNumber given = number(number, number - notPromised, toAnnounce());
@@ -50,8 +49,8 @@ public final class LaneChain {
     return given;
   }
 
-  /** What a watermark says: the same as the next message would. Null if no number was assigned. */
-  public @Nullable LaneNumber watermark() {
+  /** The numbers for a watermark, which are those of the next message; null before the first. */
+  @Nullable LaneNumber watermark() {
     long number = open.last() + 1;
     return number == 1 ? null : number(number, number - notPromised(number), toAnnounce());
   }
@@ -79,7 +78,7 @@ public final class LaneChain {
    * Records the confirm of the first unconfirmed message; the next thread with the lock applies the
    * rest by {@link #settle}. Returns false, and changes nothing, if it is not the first.
    */
-  boolean confirmedInOrder(PendingSend send) {
+  boolean confirmedInOrder(LaneSend send) {
     return open.endFirst(send.laneSequence);
   }
 
@@ -94,29 +93,29 @@ public final class LaneChain {
   }
 
   /** A message failed: its later confirm needs more than the usual steps. */
-  void failed(PendingSend send) {
+  void failed(LaneSend send) {
     open.settleWhole(send.laneSequence, send);
   }
 
-  private boolean isOpen(PendingSend send) {
+  private boolean isOpen(LaneSend send) {
     return send.laneSequence != 0 && !open.hasEnded(send.laneSequence);
   }
 
   /** Whether it was confirmed in order, and that is applied. */
-  boolean isOver(PendingSend send) {
+  boolean isOver(LaneSend send) {
     return send.laneSequence != 0 && open.isSettled(send.laneSequence);
   }
 
   /** Records a confirm: consumers know what this message says about others. */
-  public void confirmed(PendingSend send) {
+  void confirmed(LaneSend send) {
     if (isOpen(send)) {
       open.end(send.laneSequence);
       announced(send);
     }
   }
 
-  /** The same for a message that was confirmed in order. */
-  public void announced(PendingSend send) {
+  /** Forgets what a confirmed message has announced. */
+  void announced(LaneSend send) {
     send.laneSequence = 0;
     if (send.laneNumber != null) {
       announced(send.laneNumber);
@@ -124,7 +123,7 @@ public final class LaneChain {
   }
 
   /** Forgets what a stored message or watermark has announced. */
-  public void announced(LaneNumber number) {
+  void announced(LaneNumber number) {
     if (opens != 0 && number.opens() == opens) {
       opens = 0;
     }
@@ -153,7 +152,7 @@ public final class LaneChain {
    * Gives up a message. If it never reached the broker and has the last number, the next message
    * gets that number; otherwise a later message declares it void.
    */
-  public void givenUp(PendingSend send, Outcome outcome) {
+  void givenUp(LaneSend send, Outcome outcome) {
     if (!isOpen(send)) {
       return;
     }

@@ -2,4 +2,4 @@
 package io.bowline.producer.engine.lane;
 
 /** A lane of a topic. */
-public record LaneId(String topic, int lane) {}
+record LaneId(String topic, int lane) {}

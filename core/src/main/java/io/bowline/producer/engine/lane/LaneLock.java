@@ -14,7 +14,7 @@ final class LaneLock extends ReentrantLock {
   private static final int SPINS = 200;
 
   /** The longest time that a client's thread waits for the lock to report a failure. */
-  private static final long LONGEST_HOLD_UP_MILLIS = 1_000;
+  private static final long LONGEST_WAIT_MILLIS = 1_000;
 
   private static final boolean SPINNING_HELPS = Runtime.getRuntime().availableProcessors() > 1;
 
@@ -27,18 +27,18 @@ final class LaneLock extends ReentrantLock {
 
   /** Locks if that succeeds within the spins. */
   boolean tryLockSoon() {
-    boolean mine = tryLock();
-    for (int i = 0; i < SPINS && !mine && SPINNING_HELPS; i++) {
+    boolean locked = tryLock();
+    for (int i = 0; i < SPINS && !locked && SPINNING_HELPS; i++) {
       Thread.onSpinWait();
-      mine = !isLocked() && tryLock();
+      locked = !isLocked() && tryLock();
     }
-    return mine;
+    return locked;
   }
 
-  /** Locks after a short wait; false if that takes too long or is interrupted. */
+  /** Locks within {@link #LONGEST_WAIT_MILLIS}; false if that fails. */
   boolean tryLockBriefly() {
     try {
-      return tryLock(LONGEST_HOLD_UP_MILLIS, TimeUnit.MILLISECONDS);
+      return tryLock(LONGEST_WAIT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       return tryLock();

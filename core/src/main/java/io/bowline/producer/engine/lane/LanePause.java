@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
-import io.bowline.producer.engine.PendingSend;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +14,7 @@ final class LanePause {
   static final int FAILURES = 3;
 
   private final AtomicInteger failures = new AtomicInteger();
-  private @Nullable PendingSend probe;
+  private @Nullable LaneSend probe;
   private int failedProbes;
   private boolean due;
 
@@ -45,7 +44,7 @@ final class LanePause {
   }
 
   /** An attempt begins; in a pause it is the probe. */
-  void handedOver(PendingSend send, int attempt) {
+  void handedOver(LaneSend send, int attempt) {
     if (isOn()) {
       probe = send;
       due = false;
@@ -69,7 +68,7 @@ final class LanePause {
   }
 
   /** A message has ended in a way that says nothing about the lane: the next may probe at once. */
-  void inconclusive(PendingSend send) {
+  void inconclusive(LaneSend send) {
     if (send == probe) {
       probe = null;
       due = true;
@@ -82,7 +81,7 @@ final class LanePause {
    * @param retried whether the message is tried again; if none is, a pause spares the broker
    *     nothing
    */
-  boolean failed(PendingSend send, boolean retried) {
+  boolean failed(LaneSend send, boolean retried) {
     if (send == probe) {
       probe = null;
       failedProbes++;

@@ -4,20 +4,19 @@ package io.bowline.producer.engine.lane;
 import io.bowline.message.Digest;
 import io.bowline.message.StampText;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.PendingSend;
-import io.bowline.producer.engine.PendingSend.State;
-import io.bowline.producer.engine.SendAttempts;
-import io.bowline.producer.engine.SendAttempts.Next;
-import io.bowline.producer.engine.SendAttempts.Reason;
-import io.bowline.producer.engine.SendTimes;
-import io.bowline.producer.engine.WindowShare;
 import io.bowline.producer.engine.flow.LaneFlow;
 import io.bowline.producer.engine.flow.ProducerFlow;
-import io.bowline.producer.engine.watermark.LaneWatermarks;
+import io.bowline.producer.engine.flow.WindowShare;
+import io.bowline.producer.engine.lane.LaneSend.State;
+import io.bowline.producer.engine.send.SendAttempts;
+import io.bowline.producer.engine.send.SendAttempts.Next;
+import io.bowline.producer.engine.send.SendAttempts.Reason;
 import io.bowline.sequence.NumberUsedException;
 import io.bowline.transport.Receipt;
+import io.bowline.transport.SendCallback;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LaneSender implements UnconfirmedNumbers.Settling {
   private final LaneId laneId;
-  public final SendDispatcher dispatcher;
+  private final SendDispatcher dispatcher;
   private final KeyQueues queues;
   private final LaneChain chain;
   private final Digest digests;
@@ -40,20 +39,22 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   private final WaitingLine line = new WaitingLine();
   private final LanePause pause = new LanePause();
 
-  public final LaneFlow flow;
-  public final WindowShare share;
-  public final LaneWatermarks watermarks;
-  final AtomicInteger confirmsWaiting = new AtomicInteger(); // for the progress thread to apply
+  final LaneFlow flow;
+  final WindowShare share;
+  final LaneWatermarks watermarks;
+
+  /** Confirms that the progress thread has yet to apply. */
+  private final AtomicInteger confirmsWaiting = new AtomicInteger();
 
   /** How many queues have messages that wait for results. */
   private int awaiting;
 
-  /** The same, for threads without the lock. */
+  /** A copy of {@link #awaiting} for threads without the lock. */
   private volatile int seenAwaiting;
 
   private long arrivals;
 
-  /** Whether the line must be looked at again. */
+  /** Whether the line must be checked again. */
   private boolean lineChanged;
 
   /** The last failure since the last confirm, other than a refusal. */
@@ -61,17 +62,17 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
 
   LaneSender(LaneId laneId, SendDispatcher dispatcher, KeyQueues queues, WindowShare share) {
     this.share = share;
-    this.flow = dispatcher.flow.lane(share.lanes, this::resume);
+    this.flow = dispatcher.flow.lane(share, this::resume);
     this.laneId = laneId;
     this.dispatcher = dispatcher;
     this.queues = queues;
-    this.chain = new LaneChain(laneId.lane(), dispatcher.stamping.previousEpoch());
+    this.chain = new LaneChain(laneId.lane(), dispatcher.stamping.instance.previous());
     this.digests = new Digest(laneId.topic());
     this.watermarks = new LaneWatermarks(laneId, this, chain, dispatcher);
   }
 
   /** Locks, and applies confirms that arrived. */
-  public void enter() {
+  void enter() {
     lock.lock();
     settle();
   }
@@ -80,7 +81,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
    * Unlocks. A thread that confirms a message checks whether others wait, and otherwise leaves the
    * rest to this thread, which checks in the opposite order.
    */
-  public void leave() {
+  void leave() {
     if (lock.getHoldCount() == 1) {
       while (showsAwaiting() && chain.isBehind()) {
         settle();
@@ -91,6 +92,15 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       }
     }
     lock.unlock();
+  }
+
+  void locked(Runnable action) {
+    enter();
+    try {
+      action.run();
+    } finally {
+      leave();
+    }
   }
 
   private boolean showsAwaiting() {
@@ -118,7 +128,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   @Override
-  public void confirmed(PendingSend send) {
+  public void confirmed(LaneSend send) {
     chain.announced(send);
     stored(send, send.queue);
     if (send.queue != null) {
@@ -127,7 +137,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   /** Accepts a message, unless a closing has given it up. */
-  public void offer(PendingSend send) {
+  public void offer(LaneSend send) {
     send.digest = digests.of(send.message.body()); // outside the lock: bodies may be large
     enter();
     try {
@@ -165,11 +175,11 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   /** Whether messages wait for a probe. Needs no lock. */
-  public boolean isPaused() {
+  boolean isPaused() {
     return pause.isOn() && !share.isEmpty();
   }
 
-  private void lineUp(PendingSend send) {
+  private void lineUp(LaneSend send) {
     line.add(send);
     flow.startWaiting();
     lineChanged = true;
@@ -188,10 +198,10 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   /** Hands over messages of the line, as far as limit and pause allow. */
   private void drain() {
     while (!line.isEmpty() && (pause.isOn() ? pause.mayProbe(line.hasUntried()) : flow.claim())) {
-      PendingSend entry = pause.isOn() ? line.removeLeastTried() : line.removeOldest();
+      LaneSend entry = pause.isOn() ? line.removeLeastTried() : line.removeOldest();
       long now = dispatcher.clock.nanos();
       KeyQueue queue = entry.queue;
-      PendingSend next = queue == null ? entry : queue.next();
+      LaneSend next = queue == null ? entry : queue.next();
       if (next != null && next.state != State.OVER) {
         start(next, now);
       }
@@ -205,7 +215,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
 
   /** Starts the messages of a key as far as its order allows, or puts it into the line. */
   private void advance(KeyQueue queue, long now) {
-    for (PendingSend next = queue.peek(); next != null && !queue.inLine; next = queue.peek()) {
+    for (LaneSend next = queue.peek(); next != null && !queue.inLine; next = queue.peek()) {
       if (isLate(next, now)) {
         if (queue.next() != null) {
           drop(next);
@@ -218,7 +228,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     }
   }
 
-  private void start(PendingSend send, long now) {
+  private void start(LaneSend send, long now) {
     if (isLate(send, now)) {
       drop(send);
     } else {
@@ -227,7 +237,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   /** Whether it is too late for the next attempt of a message, or the closing has given it up. */
-  private boolean isLate(PendingSend send, long now) {
+  private boolean isLate(LaneSend send, long now) {
     if (!send.unresolved) {
       return true;
     }
@@ -244,7 +254,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   /** Ends a message that {@link #isLate}; its key counts it as in flight. */
-  private void drop(PendingSend send) {
+  private void drop(LaneSend send) {
     KeyQueue queue = send.queue;
     if (send.state == State.FAILED) {
       giveUp(send, send.attempts.unconfirmed(), Reason.DEADLINE, lastFailure);
@@ -261,7 +271,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     reject(send, reason.why + " (lane " + laneId.lane() + ")", pause.isOn() ? lastFailure : null);
   }
 
-  private void attempt(PendingSend send, long now) {
+  private void attempt(LaneSend send, long now) {
     if (send.state == State.FAILED) {
       handOver(send, now);
     } else {
@@ -270,7 +280,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   /** Numbers the message and hands it over. */
-  private void begin(PendingSend send, long now) {
+  private void begin(LaneSend send, long now) {
     if (send.queue != null) {
       send.queue.begins(send);
     }
@@ -279,19 +289,35 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     handOver(send, now);
   }
 
-  private void reject(PendingSend send, String why, @Nullable Throwable cause) {
+  private void reject(LaneSend send, String why, @Nullable Throwable cause) {
     send.state = State.OVER;
-    dispatcher.outcomes.failed(send, send.failure(Outcome.REJECTED, why, cause));
+    dispatcher.outcomes.rejected(send, why, cause);
   }
 
-  private void handOver(PendingSend send, long now) {
+  private void handOver(LaneSend send, long now) {
     int attempt = send.attempts.tried();
     send.state = State.IN_FLIGHT;
     send.tryBegan = now;
     send.progressAt = now;
-    flow.handedOver(send, attempt);
+    flow.handedOver(send.size);
+    send.startCounting(attempt);
     pause.handedOver(send, attempt);
-    dispatcher.give(this, send, attempt);
+    dispatcher.give(
+        Objects.requireNonNull(send.outgoing, "not stamped"),
+        attempt == 1 ? send : new LaterAttempt(send, attempt));
+  }
+
+  /** Receives the result of a retry; the {@link LaneSend} receives that of the first attempt. */
+  private record LaterAttempt(LaneSend send, int attempt) implements SendCallback {
+    @Override
+    public void confirmed(Receipt receipt) {
+      send.lane().attemptConfirmed(send, attempt, receipt);
+    }
+
+    @Override
+    public void failed(TransportException failure) {
+      send.lane().attemptFailed(send, attempt, failure);
+    }
   }
 
   /**
@@ -306,7 +332,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
         });
   }
 
-  private void resend(PendingSend unkeyed) {
+  private void resend(LaneSend unkeyed) {
     resume(
         () -> {
           if (unkeyed.state == State.FAILED) {
@@ -316,12 +342,29 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   /**
-   * Handles a confirm on a client's thread, which must not wait: returns false, and changes
-   * nothing, if earlier messages are unconfirmed and the lane is locked. Messages that waited for
-   * this one are started at once, except from within a hand-over: a transport that answers
-   * immediately would recurse.
+   * Called by a client's thread, which must not wait. A confirm that it cannot apply goes to the
+   * progress thread; later confirms of the lane follow it there, so that their order is kept.
    */
-  boolean confirmedAtOnce(PendingSend send, int attempt, Receipt receipt) {
+  void attemptConfirmed(LaneSend send, int attempt, Receipt receipt) {
+    flow.noteConfirm();
+    int counted = send.stopCounting();
+    if (counted == attempt) {
+      flow.confirmed(send.size, send.tryBegan);
+    } else if (counted != 0) {
+      flow.ended(send.size);
+    }
+    if (!confirmedAtOnce(send, attempt, receipt)) {
+      confirmsWaiting.incrementAndGet();
+      dispatcher.threads.soon(() -> confirmedLater(send, receipt));
+    }
+  }
+
+  /**
+   * Applies a confirm without waiting: returns false, and changes nothing, if earlier messages are
+   * unconfirmed and the lane is locked. Messages that waited for this one are started at once,
+   * except from within a hand-over: a transport that answers immediately would recurse.
+   */
+  private boolean confirmedAtOnce(LaneSend send, int attempt, Receipt receipt) {
     if (attempt == 1 && !pause.awaitsConfirm() && chain.confirmedInOrder(send)) {
       dispatcher.outcomes.confirmed(send, receipt);
       if (seenAwaiting > 0 && !lock.isHeldByCurrentThread()) {
@@ -351,24 +394,19 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
       settle();
       leave();
     } else {
-      dispatcher.soon(
-          () -> {
-            enter();
-            leave();
-          });
+      dispatcher.threads.soon(() -> locked(this::settle));
     }
   }
 
-  void confirmed(PendingSend send, Receipt receipt) {
-    enter();
+  private void confirmedLater(LaneSend send, Receipt receipt) {
     try {
-      confirm(send, receipt, send.queue);
+      locked(() -> confirm(send, receipt, send.queue));
     } finally {
-      leave();
+      confirmsWaiting.decrementAndGet();
     }
   }
 
-  private void confirm(PendingSend send, Receipt receipt, @Nullable KeyQueue queue) {
+  private void confirm(LaneSend send, Receipt receipt, @Nullable KeyQueue queue) {
     laneConfirmed();
     if (!chain.isOver(send)) {
       chain.confirmed(send);
@@ -380,6 +418,13 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     }
   }
 
+  /** Frees the room of a message, if an attempt is still counted. */
+  private void stopCounting(LaneSend send) {
+    if (send.stopCounting() != 0) {
+      flow.ended(send.size);
+    }
+  }
+
   private void laneConfirmed() {
     lastFailure = null;
     if (pause.confirmed()) {
@@ -388,8 +433,8 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     }
   }
 
-  private void stored(PendingSend send, @Nullable KeyQueue queue) {
-    flow.ended(send); // a retry may have begun while the confirm was on its way
+  private void stored(LaneSend send, @Nullable KeyQueue queue) {
+    stopCounting(send); // a retry may have begun while the confirm was on its way
     pause.inconclusive(send);
     send.attempts.stored();
     if (queue != null && send.state != State.OVER) {
@@ -406,77 +451,72 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   /**
-   * Stops new sends of a pipelined key as soon as a failure is reported, on the reporting thread;
-   * whether it did. Then waits briefly for a hand-over that has begun before the stop.
+   * Called by a client's thread; the progress thread handles the failure. A pipelined key is
+   * stopped at once, and the caller waits briefly for a hand-over that began before the stop.
    */
-  boolean failureReported(PendingSend send) {
-    KeyQueue queue = send.queue;
-    if (queue == null || !queue.pipelined()) {
-      return false;
+  void attemptFailed(LaneSend send, int attempt, TransportException failure) {
+    KeyQueue stopped = send.queue != null && send.queue.pipelined() ? send.queue : null;
+    if (stopped != null) {
+      stopped.failureReported();
+      if (lock.tryLockBriefly()) {
+        leave();
+      }
     }
-    queue.failureReported();
-    if (lock.tryLockBriefly()) {
-      leave();
+    dispatcher.threads.soon(
+        () -> {
+          locked(() -> failed(send, attempt, failure));
+          if (stopped != null) {
+            locked(() -> endStop(stopped));
+          }
+        });
+    if (failure.verdict() != Verdict.UNKNOWN && !failure.isOfMessage()) {
+      dispatcher.notStored.accept(laneId.topic());
     }
-    return true;
   }
 
-  /** Ends the stop that {@link #failureReported} began. */
-  void failureHandled(PendingSend send) {
-    enter();
-    try {
-      KeyQueue queue = send.queue;
-      if (queue != null) {
-        queue.failureHandled();
-        sendNext(queue, dispatcher.clock.nanos());
-      }
-    } finally {
-      leave();
-    }
+  private void endStop(KeyQueue queue) {
+    queue.failureHandled();
+    sendNext(queue, dispatcher.clock.nanos());
   }
 
   /** Handles a failed attempt. It changes nothing if the attempt was given up as overdue before. */
-  void failed(PendingSend send, int attempt, TransportException failure) {
-    enter();
-    try {
-      if (send.state != State.IN_FLIGHT || chain.isOver(send) || attempt != send.attempts.count()) {
-        return;
+  private void failed(LaneSend send, int attempt, TransportException failure) {
+    if (send.state != State.IN_FLIGHT || chain.isOver(send) || attempt != send.attempts.count()) {
+      return;
+    }
+    long now = dispatcher.clock.nanos();
+    KeyQueue queue = send.queue;
+    Next next = send.attempts.failed(failure.verdict(), now, dispatcher.random);
+    laneFailed(send, failure, next instanceof Next.TryAgain);
+    if (queue != null) {
+      queue.answered();
+    }
+    if (next instanceof Next.TryAgain later) {
+      send.state = State.FAILED;
+      chain.failed(send);
+      dispatcher.retrying(send, failure);
+      if (queue == null) {
+        dispatcher.threads.again(later.delay(), () -> resend(send));
+      } else {
+        queue.failed(send, later.delay());
       }
-      long now = dispatcher.clock.nanos();
-      KeyQueue queue = send.queue;
-      Next next = send.attempts.failed(failure.verdict(), now, dispatcher.random);
-      laneFailed(send, failure, next instanceof Next.TryAgain);
-      if (queue != null) {
-        queue.answered();
-      }
-      if (next instanceof Next.TryAgain later) {
-        send.state = State.FAILED;
-        chain.failed(send);
-        dispatcher.retrying(send, failure);
-        if (queue == null) {
-          dispatcher.threads.again(later.delay(), () -> resend(send));
-        } else {
-          queue.failed(send, later.delay());
-        }
-      } else if (next instanceof Next.GiveUp over) {
-        giveUp(send, over.outcome(), over.reason(), failure);
-      }
-      if (queue != null) {
-        sendNext(queue, now);
-      }
-    } finally {
-      leave();
+    } else if (next instanceof Next.GiveUp over) {
+      giveUp(send, over.outcome(), over.reason(), failure);
+    }
+    if (queue != null) {
+      sendNext(queue, now);
     }
   }
 
-  private void laneFailed(PendingSend send, TransportException failure, boolean retried) {
+  private void laneFailed(LaneSend send, TransportException failure, boolean retried) {
     if (failure.verdict() == Verdict.REFUSED) {
       pause.inconclusive(send);
-      flow.ended(send);
+      stopCounting(send);
       return;
     }
     lastFailure = failure;
-    flow.failed(send);
+    flow.failed(send.size);
+    stopCounting(send);
     if (pause.failed(send, retried)) {
       int backOff = pause.backOff();
       dispatcher.planProbe(
@@ -508,7 +548,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
    *
    * @return the nanoseconds until the deadline ends its attempt, or the largest value
    */
-  public long check(PendingSend send, ProducerFlow.Progress progress, long now) {
+  long check(LaneSend send, ProducerFlow.Progress progress, long now) {
     enter();
     try {
       if (send.state == State.IN_FLIGHT) {
@@ -528,7 +568,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     }
   }
 
-  private long checkAttempt(PendingSend send, ProducerFlow.Progress progress, long now) {
+  private long checkAttempt(LaneSend send, ProducerFlow.Progress progress, long now) {
     SendTimes times = dispatcher.times;
     if (send.tryBegan >= progress.oldest()) {
       send.progressAt = Math.max(send.progressAt, progress.at());
@@ -544,11 +584,11 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   /** Ends the messages that have waited in the line for too long. */
-  public void checkLine(long now) {
+  void checkLine(long now) {
     enter();
     try {
       flow.lastConfirm(now);
-      for (PendingSend entry : line.remove(send -> send.state == State.OVER || isLate(send, now))) {
+      for (LaneSend entry : line.remove(send -> send.state == State.OVER || isLate(send, now))) {
         if (entry.queue != null) {
           sendNext(entry.queue, now);
         } else if (entry.state != State.OVER) {
@@ -562,8 +602,8 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     }
   }
 
-  /** As {@link LaneFlow#age}. */
-  public long age(long periods) {
+  /** Lowers an unused limit; returns the highest load since the last call. */
+  long age(long periods) {
     enter();
     try {
       return flow.age(periods);
@@ -573,9 +613,9 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   private void giveUp(
-      PendingSend send, Outcome outcome, Reason reason, @Nullable TransportException failure) {
+      LaneSend send, Outcome outcome, Reason reason, @Nullable TransportException failure) {
     send.state = State.OVER;
-    dispatcher.outcomes.failed(send, send.failure(outcome, reason.why, failure));
+    dispatcher.outcomes.failed(send, () -> send.failure(outcome, reason.why, failure));
     KeyQueue queue = send.queue;
     chain.givenUp(send, outcome);
     if (queue != null) {
@@ -585,7 +625,7 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
   }
 
   /** The outcome of a message that the closing gives up. */
-  public Outcome abandoned(PendingSend send) {
+  public Outcome abandoned(LaneSend send) {
     enter();
     try {
       return send.attempts.abandoned(send.state == State.IN_FLIGHT);

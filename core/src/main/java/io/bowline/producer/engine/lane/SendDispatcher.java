@@ -2,13 +2,10 @@
 package io.bowline.producer.engine.lane;
 
 import io.bowline.message.Watermark;
-import io.bowline.producer.engine.BatchingExecutor;
-import io.bowline.producer.engine.PendingSend;
-import io.bowline.producer.engine.ProducerSettings;
-import io.bowline.producer.engine.SendOutcomes;
-import io.bowline.producer.engine.SendThreads;
-import io.bowline.producer.engine.SendTimes;
 import io.bowline.producer.engine.flow.ProducerFlow;
+import io.bowline.producer.engine.send.ProducerSettings;
+import io.bowline.producer.engine.send.SendOutcomes;
+import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
@@ -18,67 +15,58 @@ import io.bowline.transport.Receipt;
 import io.bowline.transport.SendCallback;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
-import io.bowline.transport.Verdict;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands messages to the transport and its results back to the lanes: directly if that neither waits
- * nor sends, otherwise on the progress thread, since a client's I/O thread must not be blocked.
- * Thread-safe.
+ * What all lanes of a producer share: it hands their messages and watermarks to the transport, and
+ * logs their faults. Thread-safe.
  */
-public final class SendDispatcher {
+final class SendDispatcher {
   private static final Logger log = LoggerFactory.getLogger(SendDispatcher.class);
 
   /** The longest back-off between two probes of a paused lane: 5 s. */
   private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   final Stamping stamping;
-  final SendOutcomes outcomes;
+  final SendOutcomes<LaneSend> outcomes;
   final SendThreads threads;
-  public final SteadyClock clock;
-  public final SendTimes times;
-  public final ProducerFlow flow;
+  final SteadyClock clock;
+  final SendTimes times;
+  final ProducerFlow flow;
 
   /** Thread-safe. */
   final RandomGenerator random;
 
+  /** Receives the topics of messages that were proven not stored, on any thread. */
+  final Consumer<String> notStored;
+
   private final Transport transport;
   private final Retry retry;
-  private final BatchingExecutor<Runnable> progress;
   private final OncePerMinute warnings = new OncePerMinute();
-  private Consumer<String> notStored = topic -> {};
 
-  public SendDispatcher(
+  SendDispatcher(
       Connected broker,
       ProducerSettings settings,
       Stamping stamping,
-      SendOutcomes outcomes,
-      SendThreads threads) {
+      SendOutcomes<LaneSend> outcomes,
+      SendThreads threads,
+      Consumer<String> notStored) {
     this.transport = broker.transport();
     this.clock = broker.machine().clock();
     this.random = broker.machine().random();
     this.stamping = stamping;
     this.outcomes = outcomes;
     this.threads = threads;
-    this.progress = new BatchingExecutor<>(threads.progress(), Runnable::run);
+    this.notStored = notStored;
     this.retry = settings.retry();
     this.times = SendTimes.of(settings);
-    this.flow = new ProducerFlow(settings, clock, progress::add);
-  }
-
-  /**
-   * Sets a listener for the topics of messages that were proven not stored. It is called by any
-   * thread, and must be set before the first send.
-   */
-  void whenNotStored(Consumer<String> topic) {
-    notStored = topic;
+    long timeout = SteadyClock.nanos(settings.confirmTimeout());
+    this.flow = new ProducerFlow(settings.window(), timeout, clock, threads::soon);
   }
 
   /**
@@ -86,8 +74,7 @@ public final class SendDispatcher {
    *
    * @param stored is called on the progress thread with whether it is surely stored
    */
-  public CompletableFuture<Void> mark(
-      LaneId laneId, Function<Stamping.Source, Watermark> mark, Consumer<Boolean> stored) {
+  CompletableFuture<Void> mark(LaneId laneId, Watermark mark, Consumer<Boolean> stored) {
     MarkResult result = new MarkResult(laneId, stored);
     give(stamping.marked(laneId, mark), result);
     return result.ended;
@@ -106,12 +93,12 @@ public final class SendDispatcher {
 
     @Override
     public void confirmed(Receipt receipt) {
-      soon(() -> end(true));
+      threads.soon(() -> end(true));
     }
 
     @Override
     public void failed(TransportException failure) {
-      soon(
+      threads.soon(
           () -> {
             if (warnings.allows(laneId.topic() + " watermark")) {
               log.warn(
@@ -131,7 +118,8 @@ public final class SendDispatcher {
     }
   }
 
-  private void give(Outgoing outgoing, SendCallback result) {
+  /** Called under the lock of the lane. */
+  void give(Outgoing outgoing, SendCallback result) {
     try {
       transport.handOver(outgoing, result);
     } catch (RuntimeException | Error broken) { // it may have been sent before the exception
@@ -139,67 +127,7 @@ public final class SendDispatcher {
     }
   }
 
-  /** Hands a message to the transport; called under the lock of its lane. */
-  void give(LaneSender lane, PendingSend send, int attempt) {
-    give(
-        Objects.requireNonNull(send.outgoing, "not stamped"),
-        attempt == 1 ? send : new LaterAttempt(lane, send, attempt));
-  }
-
-  /** Receives the result of a retry; the {@link PendingSend} receives that of the first attempt. */
-  private record LaterAttempt(LaneSender lane, PendingSend send, int attempt)
-      implements SendCallback {
-    @Override
-    public void confirmed(Receipt receipt) {
-      lane.dispatcher.confirmed(lane, send, attempt, receipt);
-    }
-
-    @Override
-    public void failed(TransportException failure) {
-      lane.dispatcher.failed(lane, send, attempt, failure);
-    }
-  }
-
-  /** An attempt succeeded; called by a client's thread. */
-  public void confirmed(LaneSender lane, PendingSend send, int attempt, Receipt receipt) {
-    lane.flow.confirmed(send, attempt);
-    if (!lane.confirmedAtOnce(send, attempt, receipt)) {
-      confirmedSoon(lane, send, receipt);
-    }
-  }
-
-  /**
-   * Passes a confirm to the progress thread. Later confirms of the lane follow it there, so that
-   * their order is kept.
-   */
-  private void confirmedSoon(LaneSender lane, PendingSend send, Receipt receipt) {
-    lane.confirmsWaiting.incrementAndGet();
-    soon(
-        () -> {
-          try {
-            lane.confirmed(send, receipt);
-          } finally {
-            lane.confirmsWaiting.decrementAndGet();
-          }
-        });
-  }
-
-  /** An attempt failed; called by a client's thread. */
-  public void failed(LaneSender lane, PendingSend send, int attempt, TransportException failure) {
-    boolean heldBack = lane.failureReported(send);
-    soon(
-        () -> {
-          lane.failed(send, attempt, failure);
-          if (heldBack) {
-            lane.failureHandled(send);
-          }
-        });
-    if (failure.verdict() != Verdict.UNKNOWN && !failure.isOfMessage()) {
-      notStored.accept(send.message.topic());
-    }
-  }
-
-  void retrying(PendingSend send, TransportException failure) {
+  void retrying(LaneSend send, TransportException failure) {
     outcomes.retrying(send);
     log.debug("Message {} is sent again after try {}", send.id, send.attempts.count(), failure);
   }
@@ -235,10 +163,5 @@ public final class SendDispatcher {
           topic,
           keyNumber);
     }
-  }
-
-  /** Runs this on the progress thread. */
-  void soon(Runnable task) {
-    progress.add(task);
   }
 }

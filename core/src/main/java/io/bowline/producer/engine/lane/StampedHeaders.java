@@ -19,19 +19,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class StampedHeaders extends AbstractMap<String, String> implements EncodedHeaders {
   private final byte[] stamp;
-  private final Map<String, String> theirs;
+  private final Map<String, String> userHeaders;
   private volatile @Nullable Map<String, String> texts;
 
-  StampedHeaders(byte[] stamp, Map<String, String> theirs) {
+  StampedHeaders(byte[] stamp, Map<String, String> userHeaders) {
     this.stamp = stamp;
-    this.theirs = theirs;
+    this.userHeaders = userHeaders;
   }
 
   @Override
   public void each(BiConsumer<String, byte[]> header) {
     header.accept(StampCodec.HEADER, stamp);
-    if (!theirs.isEmpty()) {
-      theirs.forEach((name, value) -> header.accept(name, value.getBytes(UTF_8)));
+    if (!userHeaders.isEmpty()) {
+      userHeaders.forEach((name, value) -> header.accept(name, value.getBytes(UTF_8)));
     }
   }
 
@@ -47,12 +47,12 @@ final class StampedHeaders extends AbstractMap<String, String> implements Encode
 
   private Map<String, String> texts() {
     String text = new String(stamp, UTF_8);
-    if (theirs.isEmpty()) {
+    if (userHeaders.isEmpty()) {
       return Map.of(StampCodec.HEADER, text);
     }
     Map<String, String> all = new LinkedHashMap<>();
     all.put(StampCodec.HEADER, text);
-    all.putAll(theirs);
+    all.putAll(userHeaders);
     return Collections.unmodifiableMap(all);
   }
 }

@@ -5,34 +5,22 @@ import io.bowline.message.Message;
 import io.bowline.message.StampCodec;
 import io.bowline.message.StampText;
 import io.bowline.message.Watermark;
-import io.bowline.producer.engine.PendingSend;
-import io.bowline.producer.engine.ProducerInstance;
+import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.transport.Outgoing;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 
 /** Writes the headers of one producer's messages. Thread-safe. */
-public final class Stamping {
+final class Stamping {
   private static final byte[] NO_BODY = {};
 
-  private final Source source;
+  final ProducerInstance instance;
   private final StampCodec.Writer stamps;
-  private final long previousEpoch;
   private final AtomicLong watermarks = new AtomicLong();
 
-  /** The producer's name and the epoch of this instance. */
-  public record Source(String name, long epoch) {}
-
-  public Stamping(ProducerInstance instance) {
-    this.source = new Source(instance.source(), instance.epoch());
+  Stamping(ProducerInstance instance) {
+    this.instance = instance;
     stamps = StampCodec.writer(instance.source(), instance.epoch());
-    previousEpoch = instance.previous();
-  }
-
-  /** As in {@link io.bowline.message.LaneNumber}. */
-  long previousEpoch() {
-    return previousEpoch;
   }
 
   /**
@@ -40,7 +28,7 @@ public final class Stamping {
    *
    * @param text a buffer for the header
    */
-  Outgoing stamped(PendingSend send, LaneId laneId, StampText text) {
+  Outgoing stamped(LaneSend send, LaneId laneId, StampText text) {
     Message message = send.message;
     byte[] stamp = stamps.write(text, send.id, send.keyNumber, send.laneNumber, send.digest);
     return new Outgoing(
@@ -54,9 +42,9 @@ public final class Stamping {
   }
 
   /** The watermark as it is handed to the transport. */
-  Outgoing marked(LaneId laneId, Function<Source, Watermark> mark) {
-    String id = Long.toHexString(source.epoch) + "-w" + watermarks.incrementAndGet();
-    Map<String, String> headers = Map.of(Watermark.HEADER, mark.apply(source).text());
+  Outgoing marked(LaneId laneId, Watermark mark) {
+    String id = Long.toHexString(instance.epoch()) + "-w" + watermarks.incrementAndGet();
+    Map<String, String> headers = Map.of(Watermark.HEADER, mark.text());
     return new Outgoing(id, laneId.topic(), laneId.lane(), null, headers, NO_BODY);
   }
 }

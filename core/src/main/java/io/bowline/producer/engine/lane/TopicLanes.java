@@ -3,9 +3,14 @@ package io.bowline.producer.engine.lane;
 
 import io.bowline.message.Lanes;
 import io.bowline.message.RawMessage;
-import io.bowline.producer.engine.PendingSend;
-import io.bowline.producer.engine.SendThreads;
-import io.bowline.producer.engine.WindowShare;
+import io.bowline.producer.Order;
+import io.bowline.producer.engine.flow.WindowShare;
+import io.bowline.producer.engine.metrics.SendMeters;
+import io.bowline.producer.engine.send.ProducerInstance;
+import io.bowline.producer.engine.send.ProducerSettings;
+import io.bowline.producer.engine.send.SendOutcomes;
+import io.bowline.producer.engine.send.SendThreads;
+import io.bowline.transport.Connected;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -20,7 +25,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,7 +43,7 @@ public final class TopicLanes {
   private static final long RECOUNT_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Transport transport;
-  private final SendDispatcher dispatcher;
+  final SendDispatcher dispatcher;
   private final SendThreads threads;
   private final KeyOptions keys;
   private final Map<String, CompletableFuture<Topic>> topics = new ConcurrentHashMap<>();
@@ -52,32 +56,46 @@ public final class TopicLanes {
   private record Topic(LaneSender[] lanes, AtomicInteger turn) {}
 
   public TopicLanes(
-      Transport transport, SendDispatcher dispatcher, SendThreads threads, KeyOptions keys) {
-    this.keys = keys;
-    this.transport = transport;
-    this.dispatcher = dispatcher;
+      Connected broker,
+      ProducerSettings settings,
+      ProducerInstance instance,
+      SendOutcomes<LaneSend> outcomes,
+      SendThreads threads) {
+    this.transport = broker.transport();
     this.threads = threads;
-    dispatcher.whenNotStored(this::recount);
+    boolean pipelined =
+        transport.keepsStrictOrder()
+            || (settings.order() == Order.PIPELINED && transport.keepsPipelinedOrder());
+    keys = new KeyOptions(pipelined ? Integer.MAX_VALUE : 1, settings.sequences() != null);
+    dispatcher =
+        new SendDispatcher(
+            broker, settings, new Stamping(instance), outcomes, threads, this::recount);
   }
 
-  /** The lane of a message, if its topic is known: by its key, or in rotation without one. */
-  public @Nullable LaneSender known(PendingSend send) {
+  /** Gives a message its lane, by key or in rotation; false if its topic is not known yet. */
+  public boolean routeNow(LaneSend send) {
     CompletableFuture<Topic> lookup = topics.get(send.message.topic());
-    return lookup == null || !lookup.isDone() || lookup.isCompletedExceptionally()
-        ? null
-        : lane(send, lookup.join());
+    if (lookup == null || !isKnown(lookup)) {
+      return false;
+    }
+    send.goesTo(lane(send, lookup.join()));
+    return true;
   }
 
   /**
-   * The same for any topic; waits at most this long.
+   * Gives a message its lane, and waits at most this long for the lookup of its topic.
    *
    * @throws TransportException if the number of lanes is unknown
    */
-  public LaneSender find(PendingSend send, Duration longest) throws InterruptedException {
-    return lane(send, topic(send.message.topic(), longest));
+  public void route(LaneSend send, Duration longest) throws InterruptedException {
+    send.goesTo(lane(send, topic(send.message.topic(), longest)));
   }
 
-  private static LaneSender lane(PendingSend send, Topic topic) {
+  private static boolean isKnown(CompletableFuture<Topic> lookup) {
+    return lookup.isDone() && !lookup.isCompletedExceptionally();
+  }
+
+  private static LaneSender lane(LaneSend send, Topic topic) {
     int lanes = topic.lanes.length;
     if (send.key == null) {
       return nextInRotation(topic);
@@ -127,10 +145,7 @@ public final class TopicLanes {
    */
   private void recount(String name) {
     CompletableFuture<Topic> lookup = topics.get(name);
-    if (lookup == null
-        || !lookup.isDone()
-        || lookup.isCompletedExceptionally()
-        || !recounted.add(name)) {
+    if (lookup == null || !isKnown(lookup) || !recounted.add(name)) {
       return;
     }
     threads
@@ -169,10 +184,16 @@ public final class TopicLanes {
   }
 
   /** All known lanes. */
-  public Stream<LaneSender> used() {
+  Stream<LaneSender> used() {
     return topics.values().stream()
-        .filter(lookup -> lookup.isDone() && !lookup.isCompletedExceptionally())
+        .filter(TopicLanes::isKnown)
         .flatMap(lookup -> Stream.of(lookup.join().lanes));
+  }
+
+  /** Registers the gauges of the adaptive limit and of paused lanes. */
+  public void measure(SendMeters meters) {
+    meters.limit(dispatcher.flow::limitMessages, dispatcher.flow::limitBytes);
+    meters.pausedLanes(() -> (double) used().filter(LaneSender::isPaused).count());
   }
 
   /** Fails everything that waits for an answer. */

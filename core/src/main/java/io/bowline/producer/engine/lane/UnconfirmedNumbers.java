@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
-import io.bowline.producer.engine.PendingSend;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -41,11 +40,11 @@ final class UnconfirmedNumbers {
     void confirmed(KeyQueue queue, long keyNumber);
 
     /** A message was confirmed that failed before, or whose header names other numbers. */
-    void confirmed(PendingSend send);
+    void confirmed(LaneSend send);
   }
 
   /** Adds the next number. */
-  void add(long number, PendingSend send, boolean namesOthers) {
+  void add(long number, LaneSend send, boolean namesOthers) {
     if (number - settledTo > owners.length) {
       grow(number);
     }
@@ -110,7 +109,7 @@ final class UnconfirmedNumbers {
   }
 
   /** The confirm of this number needs more than the usual steps. */
-  void settleWhole(long number, PendingSend send) {
+  void settleWhole(long number, LaneSend send) {
     owners[at(number)] = send;
   }
 
@@ -131,7 +130,7 @@ final class UnconfirmedNumbers {
       owners[at] = null;
       if (owner instanceof KeyQueue queue) {
         to.confirmed(queue, keyNumbers[at]);
-      } else if (owner instanceof PendingSend send) {
+      } else if (owner instanceof LaneSend send) {
         to.confirmed(send);
       }
       passEnded();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
-import io.bowline.producer.engine.PendingSend;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -15,12 +14,12 @@ import java.util.function.Predicate;
  * the lock of its lane.
  */
 final class WaitingLine {
-  private static final Comparator<PendingSend> OLDEST =
+  private static final Comparator<LaneSend> OLDEST =
       (one, other) -> Long.compare(one.arrival, other.arrival);
-  private static final Comparator<PendingSend> LEAST_TRIED =
-      Comparator.<PendingSend>comparingInt(send -> send.attempts.count()).thenComparing(OLDEST);
+  private static final Comparator<LaneSend> LEAST_TRIED =
+      Comparator.<LaneSend>comparingInt(send -> send.attempts.count()).thenComparing(OLDEST);
 
-  private final PriorityQueue<PendingSend> entries = new PriorityQueue<>(OLDEST);
+  private final PriorityQueue<LaneSend> entries = new PriorityQueue<>(OLDEST);
   private int untried;
 
   boolean isEmpty() {
@@ -32,31 +31,31 @@ final class WaitingLine {
     return untried > 0;
   }
 
-  void add(PendingSend send) {
+  void add(LaneSend send) {
     entries.add(send);
     count(send, true);
   }
 
-  PendingSend removeOldest() {
+  LaneSend removeOldest() {
     return count(entries.remove(), false);
   }
 
   /** Removes the best probe: so messages take turns, and one that always fails stops no other. */
-  PendingSend removeLeastTried() {
-    PendingSend least = Collections.min(entries, LEAST_TRIED);
+  LaneSend removeLeastTried() {
+    LaneSend least = Collections.min(entries, LEAST_TRIED);
     entries.remove(least);
     return count(least, false);
   }
 
   /** Removes these entries and returns them, the oldest first. */
-  List<PendingSend> remove(Predicate<PendingSend> which) {
-    List<PendingSend> removed = new ArrayList<>();
+  List<LaneSend> remove(Predicate<LaneSend> which) {
+    List<LaneSend> removed = new ArrayList<>();
     entries.removeIf(send -> which.test(send) && removed.add(count(send, false)));
     removed.sort(OLDEST);
     return removed;
   }
 
-  private PendingSend count(PendingSend send, boolean added) {
+  private LaneSend count(LaneSend send, boolean added) {
     if (send.attempts.count() == 0) {
       untried += added ? 1 : -1;
     }

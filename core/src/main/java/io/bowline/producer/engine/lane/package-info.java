@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Keeps the order of keys and assigns the numbers of lanes and keys. Not an API: it may change in
- * every version.
- */
+/** Orders, numbers, retries and marks the messages of each lane. Not an API. */
 @NullMarked
 package io.bowline.producer.engine.lane;
 

@@ -97,10 +97,10 @@ public final class SendMeters implements AutoCloseable {
       return TopicMeters.NONE;
     }
     TopicMeters known = topics.get(topic);
-    return known == null ? topicAtFirst(topic, meters) : known;
+    return known == null ? register(topic, meters) : known;
   }
 
-  private synchronized TopicMeters topicAtFirst(String topic, MeterSet meters) {
+  private synchronized TopicMeters register(String topic, MeterSet meters) {
     String name = topics.containsKey(topic) || topics.size() < MAX_TOPICS ? topic : OTHER;
     return topics.computeIfAbsent(name, first -> new TopicMeters(meters, source, first));
   }

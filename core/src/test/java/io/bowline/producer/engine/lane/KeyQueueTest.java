@@ -12,8 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.PendingSend;
-import io.bowline.producer.engine.SendAttempts;
+import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.retry.Retry;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -21,10 +20,9 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 class KeyQueueTest {
-  private final KeyQueue queue = new KeyQueue("k", 0, 0, new KeyOptions(1, false));
+  private final KeyQueue queue = new KeyQueue(0, new KeyOptions(1, false));
   private boolean inFlight;
-  private final KeyQueue pipelined =
-      new KeyQueue("k", 0, 0, new KeyOptions(Integer.MAX_VALUE, false));
+  private final KeyQueue pipelined = new KeyQueue(0, new KeyOptions(Integer.MAX_VALUE, false));
 
   private KeyNumber confirmed() {
     KeyNumber number = queue.number();
@@ -32,22 +30,22 @@ class KeyQueueTest {
     return number;
   }
 
-  private PendingSend send(KeyQueue queue) {
-    PendingSend send =
-        new PendingSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+  private LaneSend send(KeyQueue queue) {
+    LaneSend send =
+        new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
     inFlight = queue.admit(send);
     return send;
   }
 
   /** As many messages in flight as asked for, numbered, behind a first one that was confirmed. */
-  private List<PendingSend> inFlight(int count) {
+  private List<LaneSend> inFlight(int count) {
     send(pipelined);
     assertTrue(inFlight);
     pipelined.confirmed(pipelined.number());
     pipelined.answered();
-    List<PendingSend> sends = IntStream.range(0, count).mapToObj(i -> send(pipelined)).toList();
+    List<LaneSend> sends = IntStream.range(0, count).mapToObj(i -> send(pipelined)).toList();
     assertNull(pipelined.next());
-    for (PendingSend send : sends) {
+    for (LaneSend send : sends) {
       send.keyNumber = pipelined.number();
       send.number = send.keyNumber.sequence();
     }
@@ -96,7 +94,7 @@ class KeyQueueTest {
 
     @Test
     void aNumberInTheMidstIsVoidedNotTakenBack() {
-      List<PendingSend> three = inFlight(3);
+      List<LaneSend> three = inFlight(3);
       pipelined.takeBack(three.get(1).number);
       assertEquals(new KeyNumber(5, 1, 3, false), pipelined.number());
     }
@@ -143,7 +141,7 @@ class KeyQueueTest {
     void strictlyOneGoesAtATime() {
       send(queue);
       assertTrue(inFlight);
-      PendingSend second = send(queue);
+      LaneSend second = send(queue);
       assertFalse(inFlight);
       assertNull(queue.next());
       assertFalse(queue.nothingWaits());
@@ -157,9 +155,9 @@ class KeyQueueTest {
     @Test
     void pipelinedTheFirstGoesAloneAndThenAllGo() {
       send(pipelined);
-      PendingSend second = send(pipelined);
+      LaneSend second = send(pipelined);
       assertFalse(inFlight);
-      PendingSend third = send(pipelined);
+      LaneSend third = send(pipelined);
       assertNull(pipelined.next());
       pipelined.confirmed(pipelined.number());
       assertSame(second, pipelined.next());
@@ -173,10 +171,10 @@ class KeyQueueTest {
 
     @Test
     void afterAFailureNothingNewGoesAndTheFailedGoAgainInOrderOnceAllAreAnswered() {
-      List<PendingSend> three = inFlight(3);
+      List<LaneSend> three = inFlight(3);
       pipelined.answered();
       pipelined.failed(three.get(1), 7);
-      PendingSend waiting = send(pipelined);
+      LaneSend waiting = send(pipelined);
       assertFalse(inFlight);
       assertNull(pipelined.next());
       assertEquals(-1, pipelined.planResend(), "two are in flight");
@@ -198,7 +196,7 @@ class KeyQueueTest {
     void nothingNewGoesFromTheMomentAFailureIsReportedUntilItIsHandled() {
       inFlight(1);
       pipelined.failureReported();
-      PendingSend next = send(pipelined);
+      LaneSend next = send(pipelined);
       assertFalse(inFlight);
       assertNull(pipelined.next());
       assertFalse(pipelined.nothingWaits());
@@ -208,14 +206,14 @@ class KeyQueueTest {
 
     @Test
     void whoIsConfirmedBehindALaterOneBreaksTheOrder() {
-      List<PendingSend> two = inFlight(2);
+      List<LaneSend> two = inFlight(2);
       assertFalse(pipelined.confirmed(requireNonNull(two.get(1).keyNumber)));
       assertTrue(pipelined.confirmed(requireNonNull(two.get(0).keyNumber)));
     }
 
     @Test
     void aFailedOneThatWasStoredAfterAllIsNotSentAgain() {
-      PendingSend only = inFlight(1).get(0);
+      LaneSend only = inFlight(1).get(0);
       pipelined.answered();
       pipelined.failed(only, 7);
       assertEquals(7, pipelined.planResend());
@@ -230,17 +228,17 @@ class KeyQueueTest {
 
   @Nested
   class NumbersThatWereSentBefore {
-    private final KeyQueue drawn = new KeyQueue("k", 0, 0, new KeyOptions(1, true));
+    private final KeyQueue drawn = new KeyQueue(0, new KeyOptions(1, true));
 
-    private PendingSend numbered(long number, boolean again) {
-      PendingSend send =
-          new PendingSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+    private LaneSend numbered(long number, boolean again) {
+      LaneSend send =
+          new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
       send.number = number;
       send.again = again;
       return send;
     }
 
-    private KeyNumber sent(PendingSend send) {
+    private KeyNumber sent(LaneSend send) {
       assertFalse(drawn.tooLow(send));
       assertTrue(drawn.admit(send));
       drawn.begins(send);
@@ -262,12 +260,12 @@ class KeyQueueTest {
     @Test
     void areNotVoidedIfTheyAreGivenUp() {
       sent(numbered(7, false));
-      PendingSend lower = numbered(3, true);
+      LaneSend lower = numbered(3, true);
       assertTrue(drawn.admit(lower));
       drawn.begins(lower);
       drawn.answered();
       drawn.givenUp(lower, Outcome.REJECTED);
-      PendingSend never = numbered(4, true);
+      LaneSend never = numbered(4, true);
       assertTrue(drawn.admit(never));
       drawn.neverBegins(never);
       assertEquals(0, sent(numbered(8, false)).voided());

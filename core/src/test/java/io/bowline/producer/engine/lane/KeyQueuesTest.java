@@ -8,8 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.producer.engine.PendingSend;
-import io.bowline.producer.engine.SendAttempts;
+import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.retry.Retry;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +23,7 @@ class KeyQueuesTest {
   }
 
   @Test
-  void aKeyKeepsItsLine() {
+  void aKeyKeepsItsQueue() {
     assertSame(queues.queue("a"), queues.queue("a"));
     assertEquals(new KeyNumber(1, 0, true), confirmed("a"));
     assertEquals(new KeyNumber(2, 0, false), confirmed("a"));
@@ -32,7 +31,7 @@ class KeyQueuesTest {
   }
 
   @Test
-  void aForgottenKeyGoesOnAboveWhateverItHadAsAFirstOne() {
+  void aForgottenKeyRestartsAboveItsEarlierNumbers() {
     confirmed("a");
     confirmed("a");
     confirmed("a");
@@ -51,7 +50,7 @@ class KeyQueuesTest {
   }
 
   @Test
-  void whatIsForgottenNeverLowersTheNumbers() {
+  void forgettingAKeyNeverLowersTheNumbers() {
     for (int i = 0; i < 5; i++) {
       confirmed("a");
     }
@@ -72,8 +71,7 @@ class KeyQueuesTest {
   void aBusyKeyIsNotForgotten() {
     KeyQueue busy = queues.queue("a");
     assertTrue(
-        busy.admit(
-            new PendingSend(Message.to("t"), "id", new SendAttempts(Retry.forever(), 0), 0)));
+        busy.admit(new LaneSend(Message.to("t"), "id", new SendAttempts(Retry.forever(), 0), 0)));
     for (int i = 0; i < 10; i++) {
       confirmed("other-" + i);
     }

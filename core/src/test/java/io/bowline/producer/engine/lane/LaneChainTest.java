@@ -10,8 +10,7 @@ import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.PendingSend;
-import io.bowline.producer.engine.SendAttempts;
+import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.retry.Retry;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class LaneChainTest {
   private final LaneChain chain = new LaneChain(3, LaneNumber.NOT_KNOWN);
 
-  private static LaneNumber number(PendingSend send) {
+  private static LaneNumber number(LaneSend send) {
     LaneNumber number = send.laneNumber;
     if (number == null) {
       throw new AssertionError("not numbered");
@@ -33,15 +32,15 @@ class LaneChainTest {
     return number;
   }
 
-  private PendingSend begun() {
-    PendingSend send =
-        new PendingSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+  private LaneSend begun() {
+    LaneSend send =
+        new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
     send.laneNumber = chain.begin(send);
     return send;
   }
 
-  private List<PendingSend> begun(int count) {
-    List<PendingSend> sends = new ArrayList<>();
+  private List<LaneSend> begun(int count) {
+    List<LaneSend> sends = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       sends.add(begun());
     }
@@ -59,16 +58,16 @@ class LaneChainTest {
   @Test
   void numbersFollowOneAnotherAndOpenTheChainUntilOneIsConfirmed() {
     assertEquals(reported(1, 0, 1), number(begun()));
-    PendingSend second = begun();
+    LaneSend second = begun();
     assertEquals(reported(2, 1, 1), number(second));
     chain.confirmed(second);
     assertEquals(reported(3, 2, 0), number(begun()));
   }
 
   @Test
-  void whatHasNoOutcomeIsNotPromised() {
+  void aNumberWithoutOutcomeIsNotPromised() {
     confirmOne();
-    List<PendingSend> three = begun(3); // 2, 3, 4
+    List<LaneSend> three = begun(3); // 2, 3, 4
     chain.confirmed(three.get(2));
     chain.confirmed(three.get(1));
     assertEquals(reported(5, 3, 0), number(begun()));
@@ -79,7 +78,7 @@ class LaneChainTest {
   @Test
   void aWatermarkSaysWhatTheNextMessageWouldAndTakesNoNumber() {
     assertNull(chain.watermark(), "nothing was sent");
-    List<PendingSend> three = begun(3);
+    List<LaneSend> three = begun(3);
     assertEquals(reported(4, 3, 1), chain.watermark());
     chain.confirmed(three.get(0));
     chain.confirmed(three.get(2));
@@ -90,9 +89,9 @@ class LaneChainTest {
   }
 
   @Test
-  void whatAConfirmedWatermarkReportedIsNotReportedAgain() {
+  void voidedNumbersOfAConfirmedWatermarkAreNotRepeated() {
     confirmOne();
-    List<PendingSend> four = begun(4); // 2, 3, 4, 5
+    List<LaneSend> four = begun(4); // 2, 3, 4, 5
     chain.givenUp(four.get(0), Outcome.UNKNOWN);
     chain.givenUp(four.get(2), Outcome.UNKNOWN);
     LaneNumber both = reported(6, 3, 0, new Range(2, 2), new Range(4, 4));
@@ -105,7 +104,7 @@ class LaneChainTest {
   @Test
   void aPreviousEpochIsReportedAsLongAsTheChainOpens() {
     LaneChain next = new LaneChain(0, 77);
-    PendingSend send = begun();
+    LaneSend send = begun();
     send.laneNumber = next.begin(send);
     assertEquals(77, number(send).previousEpoch());
     next.confirmed(send);
@@ -127,15 +126,15 @@ class LaneChainTest {
   }
 
   @Test
-  void whatIsVoidedIsReportedUntilOneThatSaysSoIsConfirmed() {
+  void voidedNumbersAreRepeatedUntilAMessageWithThemIsConfirmed() {
     confirmOne();
-    List<PendingSend> sends = begun(3); // 2, 3, 4
+    List<LaneSend> sends = begun(3); // 2, 3, 4
     chain.confirmed(sends.get(2));
     chain.givenUp(sends.get(0), Outcome.REJECTED);
-    PendingSend fifth = begun();
+    LaneSend fifth = begun();
     assertEquals(reported(5, 2, 0, new Range(2, 2)), number(fifth));
     chain.givenUp(sends.get(1), Outcome.UNKNOWN);
-    PendingSend sixth = begun();
+    LaneSend sixth = begun();
     assertEquals(reported(6, 1, 0, new Range(2, 3)), number(sixth));
     chain.confirmed(fifth);
     assertEquals(reported(7, 1, 0, new Range(3, 3)), number(begun()));
@@ -144,9 +143,9 @@ class LaneChainTest {
   }
 
   @Test
-  void whatIsVoidedAndNotReportedYetIsNotPromised() {
+  void unreportedVoidedNumbersAreNotPromised() {
     confirmOne();
-    List<PendingSend> sends = begun(12); // 2 to 13
+    List<LaneSend> sends = begun(12); // 2 to 13
     for (int i = 0; i < 12; i++) {
       if (i % 2 == 0) {
         chain.givenUp(sends.get(i), Outcome.UNKNOWN);
@@ -162,7 +161,7 @@ class LaneChainTest {
   @Test
   void aLateConfirmOfWhatWasGivenUpChangesNothing() {
     confirmOne();
-    PendingSend second = begun();
+    LaneSend second = begun();
     chain.givenUp(second, Outcome.UNKNOWN);
     chain.confirmed(second);
     chain.givenUp(second, Outcome.UNKNOWN);
@@ -172,7 +171,7 @@ class LaneChainTest {
   @Test
   void withMoreVoidsThanAreRememberedTheChainBeginsAnew() {
     confirmOne();
-    List<PendingSend> sends = begun(2 * LaneChain.MAX_VOIDED + 2);
+    List<LaneSend> sends = begun(2 * LaneChain.MAX_VOIDED + 2);
     for (int i = 0; i < sends.size(); i += 2) {
       chain.givenUp(sends.get(i), Outcome.UNKNOWN);
     }
@@ -185,7 +184,7 @@ class LaneChainTest {
 
   /** Against a model that remembers all: a promise is never broken, and none is held back. */
   @RepeatedTest(50)
-  void whatIsPromisedIsConfirmedOrReportedAsVoided(RepetitionInfo repetition) {
+  void promisedNumbersAreConfirmedOrReportedAsVoided(RepetitionInfo repetition) {
     new Model(new Random(20_261_121L * repetition.getCurrentRepetition())).play();
   }
 
@@ -199,7 +198,7 @@ class LaneChainTest {
           }
 
           @Override
-          public void confirmed(PendingSend send) {
+          public void confirmed(LaneSend send) {
             chain.announced(send);
           }
         });
@@ -207,7 +206,7 @@ class LaneChainTest {
 
   @Test
   void onlyTheFirstWithoutOutcomeIsConfirmedInOrder() {
-    List<PendingSend> three = begun(3);
+    List<LaneSend> three = begun(3);
     assertFalse(chain.confirmedInOrder(three.get(1)));
     assertTrue(chain.confirmedInOrder(three.get(0)));
     assertTrue(chain.isBehind());
@@ -220,7 +219,7 @@ class LaneChainTest {
 
   private final class Model {
     final Random random;
-    final List<PendingSend> open = new ArrayList<>();
+    final List<LaneSend> open = new ArrayList<>();
     final TreeSet<Long> unresolved = new TreeSet<>();
     final TreeSet<Long> given = new TreeSet<>();
     final TreeSet<Long> reported = new TreeSet<>();
@@ -242,7 +241,7 @@ class LaneChainTest {
 
     void begin() {
       settle();
-      PendingSend send = begun();
+      LaneSend send = begun();
       LaneNumber number = number(send);
       assertEquals(++last, number.sequence());
       TreeSet<Long> known = new TreeSet<>(reported);
@@ -256,7 +255,7 @@ class LaneChainTest {
       open.add(send);
     }
 
-    void end(PendingSend send) {
+    void end(LaneSend send) {
       LaneNumber number = number(send);
       unresolved.remove(number.sequence());
       int fate = random.nextInt(10);

@@ -68,7 +68,7 @@ final class SendMetersTest {
   }
 
   @Test
-  void whatIsInFlightIsShownBesideItsBounds() {
+  void gaugesShowSendsInFlightAndTheirLimits() {
     AtomicInteger messages = new AtomicInteger(2);
     meters.inFlight(messages::get, () -> 300);
     meters.window(10, 1_000);

@@ -47,7 +47,7 @@ final class SendObservationsTest {
   }
 
   @Test
-  void aForwardedTraceGivesWay() {
+  void forwardedTraceHeadersAreReplaced() {
     SendObservation send = begin(order.header(Observed.HEADER, "of the message before"));
     assertEquals("00-trace-span-01", send.message().headers().get(Observed.HEADER));
   }
@@ -91,7 +91,7 @@ final class SendObservationsTest {
   }
 
   @Test
-  void itIsAPartOfWhatTheCallerHasUnderObservation() {
+  void aSendIsAChildOfTheCallersObservation() {
     Observation caller = Observation.start("caller", observed.registry);
     caller.scoped(() -> begin(order).confirmed(new Receipt("id-1", "orders", 3, "42")));
     assertSame(

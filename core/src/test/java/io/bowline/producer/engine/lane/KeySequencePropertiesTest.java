@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer;
+package io.bowline.producer.engine.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,10 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Seed;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.producer.engine.PendingSend;
-import io.bowline.producer.engine.SendAttempts;
-import io.bowline.producer.engine.lane.KeyOptions;
-import io.bowline.producer.engine.lane.KeyQueue;
+import io.bowline.producer.Outcome;
+import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.retry.Retry;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +55,7 @@ class KeySequencePropertiesTest {
   /** One of several producers of the source. */
   private static final class Writer {
     final Reader reader = new Reader();
-    KeyQueue queue = new KeyQueue("k", 0, 0, RULES);
+    KeyQueue queue = new KeyQueue(0, RULES);
   }
 
   private final SplittableRandom random = new SplittableRandom(SEED);
@@ -84,7 +82,7 @@ class KeySequencePropertiesTest {
       case 0 -> trace.add("and dies, or never hears of it");
       case 1 -> {
         trace.add("and forgets the key");
-        writer.queue = new KeyQueue("k", 0, 0, RULES);
+        writer.queue = new KeyQueue(0, RULES);
       }
       case 2 -> {
         trace.add("and it never has its turn");
@@ -94,9 +92,9 @@ class KeySequencePropertiesTest {
     }
   }
 
-  private PendingSend admitted(KeyQueue queue) {
-    PendingSend send =
-        new PendingSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+  private LaneSend admitted(KeyQueue queue) {
+    LaneSend send =
+        new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
     send.number = drawn;
     assertFalse(queue.tooLow(send));
     assertTrue(queue.admit(send));
@@ -105,7 +103,7 @@ class KeySequencePropertiesTest {
 
   private void send(Writer writer, int chance) {
     KeyQueue queue = writer.queue;
-    PendingSend send = admitted(queue);
+    LaneSend send = admitted(queue);
     queue.begins(send);
     KeyNumber number = send.keyNumber;
     assertTrue(number != null);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.flow;
 
 import java.util.concurrent.atomic.AtomicLong;
 
 /** What one lane holds of the {@link SendWindow}, as a {@link Load}. Thread-safe. */
 public final class WindowShare {
-  final int lane;
+  private final int lane;
 
   /** How many lanes its topic has. */
-  public final int lanes;
+  final int lanes;
 
   final LoadCounter held = new LoadCounter();
 
@@ -33,5 +33,12 @@ public final class WindowShare {
 
   public boolean isEmpty() {
     return held.get() == 0;
+  }
+
+  /** For the message of a rejection. */
+  public String describe() {
+    long load = held.get();
+    return "lane %s of this topic holds %s messages and %s bytes"
+        .formatted(lane, Load.messages(load), Load.bytes(load));
   }
 }

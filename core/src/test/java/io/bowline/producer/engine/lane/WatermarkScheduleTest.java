@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine.watermark;
+package io.bowline.producer.engine.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
-import io.bowline.producer.engine.watermark.WatermarkSchedule.Pace;
+import io.bowline.producer.engine.lane.WatermarkSchedule.Pace;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -25,14 +25,14 @@ class WatermarkScheduleTest {
   }
 
   @Test
-  void newsAreMarkedAtTheNextLook() {
+  void newMessagesAreMarkedAtTheNextCheck() {
     assertTrue(begins(1));
     confirmed(1);
     assertTrue(begins(2));
   }
 
   @Test
-  void withoutNewsALaneIsMarkedSeldom() {
+  void anIdleLaneIsMarkedRarely() {
     assertTrue(begins(2));
     confirmed(2);
     now += WatermarkSchedule.IDLE_INTERVALS * PACE.interval() - 1;
@@ -44,7 +44,7 @@ class WatermarkScheduleTest {
   }
 
   @Test
-  void oneIsUnderWayAtATime() {
+  void oneWatermarkIsInFlightAtATime() {
     assertTrue(begins(1));
     assertFalse(begins(2));
     confirmed(1);
@@ -52,7 +52,7 @@ class WatermarkScheduleTest {
   }
 
   @Test
-  void oneThatFailedOrIsNeverAnsweredIsSaidAgain() {
+  void aFailedOrUnansweredWatermarkIsSentAgain() {
     assertTrue(begins(1));
     marks.failed();
     assertTrue(begins(1));
@@ -63,7 +63,7 @@ class WatermarkScheduleTest {
   }
 
   @Test
-  void whatIsVoidedIsNews() {
+  void aVoidedNumberMakesAWatermarkDue() {
     assertTrue(begins(5));
     confirmed(5);
     LaneNumber voids = new LaneNumber(0, 5, 0, List.of(new Range(2, 2)), 0, LaneNumber.NOT_KNOWN);

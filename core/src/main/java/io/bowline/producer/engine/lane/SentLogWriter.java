@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine.watermark;
+package io.bowline.producer.engine.lane;
 
-import io.bowline.producer.engine.ProducerSettings.SentTo;
-import io.bowline.producer.engine.SendThreads;
-import io.bowline.producer.engine.lane.LaneId;
-import io.bowline.producer.engine.lane.Stamping;
-import io.bowline.producer.engine.lane.TopicLanes;
+import io.bowline.producer.engine.send.ProducerInstance;
+import io.bowline.producer.engine.send.ProducerSettings.SentTo;
+import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.retry.SteadyClock;
@@ -27,7 +25,7 @@ final class SentLogWriter {
   private static final Logger log = LoggerFactory.getLogger(SentLogWriter.class);
 
   private final SentTo to;
-  private final Stamping.Source source;
+  private final ProducerInstance instance;
   private final TopicLanes topics;
   private final SendThreads threads;
   private final SteadyClock clock;
@@ -36,34 +34,24 @@ final class SentLogWriter {
   /** The last number recorded for each lane; guarded by this. */
   private final Map<LaneId, Long> written = new HashMap<>();
 
-  SentLogWriter(
-      SentTo to,
-      Stamping.Source source,
-      TopicLanes topics,
-      SendThreads threads,
-      SteadyClock clock) {
+  SentLogWriter(SentTo to, TopicLanes topics) {
     this.to = to;
-    this.source = source;
     this.topics = topics;
-    this.threads = threads;
-    this.clock = clock;
+    instance = topics.dispatcher.stamping.instance;
+    threads = topics.dispatcher.threads;
+    clock = topics.dispatcher.clock;
   }
 
-  /** Starts the interval. */
-  void start() {
-    again();
-  }
-
-  private void again() {
+  void planWrite() {
     threads.after(
-        SteadyClock.nanos(to.every()), () -> threads.lookups().execute(this::writeAndGoOn));
+        SteadyClock.nanos(to.every()), () -> threads.lookups().execute(this::writeAndPlan));
   }
 
-  private void writeAndGoOn() {
+  private void writeAndPlan() {
     try {
       write();
     } finally {
-      again();
+      planWrite();
     }
   }
 
@@ -93,7 +81,7 @@ final class SentLogWriter {
         log.warn(
             "The log of what {} sent cannot be written; it is retried every {}. Messages are not"
                 + " affected. Logged at most once a minute",
-            source.name(),
+            instance.source(),
             to.every(),
             failure);
       }
@@ -101,7 +89,7 @@ final class SentLogWriter {
   }
 
   private SentChain chain(LaneId id) {
-    return new SentChain(id.topic(), id.lane(), source.name(), source.epoch());
+    return new SentChain(id.topic(), id.lane(), instance.source(), instance.epoch());
   }
 
   /** Writes the last record; waits at most this long. */
@@ -111,7 +99,7 @@ final class SentLogWriter {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException late) {
-      log.warn("The last entry of the log of what {} sent may be missing", source.name(), late);
+      log.warn("The last entry of the log of what {} sent may be missing", instance.source(), late);
     }
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.flow;
 
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofMillis;
@@ -9,8 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.producer.engine.ProducerSettings.Window;
-import io.bowline.producer.engine.SendWindow.Entry;
+import io.bowline.producer.engine.flow.SendWindow.Entry;
 import io.bowline.transport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,7 +62,7 @@ class SendWindowTest {
   }
 
   @Test
-  void whoWaitsEntersWhenThereIsRoom() throws InterruptedException, ExecutionException {
+  void aWaitingCallerEntersWhenThereIsRoom() throws InterruptedException, ExecutionException {
     assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
     FutureTask<Entry> asked = waiting(100);
     window.leave(lane, 100, false);
@@ -79,7 +78,7 @@ class SendWindowTest {
   }
 
   @Test
-  void aWaitOfAgesIsNoError() throws InterruptedException {
+  void aVeryLongWaitDoesNotOverflow() throws InterruptedException {
     assertEquals(Entry.ENTERED, window.enter(lane, 1, ofSeconds(Long.MAX_VALUE)));
     assertFalse(window.awaitEmpty(ofSeconds(Long.MIN_VALUE)));
     window.leave(lane, 1, false);
@@ -87,7 +86,7 @@ class SendWindowTest {
   }
 
   @Test
-  void closingWakesWhoWaitsAndLetsNobodyIn() throws InterruptedException, ExecutionException {
+  void closingWakesWaitingCallersAndAdmitsNone() throws InterruptedException, ExecutionException {
     assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
     FutureTask<Entry> asked = waiting(100);
     window.close();
@@ -97,7 +96,7 @@ class SendWindowTest {
   }
 
   @Test
-  void whatIsHeldIsReported() {
+  void heldMessagesAndBytesAreReported() {
     assertEquals(Entry.ENTERED, window.tryEnter(lane, 60));
     assertEquals(Entry.ENTERED, window.tryEnter(lane, 10));
     assertEquals(2, window.messages());
@@ -110,12 +109,12 @@ class SendWindowTest {
 
   @Test
   void bothBoundsHoldAtTheirLargest() {
-    SendWindow wide = new SendWindow(new Window(SendWindow.MOST_MESSAGES, SendWindow.MOST_BYTES));
+    SendWindow wide = new SendWindow(new Window(Window.MOST_MESSAGES, Window.MOST_BYTES));
     int body = Integer.MAX_VALUE;
     long bodies = fill(wide, body);
-    assertEquals(SendWindow.MOST_BYTES / body, bodies);
-    assertEquals(SendWindow.MOST_MESSAGES - bodies, fill(wide, 0));
-    assertEquals(SendWindow.MOST_MESSAGES, wide.messages());
+    assertEquals(Window.MOST_BYTES / body, bodies);
+    assertEquals(Window.MOST_MESSAGES - bodies, fill(wide, 0));
+    assertEquals(Window.MOST_MESSAGES, wide.messages());
     assertEquals(bodies * body, wide.bytes());
   }
 
@@ -164,7 +163,7 @@ class SendWindowTest {
   }
 
   @Test
-  void whatLeavesTheReserveMakesRoomInIt() {
+  void leavingTheReserveMakesRoomInIt() {
     SendWindow small = new SendWindow(new Window(32, 1_000));
     assertEquals(30, fill(small, 1, WindowShare.ofTopic(1)));
     for (int i = 0; i < 3; i++) {
@@ -176,7 +175,7 @@ class SendWindowTest {
 
   /** Several threads enter and leave at once, with waits: nobody is forgotten, nothing is left. */
   @Test
-  void roomThatIsFreedReachesWhoWaits() {
+  void freedRoomReachesAWaitingCaller() {
     SendWindow narrow = new SendWindow(new Window(3, 1_000));
     List<CompletableFuture<Integer>> workers = new ArrayList<>();
     for (int worker = 0; worker < 4; worker++) {
@@ -189,7 +188,7 @@ class SendWindowTest {
 
   /** As many threads as there are places: none may ever find the window full. */
   @Test
-  void whereThereIsRoomNobodyIsTurnedAway() {
+  void noCallerIsRefusedWhileThereIsRoom() {
     List<CompletableFuture<Integer>> workers = new ArrayList<>();
     for (int worker = 0; worker < 2; worker++) {
       workers.add(CompletableFuture.supplyAsync(() -> turnedAway(window, 500_000)));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.send;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -31,7 +31,7 @@ final class SendFutureTest {
       new PendingSend(Message.to("orders"), "id", new SendAttempts(Retry.attempts(1), 1), 0);
 
   @Test
-  void whoWaitsIsWokenAndCompletesItHimself() throws InterruptedException {
+  void aWaitingThreadIsWokenAndCompletesTheFuture() throws InterruptedException {
     AtomicReference<Object> got = new AtomicReference<>();
     Thread waiter = waiting(() -> got.set(send.future.join()));
     send.receipt = RECEIPT;
@@ -43,7 +43,7 @@ final class SendFutureTest {
   }
 
   @Test
-  void whatIsChainedToItIsLeftToTheThreadForCallbacks() throws InterruptedException {
+  void dependentStagesRunOnTheCallbackThread() throws InterruptedException {
     AtomicReference<Thread> ranOn = new AtomicReference<>();
     var unused = send.future.thenRun(() -> ranOn.set(Thread.currentThread()));
     Thread waiter = waiting(send.future::join);
@@ -55,7 +55,7 @@ final class SendFutureTest {
   }
 
   @Test
-  void nobodyIsWokenWhereNobodyWaits() {
+  void withoutAWaiterNoThreadIsWoken() {
     assertFalse(send.future.isAwaitedAlone());
     send.receipt = RECEIPT;
     send.complete();
@@ -63,7 +63,7 @@ final class SendFutureTest {
   }
 
   @Test
-  void aFailureComesAsOfAnyFuture() throws InterruptedException {
+  void aFailureIsWrappedAsByAnyFuture() throws InterruptedException {
     AtomicReference<Throwable> got = new AtomicReference<>();
     Thread waiter =
         waiting(() -> got.set(assertThrows(CompletionException.class, send.future::join)));
@@ -77,7 +77,7 @@ final class SendFutureTest {
   }
 
   @Test
-  void aWaitThatIsOverLeavesItToOthers() {
+  void aWaiterThatTimedOutDoesNotCompleteTheFuture() {
     assertThrows(TimeoutException.class, () -> send.future.get(1, TimeUnit.MILLISECONDS));
     assertFalse(send.future.isAwaitedAlone());
     assertFalse(send.future.wakeWaiter());
@@ -101,7 +101,7 @@ final class SendFutureTest {
   }
 
   @Test
-  void whoeverElseCompletesItWakesTheWaiterToo() throws InterruptedException {
+  void cancellingWakesTheWaiter() throws InterruptedException {
     AtomicReference<Object> got = new AtomicReference<>();
     Thread waiter =
         waiting(() -> got.set(assertThrows(CancellationException.class, send.future::join)));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.lane;
 
+import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 
@@ -15,12 +16,11 @@ import java.time.Duration;
  * @param overdue an attempt counts as failed after so long without a confirm of an earlier one
  * @param checkInterval how often these limits are checked
  */
-public record SendTimes(
-    long deadline, boolean fixed, long firstTry, long overdue, long checkInterval) {
+record SendTimes(long deadline, boolean fixed, long firstTry, long overdue, long checkInterval) {
   private static final long LONGEST_INTERVAL = Duration.ofSeconds(1).toNanos();
   private static final long SHORTEST_INTERVAL = Duration.ofMillis(10).toNanos();
 
-  public static SendTimes of(ProducerSettings settings) {
+  static SendTimes of(ProducerSettings settings) {
     long deadline = SteadyClock.nanos(settings.deadline());
     long timeout = SteadyClock.nanos(settings.confirmTimeout());
     return new SendTimes(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.send;
 
 import io.bowline.machine.Machine;
 import io.bowline.message.LaneNumber;
@@ -13,9 +13,9 @@ import java.util.OptionalLong;
  * @param epoch greater than those of earlier instances
  * @param previous the epoch of the instance before; {@link LaneNumber#NOT_KNOWN} if that is not
  *     known
- * @param remembers stores the epoch, and is notified of the end
+ * @param epochs stores the epoch, and is notified of the end
  */
-public record ProducerInstance(String source, long epoch, long previous, EpochStore remembers) {
+public record ProducerInstance(String source, long epoch, long previous, EpochStore epochs) {
 
   /** Starts an instance with a new epoch. */
   public static ProducerInstance begin(String source, EpochStore store, Machine machine) {
@@ -29,7 +29,7 @@ public record ProducerInstance(String source, long epoch, long previous, EpochSt
     return new ProducerInstance(source, epoch, before.orElse(LaneNumber.NOT_KNOWN), store);
   }
 
-  void end() {
-    remembers.end(source, epoch);
+  public void end() {
+    epochs.end(source, epoch);
   }
 }

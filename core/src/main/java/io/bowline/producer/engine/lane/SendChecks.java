@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.lane;
 
 import io.bowline.producer.engine.flow.ProducerFlow;
-import io.bowline.producer.engine.lane.LaneSender;
-import io.bowline.producer.engine.lane.SendDispatcher;
-import io.bowline.producer.engine.lane.TopicLanes;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -13,35 +10,30 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * The periodic work of a producer: ends sends whose time is over, and lowers limits that are not
  * used. It stops while the producer is idle. Thread-safe.
  */
-final class SendChecks {
+public final class SendChecks {
   /** A deadline brings the next check forward, to no less than this part of the interval. */
   private static final int SOONEST_PART = 16;
 
   private final SendDispatcher dispatcher;
-  private final SendOutcomes outcomes;
   private final TopicLanes topics;
-  private final SendThreads threads;
   private final long interval;
   private final AtomicBoolean planned = new AtomicBoolean();
   private long agedAt;
 
-  SendChecks(
-      SendDispatcher dispatcher, SendOutcomes outcomes, TopicLanes topics, SendThreads threads) {
-    this.dispatcher = dispatcher;
-    this.outcomes = outcomes;
+  public SendChecks(TopicLanes topics) {
     this.topics = topics;
-    this.threads = threads;
+    dispatcher = topics.dispatcher;
     interval = dispatcher.times.checkInterval();
   }
 
   /** Called for each send that has entered the window. */
-  void start() {
+  public void start() {
     plan(interval);
   }
 
   private void plan(long delay) {
     if (!planned.get() && planned.compareAndSet(false, true)) {
-      threads.after(delay, this::run);
+      dispatcher.threads.after(delay, this::run);
     }
   }
 
@@ -51,7 +43,7 @@ final class SendChecks {
       delay = Math.max(interval / SOONEST_PART, check(dispatcher.clock.nanos()));
     } finally {
       planned.set(false);
-      if (outcomes.window.messages() > 0 || !limitsAreInitial()) {
+      if (dispatcher.outcomes.window.messages() > 0 || !limitsAreInitial()) {
         plan(delay);
       }
     }
@@ -62,7 +54,7 @@ final class SendChecks {
     ProducerFlow.Progress progress = dispatcher.flow.check(now);
     Set<LaneSender> lanes = new LinkedHashSet<>(topics.used().toList());
     long next = interval;
-    for (PendingSend send : outcomes.open()) {
+    for (LaneSend send : dispatcher.outcomes.open()) {
       LaneSender lane = send.lane();
       lanes.add(lane); // its topic may have fewer lanes by now
       next = Math.min(next, lane.check(send, progress, now));

@@ -9,16 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.PendingSend;
-import io.bowline.producer.engine.SendAttempts;
+import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.retry.Retry;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The queue of a key whose numbers a store hands out. */
-class DrawnKeyQueueTest {
+class AssignedNumbersTest {
   private final KeyOptions rules = new KeyOptions(1, true);
-  private final KeyQueue stored = new KeyQueue("k", 0, 0, rules);
+  private final KeyQueue stored = new KeyQueue(0, rules);
   private boolean inFlight;
 
   private KeyNumber confirmed(long drawn) {
@@ -27,14 +26,14 @@ class DrawnKeyQueueTest {
     return number;
   }
 
-  private PendingSend admitted(long drawn) {
-    PendingSend send = numbered(drawn);
+  private LaneSend admitted(long drawn) {
+    LaneSend send = numbered(drawn);
     inFlight = stored.admit(send);
     return send;
   }
 
   @Test
-  void numbersAreThoseThatWereDrawn() {
+  void numbersAreThoseOfTheStore() {
     assertEquals(new KeyNumber(4, 0, true), confirmed(4));
     assertEquals(new KeyNumber(5, 0, false), confirmed(5));
   }
@@ -50,7 +49,7 @@ class DrawnKeyQueueTest {
   }
 
   @Test
-  void anEarlierOneThatIsConfirmedLateDoesNotEndThat() {
+  void aLateConfirmOfAnEarlierNumberKeepsTheFirstMark() {
     assertEquals(new KeyNumber(1, 0, true), confirmed(1));
     KeyNumber second = stored.number(2);
     assertEquals(new KeyNumber(9, 0, true), stored.number(9));
@@ -59,9 +58,9 @@ class DrawnKeyQueueTest {
   }
 
   @Test
-  void whatIsRefusedIsVoidedEvenIfItIsTheLast() {
+  void aRefusedNumberIsVoidedEvenIfItIsTheLast() {
     assertEquals(new KeyNumber(1, 0, true), confirmed(1));
-    PendingSend refused = admitted(2);
+    LaneSend refused = admitted(2);
     stored.begins(refused);
     stored.givenUp(refused, Outcome.REJECTED);
     assertEquals(new KeyNumber(3, 1, false), confirmed(3));
@@ -69,7 +68,7 @@ class DrawnKeyQueueTest {
   }
 
   @Test
-  void whatNeverBeginsIsVoidedToo() {
+  void theNumberOfAnUnsentMessageIsVoided() {
     assertEquals(new KeyNumber(1, 0, true), confirmed(1));
     stored.neverBegins(admitted(2));
     assertTrue(stored.idle());
@@ -80,9 +79,9 @@ class DrawnKeyQueueTest {
 
   @Test
   void aNumberThatIsNotAboveAllBeforeIsTooLow() {
-    PendingSend first = admitted(3);
+    LaneSend first = admitted(3);
     stored.begins(first);
-    PendingSend second = admitted(5);
+    LaneSend second = admitted(5);
     assertFalse(inFlight);
     for (long number = 1; number <= 5; number++) {
       assertTrue(stored.tooLow(numbered(number)), "" + number);
@@ -92,9 +91,9 @@ class DrawnKeyQueueTest {
     assertSame(second, stored.next());
   }
 
-  private PendingSend numbered(long drawn) {
-    PendingSend send =
-        new PendingSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+  private LaneSend numbered(long drawn) {
+    LaneSend send =
+        new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
     send.number = drawn;
     return send;
   }

@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine.watermark;
+package io.bowline.producer.engine.lane;
 
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Watermark;
-import io.bowline.producer.engine.lane.LaneChain;
-import io.bowline.producer.engine.lane.LaneId;
-import io.bowline.producer.engine.lane.LaneSender;
-import io.bowline.producer.engine.lane.SendDispatcher;
-import io.bowline.producer.engine.watermark.WatermarkSchedule.Pace;
+import io.bowline.producer.engine.lane.WatermarkSchedule.Pace;
+import io.bowline.producer.engine.send.ProducerInstance;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Writes the watermarks of one lane, in order with its messages, under the lock of the lane.
  * Thread-safe.
  */
-public final class LaneWatermarks {
+final class LaneWatermarks {
   private static final CompletableFuture<Void> NOTHING = CompletableFuture.completedFuture(null);
 
   final LaneId id;
@@ -23,7 +20,7 @@ public final class LaneWatermarks {
   private final SendDispatcher dispatcher;
   private final WatermarkSchedule marks = new WatermarkSchedule();
 
-  public LaneWatermarks(LaneId id, LaneSender lane, LaneChain chain, SendDispatcher dispatcher) {
+  LaneWatermarks(LaneId id, LaneSender lane, LaneChain chain, SendDispatcher dispatcher) {
     this.id = id;
     this.lane = lane;
     this.chain = chain;
@@ -66,17 +63,10 @@ public final class LaneWatermarks {
   }
 
   private CompletableFuture<Void> give(LaneNumber number, Pace pace, boolean last) {
-    return dispatcher.mark(
-        id,
-        source ->
-            new Watermark(
-                source.name(),
-                source.epoch(),
-                number,
-                dispatcher.clock.millis(),
-                pace.withinMillis(),
-                last),
-        stored -> ended(number, stored));
+    ProducerInstance by = dispatcher.stamping.instance;
+    long now = dispatcher.clock.millis();
+    Watermark mark = new Watermark(by.source(), by.epoch(), number, now, pace.withinMillis(), last);
+    return dispatcher.mark(id, mark, stored -> ended(number, stored));
   }
 
   private void ended(LaneNumber number, boolean stored) {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.send;
 
 import io.bowline.id.MessageIds;
 import io.bowline.producer.Order;
+import io.bowline.producer.engine.flow.Window;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
@@ -11,10 +12,10 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a builder collected.
+ * The settings of a producer.
  *
  * @param deadlineFixed whether the user set the deadline
- * @param order how the messages of one key keep it
+ * @param order how the messages of one key keep their order
  * @param watermarks how often lanes are marked; zero for never
  * @param sent where it is recorded how much was sent; null for nowhere
  * @param sequences assigns the numbers of keys; null if each lane counts its own
@@ -36,14 +37,11 @@ public record ProducerSettings(
   /** A log of what was sent, and how often it is written. */
   public record SentTo(SentLog log, Duration every) {}
 
-  /** The limits of what is in flight. */
-  public record Window(int messages, long bytes) {}
-
   /**
    * An attempt that starts within this many nanoseconds after the message was accepted has the
    * whole confirm timeout before the deadline.
    */
-  long lastTryNanos() {
+  public long lastTryNanos() {
     return SteadyClock.nanos(deadline.minus(confirmTimeout));
   }
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer;
+package io.bowline.producer.engine.lane;
 
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Message;
-import io.bowline.producer.engine.PendingSend;
-import io.bowline.producer.engine.SendAttempts;
-import io.bowline.producer.engine.lane.LaneChain;
+import io.bowline.producer.Outcome;
+import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.retry.Retry;
 import org.jspecify.annotations.Nullable;
 
@@ -15,9 +14,9 @@ public final class ChainWriter {
 
   /** A message that was numbered. */
   public static final class Written {
-    private final PendingSend send;
+    private final LaneSend send;
 
-    private Written(PendingSend send) {
+    private Written(LaneSend send) {
       this.send = send;
     }
   }
@@ -29,8 +28,8 @@ public final class ChainWriter {
 
   /** A message is handed over. */
   public Written begin() {
-    PendingSend send =
-        new PendingSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+    LaneSend send =
+        new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
     send.laneNumber = chain.begin(send);
     return new Written(send);
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.send;
 
 import static io.bowline.transport.Verdict.NOT_STORED;
 import static io.bowline.transport.Verdict.REFUSED;
@@ -11,10 +11,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.SendAttempts.Next;
-import io.bowline.producer.engine.SendAttempts.Next.GiveUp;
-import io.bowline.producer.engine.SendAttempts.Next.TryAgain;
-import io.bowline.producer.engine.SendAttempts.Reason;
+import io.bowline.producer.engine.send.SendAttempts.Next;
+import io.bowline.producer.engine.send.SendAttempts.Next.GiveUp;
+import io.bowline.producer.engine.send.SendAttempts.Next.TryAgain;
+import io.bowline.producer.engine.send.SendAttempts.Reason;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Verdict;
@@ -95,7 +95,7 @@ class SendAttemptsTest {
   }
 
   @Test
-  void aDeadlineOfAgesIsNoError() {
+  void aVeryLongDeadlineDoesNotOverflow() {
     SendAttempts sending =
         new SendAttempts(Retry.forever(), SteadyClock.nanos(Duration.ofSeconds(Long.MAX_VALUE)));
     sending.accepted(START);
@@ -103,7 +103,7 @@ class SendAttemptsTest {
   }
 
   @Test
-  void whatIsAbandonedIsUnknownOnlyIfATryMayHaveStoredIt() {
+  void anAbandonedSendIsUnknownOnlyIfAnAttemptMayHaveStoredIt() {
     SendAttempts fresh = sending(9);
     assertEquals(Outcome.REJECTED, fresh.abandoned(false));
     assertEquals(Outcome.UNKNOWN, fresh.abandoned(true));
@@ -115,7 +115,7 @@ class SendAttemptsTest {
   }
 
   @Test
-  void whatWasStoredIsNeverRejectedHoweverLateThatIsHeard() {
+  void aStoredMessageIsNeverRejectedHoweverLateItsConfirm() {
     SendAttempts sending = sending(9);
     sending.tried();
     sending.stored();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine.watermark;
+package io.bowline.producer.engine.lane;
 
 import io.bowline.message.LaneNumber;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.flow;
 
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * A {@link Load} that some threads add to and others subtract from. Each side writes a cache line
  * of its own, so neither waits for the other's processor. The sums may overflow. Thread-safe.
  */
-public final class LoadCounter {
+final class LoadCounter {
   /** Indexes into {@link #sums}: those of the adding threads share a cache line. */
   private static final int ADDED = 8;
 
@@ -16,23 +16,23 @@ public final class LoadCounter {
 
   private final AtomicLongArray sums = new AtomicLongArray(32);
 
-  public void add(long load) {
+  void add(long load) {
     sums.addAndGet(ADDED, load);
   }
 
-  public void subtract(long load) {
+  void subtract(long load) {
     sums.addAndGet(SUBTRACTED, load);
   }
 
   /** The load now. */
-  public long get() {
+  long get() {
     long subtracted = sums.get(SUBTRACTED); // first, so that the difference is never negative
     sums.lazySet(SEEN_SUBTRACTED, subtracted);
     return sums.get(ADDED) - subtracted;
   }
 
   /** The load without what was subtracted since the last {@link #get}; cheap for adding threads. */
-  public long atMost() {
+  long atMost() {
     long seen = sums.get(SEEN_SUBTRACTED);
     return sums.get(ADDED) - seen;
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.send;
 
 import io.bowline.transport.Receipt;
 import java.lang.invoke.MethodHandles;
@@ -111,8 +111,7 @@ final class SendFuture extends CompletableFuture<Receipt> {
       LockSupport.parkNanos(this, Math.min(left, CHECK_INTERVAL_NANOS));
       left = nanos - (System.nanoTime() - start);
     }
-    waiter =
-        null; // before reading whether it has ended: the other side reads in the opposite order
+    waiter = null; // before reading ended: the other side reads in the opposite order
     if (ended) {
       waitsFor.complete();
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.flow;
 
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
@@ -18,12 +18,6 @@ import java.util.function.LongUnaryOperator;
  * no room subtracts what has left. Thread-safe.
  */
 public final class SendWindow {
-  /** The largest limit of messages: 2^23 - 1. */
-  public static final int MOST_MESSAGES = (1 << 23) - 1;
-
-  /** The largest limit of bytes: half a tebibyte, since one body of 2 GiB may be added on top. */
-  public static final long MOST_BYTES = 1L << 39;
-
   /** One part in so many is the reserve. */
   private static final int RESERVE_PART = 16;
 
@@ -55,7 +49,7 @@ public final class SendWindow {
   private final Condition changed = lock.newCondition();
 
   /** The result of asking for room. */
-  enum Entry {
+  public enum Entry {
     ENTERED,
     /** It has entered the reserve. */
     RESERVED,
@@ -64,7 +58,7 @@ public final class SendWindow {
     FULL,
     CLOSED;
 
-    boolean isIn() {
+    public boolean isIn() {
       return this == ENTERED || this == RESERVED;
     }
 
@@ -73,7 +67,7 @@ public final class SendWindow {
     }
   }
 
-  SendWindow(ProducerSettings.Window bounds) {
+  public SendWindow(Window bounds) {
     this.maxMessages = bounds.messages();
     this.maxBytes = bounds.bytes();
     commonMessages = maxMessages - maxMessages / RESERVE_PART;
@@ -83,7 +77,7 @@ public final class SendWindow {
   }
 
   /** Enters if there is room now. One message larger than the limit of bytes may enter alone. */
-  Entry tryEnter(WindowShare share, int size) {
+  public Entry tryEnter(WindowShare share, int size) {
     long load = Load.of(size);
     long held = counts.get(HELD);
     while (held >= 0 && fits(held, size, commonMessages, commonBytes)) {
@@ -155,7 +149,7 @@ public final class SendWindow {
   }
 
   /** Enters, and waits at most this long for room. */
-  Entry enter(WindowShare share, int size, Duration longest) throws InterruptedException {
+  public Entry enter(WindowShare share, int size, Duration longest) throws InterruptedException {
     long left = SteadyClock.nanos(longest);
     lock.lockInterruptibly();
     try {
@@ -180,7 +174,7 @@ public final class SendWindow {
    *
    * @param reserved whether it entered as {@link Entry#RESERVED}
    */
-  void leave(WindowShare share, int size, boolean reserved) {
+  public void leave(WindowShare share, int size, boolean reserved) {
     long load = Load.of(size);
     share.held.subtract(load);
     if (reserved) {
@@ -214,31 +208,27 @@ public final class SendWindow {
   }
 
   /** Rejects everything from now on. */
-  void close() {
+  public void close() {
     counts.getAndUpdate(HELD, now -> now | CLOSED);
     wake();
   }
 
-  int mostMessages() {
-    return maxMessages;
-  }
-
-  boolean closed() {
+  public boolean closed() {
     return counts.get(HELD) < 0;
   }
 
-  int messages() {
+  public int messages() {
     return (int) Load.messages(unresolved());
   }
 
-  long bytes() {
+  public long bytes() {
     return Load.bytes(unresolved());
   }
 
   /**
    * Waits until nothing is in flight, at most this long or until an interrupt; whether that is so.
    */
-  boolean awaitEmpty(Duration longest) {
+  public boolean awaitEmpty(Duration longest) {
     long left = SteadyClock.nanos(longest);
     lock.lock();
     try {

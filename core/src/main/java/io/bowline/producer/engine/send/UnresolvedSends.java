@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.send;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * ends once. Thread-safe without locks: an array with spare places that are taken in turn, so that
  * removing a send touches no other, unlike in a list or map.
  */
-final class UnresolvedSends {
-  private final AtomicReferenceArray<@Nullable PendingSend> slots;
+final class UnresolvedSends<S extends PendingSend> {
+  private final AtomicReferenceArray<@Nullable S> slots;
   private final int mask;
 
   /** Where to search for a place next. A race between two threads does no harm. */
@@ -24,7 +25,7 @@ final class UnresolvedSends {
     mask = length - 1;
   }
 
-  void add(PendingSend send) {
+  void add(S send) {
     send.unresolved = true; // before it can be found
     int index = next & mask;
     while (!taken(index, send)) {
@@ -33,7 +34,7 @@ final class UnresolvedSends {
     next = index + 1;
   }
 
-  private boolean taken(int index, PendingSend send) {
+  private boolean taken(int index, S send) {
     if (slots.get(index) != null) {
       return false;
     }
@@ -42,21 +43,23 @@ final class UnresolvedSends {
   }
 
   /** Removes a send; false if another thread has done so. */
-  boolean remove(PendingSend send) {
-    boolean mine = send.unresolved && slots.compareAndSet(send.index, send, null);
-    if (mine) {
+  boolean remove(S send) {
+    boolean removed = send.unresolved && slots.compareAndSet(send.index, send, null);
+    if (removed) {
       send.unresolved = false;
     }
-    return mine;
+    return removed;
   }
 
-  /** Visits the sends in flight; those that start or end meanwhile may be missed. */
-  void forEach(Consumer<PendingSend> action) {
+  /** The sends in flight; those that start or end meanwhile may be missed. */
+  List<S> list() {
+    List<S> open = new ArrayList<>();
     for (int index = 0; index <= mask; index++) {
-      PendingSend send = slots.get(index);
+      S send = slots.get(index);
       if (send != null) {
-        action.accept(send);
+        open.add(send);
       }
     }
+    return open;
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.send;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * wake-up serves all that arrive until the thread is done. The queue is bounded by the send window.
  * Thread-safe; items are handled one at a time, in order.
  */
-public final class BatchingExecutor<T> {
+final class BatchingExecutor<T> {
   private static final Logger log = LoggerFactory.getLogger(BatchingExecutor.class);
 
   /** After this many items more are likely to follow: worth a short wait. */
@@ -35,12 +35,12 @@ public final class BatchingExecutor<T> {
    */
   private volatile boolean wasBusy;
 
-  public BatchingExecutor(Executor thread, Consumer<T> work) {
+  BatchingExecutor(Executor thread, Consumer<T> work) {
     this.thread = thread;
     this.work = work;
   }
 
-  public void add(T item) {
+  void add(T item) {
     items.add(item);
     if (!running.get() && running.compareAndSet(false, true)) {
       thread.execute(this::run);

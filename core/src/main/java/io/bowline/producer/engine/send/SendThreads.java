@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.producer.engine;
+package io.bowline.producer.engine.send;
 
 import io.bowline.machine.Machine;
 import java.time.Duration;
@@ -28,6 +28,7 @@ public final class SendThreads {
 
   private final Machine machine;
   private final ExecutorService progress;
+  private final BatchingExecutor<Runnable> progressTasks;
   private final ExecutorService completions;
   private final ExecutorService lookups;
   private final ExecutorService newTopics;
@@ -35,9 +36,10 @@ public final class SendThreads {
   private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Thread callbacks;
 
-  SendThreads(Machine machine, String source) {
+  public SendThreads(Machine machine, String source) {
     this.machine = machine;
     progress = pool(1, "bowline-progress-" + source);
+    progressTasks = new BatchingExecutor<>(progress, Runnable::run);
     completions =
         machine.pool(
             1, task -> callbacks(task, source), (late, pool) -> callbacks(late, source).start());
@@ -61,13 +63,13 @@ public final class SendThreads {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
     thread.setUncaughtExceptionHandler(
-        (who, failure) -> log.error("Thread {} failed", who.getName(), failure));
+        (failed, failure) -> log.error("Thread {} failed", failed.getName(), failure));
     return thread;
   }
 
-  /** Runs retries and results that need a lock, instead of the client's I/O thread. */
-  public Executor progress() {
-    return progress;
+  /** Runs a task on the progress thread: work that needs a lock, instead of the client's thread. */
+  public void soon(Runnable task) {
+    progressTasks.add(task);
   }
 
   /**
@@ -81,7 +83,7 @@ public final class SendThreads {
     var unused = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** As {@link #after}, for retries: {@link #hurry} runs them earlier. */
+  /** Runs a retry after this delay, or earlier by {@link #hurry}. */
   public void again(long nanos, Runnable task) {
     Waiting one = new Waiting(task);
     waiting.add(one);
@@ -89,7 +91,7 @@ public final class SendThreads {
   }
 
   /** Runs all waiting retries now. */
-  void hurry() {
+  public void hurry() {
     List.copyOf(waiting).forEach(timer::execute);
   }
 
@@ -126,7 +128,7 @@ public final class SendThreads {
   }
 
   /** Ends the threads after all futures are complete; false if that was done before. */
-  boolean close(long longestNanos) {
+  public boolean close(long longestNanos) {
     if (timer.isShutdown()) {
       return false;
     }

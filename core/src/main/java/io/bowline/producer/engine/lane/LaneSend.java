@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine.lane;
+
+import io.bowline.message.LaneNumber;
+import io.bowline.message.Message;
+import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.producer.engine.send.PendingSend;
+import io.bowline.producer.engine.send.SendAttempts;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.SendCallback;
+import io.bowline.transport.TransportException;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A send with the state that its lane keeps for it, and the callback of its first attempt: one
+ * object, to save allocations. Guarded by the lock of its lane, except where noted.
+ */
+public final class LaneSend extends PendingSend implements SendCallback {
+  private static final AtomicIntegerFieldUpdater<LaneSend> COUNTED =
+      AtomicIntegerFieldUpdater.newUpdater(LaneSend.class, "counted");
+
+  /** The message with its headers and lane, the same at every attempt; null before the first. */
+  @Nullable Outgoing outgoing;
+
+  /** The number of its key as written in the header, while it has one. */
+  @Nullable KeyNumber keyNumber;
+
+  /** The number of its key, as soon as it is assigned; 0 for none. */
+  long number;
+
+  /** Whether it was sent before under that number; written before it reaches its lane. */
+  boolean again;
+
+  /** What its header says about the numbers of the lane. */
+  @Nullable LaneNumber laneNumber;
+
+  /** Its number in the lane; 0 before it is assigned and after the outcome. */
+  long laneSequence;
+
+  /** The digest of its body; written before it reaches its lane. */
+  long digest;
+
+  /** The queue of its key; null for a message without a key, and before it reaches its lane. */
+  @Nullable KeyQueue queue;
+
+  /** The next message that waits in the same queue. */
+  @Nullable LaneSend next;
+
+  State state = State.WAITING;
+
+  /** When the last attempt started, in nanoseconds of the engine's clock. */
+  long tryBegan;
+
+  /** When its attempt started or, if later, an earlier one of any message was confirmed. */
+  long progressAt;
+
+  /** Its place among the messages that reached its lane. */
+  long arrival;
+
+  /** The attempt that counts against the limit of its lane; 0 for none. */
+  private volatile int counted;
+
+  /** Null until its lane is known; written before it enters the window. */
+  private @Nullable LaneSender lane;
+
+  /** The state of a message in the queue of its key; after a closing it may be outdated. */
+  enum State {
+    /** Not handed to the transport. */
+    WAITING,
+    /** An attempt is in flight. */
+    IN_FLIGHT,
+    /** The last attempt failed, and a retry follows. */
+    FAILED,
+    /** It has ended for its queue: a late answer changes nothing. */
+    OVER
+  }
+
+  public LaneSend(Message message, String id, SendAttempts attempts, long began) {
+    super(message, id, attempts, began);
+  }
+
+  void goesTo(LaneSender chosen) {
+    lane = chosen;
+    share = chosen.share;
+  }
+
+  public LaneSender lane() {
+    return Objects.requireNonNull(lane);
+  }
+
+  /** Sets the number that a store has assigned, before it reaches its lane. */
+  public void assign(long assigned, boolean sentBefore) {
+    number = assigned;
+    again = sentBefore;
+  }
+
+  /** This attempt counts against the limit of its lane from now on. */
+  void startCounting(int attempt) {
+    COUNTED.lazySet(this, attempt);
+  }
+
+  /** Returns the attempt that counted, to one caller only; otherwise 0. Needs no lock. */
+  int stopCounting() {
+    return counted == 0 ? 0 : COUNTED.getAndSet(this, 0);
+  }
+
+  @Override
+  public void confirmed(Receipt receipt) {
+    lane().attemptConfirmed(this, 1, receipt);
+  }
+
+  @Override
+  public void failed(TransportException failure) {
+    lane().attemptFailed(this, 1, failure);
+  }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine.lane;
+
+import io.bowline.producer.engine.lane.WatermarkSchedule.Pace;
+import io.bowline.producer.engine.send.ProducerSettings;
+import io.bowline.producer.engine.send.SendThreads;
+import io.bowline.retry.SteadyClock;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reports how far each lane of a producer was sent: by watermarks in the lanes, and in a log. */
+public final class SendProgress {
+  private static final Logger log = LoggerFactory.getLogger(SendProgress.class);
+
+  private final TopicLanes topics;
+  private final SendThreads threads;
+  private final Pace pace;
+  private final @Nullable SentLogWriter sent;
+  private final AtomicBoolean ended = new AtomicBoolean();
+
+  public SendProgress(ProducerSettings settings, TopicLanes topics) {
+    this.topics = topics;
+    threads = topics.dispatcher.threads;
+    long overdue = SteadyClock.nanos(settings.confirmTimeout().multipliedBy(2));
+    pace = new Pace(SteadyClock.nanos(settings.watermarks()), overdue);
+    sent = settings.sent() == null ? null : new SentLogWriter(settings.sent(), topics);
+  }
+
+  public void start() {
+    if (pace.interval() > 0) {
+      threads.after(pace.interval(), this::markDue);
+    }
+    if (sent != null) {
+      sent.planWrite();
+    }
+  }
+
+  private void markDue() {
+    try {
+      topics.used().forEach(lane -> lane.watermarks.mark(pace));
+    } finally {
+      threads.after(pace.interval(), this::markDue);
+    }
+  }
+
+  /** Writes the last reports, once; waits at most this long for each. */
+  public void end(Duration longest) {
+    if (ended.getAndSet(true)) {
+      return; // its threads may have ended as well
+    }
+    if (pace.interval() > 0) {
+      markLast(longest);
+    }
+    if (sent != null) {
+      sent.end(longest);
+    }
+  }
+
+  private void markLast(Duration longest) {
+    CompletableFuture<?>[] last =
+        topics
+            .used()
+            .map(lane -> lane.watermarks.markLast(pace))
+            .toArray(CompletableFuture<?>[]::new);
+    try {
+      threads.get(CompletableFuture.allOf(last), longest);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException late) {
+      log.debug("Not all lanes are known to be marked as ended", late);
+    }
+  }
+}
