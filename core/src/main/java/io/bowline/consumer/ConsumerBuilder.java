@@ -220,7 +220,7 @@ public final class ConsumerBuilder {
     return this;
   }
 
-  /** As {@link #parkKey(int)} with {@link #DEFAULT_MAX_PARKED_KEYS}. */
+  /** Parks the key of a dead-lettered message, for at most 10,000 keys: see {@link #parkKey(int)}. */
   public ConsumerBuilder parkKey() {
     return parkKey(DEFAULT_MAX_PARKED_KEYS);
   }
@@ -291,8 +291,8 @@ public final class ConsumerBuilder {
   /**
    * Calls this listener for lost messages: missing numbers, and losses that the broker reveals,
    * which have a {@linkplain io.bowline.gap.Gap#cause() cause}. Each gap is also logged at WARN.
-   * Numbers cannot be checked on a compacted topic, or where a broker shares lanes among members
-   * (see the page of the transport); then the consumer logs one WARN.
+   * Numbers cannot be checked on a compacted topic; where a broker passes lanes from member to
+   * member, as RocketMQ does, they need a {@link #gapStore}. The consumer then logs one WARN.
    */
   public ConsumerBuilder onGap(GapListener listener) {
     this.gapListener = Objects.requireNonNull(listener);
@@ -418,11 +418,11 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * As {@link #start(Handler)}, for a handler that returns before its work is done. {@link
+   * Joins the group and starts consuming, with a handler that returns before its work is done. {@link
    * #concurrency} limits the open stages; the calls share at most {@value #MAX_CALLING_THREADS}
    * threads.
    *
-   * @throws TransportException as {@link #start(Handler)} does
+   * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
   public ReliableConsumer startAsync(AsyncHandler handler) {
     Objects.requireNonNull(handler);
@@ -430,12 +430,12 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * As {@link #start(Handler)}, for a handler of batches: messages of one key in order, or messages
+   * Joins the group and starts consuming, with a handler of batches: messages of one key in order, or messages
    * without a key of one lane. A batch has what is available, at most this many messages; it does
    * not wait to be full.
    *
    * @throws IllegalArgumentException unless {@code most} is at least 1
-   * @throws TransportException as {@link #start(Handler)} does
+   * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
   public ReliableConsumer startBatches(int most, BatchHandler handler) {
     int size = Bounds.positive("size of batches", most);

@@ -21,7 +21,7 @@ public interface ReliableConsumer extends AutoCloseable {
   /** The group it belongs to. */
   String group();
 
-  /** As {@link #pause(String)}, without a reason. */
+  /** Pauses the consumer until {@link #resume}, without a reason: see {@link #pause(String)}. */
   void pause();
 
   /**
@@ -43,12 +43,11 @@ public interface ReliableConsumer extends AutoCloseable {
   boolean isPaused();
 
   /**
-   * The current status with its reasons: STUCK if one handler has been running, no message in
-   * memory was acknowledged, or no poll returned for {@link ConsumerBuilder#stuckAfter}, or if the
-   * polling thread died; DEGRADED while it is paused or joining again, if a message has been
-   * failing for that long, or if the last ten calls of the handler failed. Handlers are checked
-   * about once a second. Does not wait. While the status is STUCK, it is also logged at WARN once a
-   * minute.
+   * The current status with its reasons. It is STUCK where a restart may help: a call of the handler
+   * or a poll has lasted for {@link ConsumerBuilder#stuckAfter}, or the polling thread died. It is
+   * DEGRADED while messages wait for another reason: a pause, an open circuit, a lost connection, a
+   * key that fails or holds up its lane, or ten failed calls in a row. Handlers are checked about
+   * once a second. Does not wait. While the status is STUCK, it is also logged at WARN once a minute.
    */
   Health health();
 
@@ -118,7 +117,7 @@ public interface ReliableConsumer extends AutoCloseable {
    */
   DrainReport close(Duration timeout);
 
-  /** As {@link #close(Duration)} with {@link #DEFAULT_DRAIN}. */
+  /** Leaves the group after at most 30 s for running handlers: see {@link #close(Duration)}. */
   @Override
   void close();
 }

@@ -72,7 +72,7 @@ class AsyncHandlingTest {
 
   /** What a stage of a chain fails with is wrapped; the class of what it wraps counts. */
   @Test
-  void aStageThatFailsForGoodIsNotTriedAgain() throws InterruptedException {
+  void aStageWithAFatalFailureIsNotRetried() throws InterruptedException {
     fixture.builder.deadLetters("dead");
     ScriptedSubscription member =
         fixture.start(

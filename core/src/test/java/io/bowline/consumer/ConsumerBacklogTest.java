@@ -79,7 +79,7 @@ class ConsumerBacklogTest {
   }
 
   @Test
-  void theBrokerIsNotAskedUntilSomebodyWantsToKnow() throws InterruptedException {
+  void theBrokerIsNotAskedBeforeTheBacklogIsNeeded() throws InterruptedException {
     ScriptedSubscription member = start();
     ConsumerFixture.turns(member, 20);
     assertEquals(0, questions.get());

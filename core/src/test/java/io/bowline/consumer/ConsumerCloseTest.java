@@ -85,7 +85,7 @@ class ConsumerCloseTest {
   }
 
   @Test
-  void aHundredOfWhatIsLeftAreNamedAndAllAreCounted() throws InterruptedException {
+  void aHundredUnfinishedMessagesAreNamedAndAllAreCounted() throws InterruptedException {
     fixture.hold("0");
     ScriptedSubscription member = fixture.start();
     for (int i = 0; i < DrainReport.MOST_LEFT + 50; i++) {

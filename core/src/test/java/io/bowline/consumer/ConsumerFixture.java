@@ -32,7 +32,7 @@ public final class ConsumerFixture implements AutoCloseable {
 
   final List<Received> seen = new CopyOnWriteArrayList<>();
   public final AtomicInteger running = new AtomicInteger();
-  public final AtomicInteger mostAtWork = new AtomicInteger();
+  public final AtomicInteger mostRunning = new AtomicInteger();
   public final CountDownLatch interrupted = new CountDownLatch(1);
   private final Map<String, Semaphore> held = new ConcurrentHashMap<>();
   private final Map<String, List<Throwable>> failures = new ConcurrentHashMap<>();
@@ -75,7 +75,7 @@ public final class ConsumerFixture implements AutoCloseable {
   private void handle(Received message) throws Exception {
     String text = message.text();
     int now = running.incrementAndGet();
-    mostAtWork.accumulateAndGet(now, Math::max);
+    mostRunning.accumulateAndGet(now, Math::max);
     begun.add(text);
     seen.add(message);
     try {

@@ -115,7 +115,7 @@ class ConsumerHandlingTest {
     assertFalse(fixture.begun.contains("d1"));
     List.of("a1", "b1", "c1", "d1").forEach(fixture::release);
     Await.until("all are accepted", () -> member.accepted().size() == 5);
-    assertEquals(3, fixture.mostAtWork.get());
+    assertEquals(3, fixture.mostRunning.get());
   }
 
   @Test

@@ -105,7 +105,7 @@ class ConsumerLanesTest {
   }
 
   @Test
-  void aBrokenSubscriptionIsLeftAndTheGroupJoinedAnew() throws InterruptedException {
+  void aBrokenSubscriptionIsClosedAndTheGroupRejoined() throws InterruptedException {
     ScriptedSubscription member = fixture.start();
     member.deliver("a", "a1");
     awaitAccepted(member, "a1");
@@ -159,7 +159,7 @@ class ConsumerLanesTest {
 
   /** The handler of the broken subscription is still at work when its message is redelivered. */
   @Test
-  void aKeyHasOneHandlerAtATimeAlsoAcrossAJoiningAnew() throws InterruptedException {
+  void aKeyHasOneHandlerAtATimeAcrossARejoin() throws InterruptedException {
     fixture.hold("a1");
     ScriptedSubscription member = fixture.start();
     member.deliver("a", "a1");
@@ -247,7 +247,7 @@ class ConsumerLanesTest {
   }
 
   @Test
-  void whereMembersShareLanesUnwasInconclusiveIsTakenForMissing() throws InterruptedException {
+  void noGapIsReportedWhereMembersShareLanes() throws InterruptedException {
     List<Gap> sharedGaps = new CopyOnWriteArrayList<>();
     List<Gap> gaps = new CopyOnWriteArrayList<>();
     try (ConsumerFixture shared = new ConsumerFixture()) {

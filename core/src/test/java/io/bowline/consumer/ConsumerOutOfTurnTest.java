@@ -52,7 +52,7 @@ class ConsumerOutOfTurnTest {
   }
 
   @Test
-  void messagesOfAKeyTakeTheTurnsThatTheirHandlerSays() throws InterruptedException {
+  void theHandlerDecidesTheOrderWithinAKey() throws InterruptedException {
     MemoryAttempts store = new MemoryAttempts();
     fixture.builder.deadLetters("dead").attempts(store);
     handles(3, 2, 5, 7, 6, 4, 1, 8);

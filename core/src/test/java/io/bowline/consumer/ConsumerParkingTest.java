@@ -194,7 +194,7 @@ class ConsumerParkingTest {
    * What is redelivered, as after a crash, is the message that the others follow: not one of them.
    */
   @Test
-  void theMessageThatItsKeyWasParkedForFollowsNobody() throws InterruptedException {
+  void theMessageThatParkedItsKeyIsNoFollower() throws InterruptedException {
     ScriptedSubscription member = startParking();
     Map<String, String> stamped =
         Map.of(

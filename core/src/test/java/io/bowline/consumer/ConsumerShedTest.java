@@ -166,7 +166,7 @@ class ConsumerShedTest {
   }
 
   @Test
-  void anEarlierOneOfItsKeyThatIsAtWorkIsWaitedFor() throws InterruptedException {
+  void aRunningMessageOfTheKeyIsWaitedFor() throws InterruptedException {
     ScriptedSubscription member = start(message -> message.text().equals("a2"));
     fixture.hold("a1");
     List.of("a1", "a2", "a3").forEach(text -> member.deliver("a", text));

@@ -146,7 +146,7 @@ class ConsumerTurnsTest {
 
   /** It was frozen, and another member did what it held. */
   @Test
-  void whoseTurnIsOverKeepsWhatItDidAndGoesOn() throws InterruptedException {
+  void aMemberWhoseTurnIsOverSavesItsProgressAndContinues() throws InterruptedException {
     does(a, 1, 2);
     one.hold("3");
     Numbers.deliver(a, 3);

@@ -264,8 +264,7 @@ final class KeyQueueRunner {
       return true;
     }
     if (!inFlight.lane.isOpen()) {
-      // It comes again elsewhere; that it failed here, perhaps interrupted by a closing, is nothing
-      // to hold against it.
+      // It is redelivered elsewhere. The failure does not count: a closing may have caused it.
       inFlight.end();
       return true;
     }

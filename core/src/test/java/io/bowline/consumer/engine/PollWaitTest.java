@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 final class PollWaitTest {
   @Test
-  void itIsLongWhileNothingIsAtWorkAndShortWhileHandlersAre() {
+  void theWaitIsShortOnlyWhileHandlersRun() {
     PollWait wait = new PollWait(false);
     assertEquals(PollWait.IDLE, wait.next(0));
     wait.delivered();

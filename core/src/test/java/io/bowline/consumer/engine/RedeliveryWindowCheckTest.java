@@ -106,7 +106,7 @@ class RedeliveryWindowCheckTest {
   }
 
   @Test
-  void withoutCopiesAndLimitItSaysSo() {
+  void theRefusalOmitsReplaysAndCountsOneOfUnlimitedAttempts() {
     RedeliveryWindowCheck rule =
         new RedeliveryWindowCheck(Retry.forever(), ofMinutes(1), WEEK, false);
     String why = rule.refusal(memory(rule.longest().minusNanos(1))).orElseThrow();

@@ -74,7 +74,7 @@ class BacklogMonitorTest {
   }
 
   @Test
-  void itIsWhatTheBrokerSaidLast() {
+  void theBacklogIsTheBrokersLastAnswer() {
     assertTrue(Double.isNaN(watch.messages()), "before the first answer");
     thread.start();
     Await.until("it is known", () -> watch.messages() >= 5);
@@ -98,7 +98,7 @@ class BacklogMonitorTest {
   }
 
   @Test
-  void beforeTheFirstAnswerWithoutOneAndAfterTheEndNothingIsKnownAndItSaysWhy()
+  void withoutACurrentAnswerTheBacklogIsUnknownWithAReason()
       throws InterruptedException {
     answers = false;
     assertUnknown("not asked yet");

@@ -32,7 +32,7 @@ class HeldBacklogTest {
   }
 
   @Test
-  void keysMessagesWithoutKeyAndWhatIsAtWorkAreCounted() {
+  void keysKeylessMessagesAndRunningCallsAreCounted() {
     for (String key : new String[] {"a", "b", "a", "a"}) {
       arrives(0, key);
     }
@@ -74,7 +74,7 @@ class HeldBacklogTest {
   }
 
   @Test
-  void whereNobodyWantsToKnowKeysAreNotLookedAt() {
+  void keysAreNotCountedWithoutAListener() {
     arrives(0, "a");
     HeldBacklog idle = new HeldBacklog(false);
     idle.update(held, 2, 0);

@@ -75,7 +75,7 @@ class DedupeClaimsTest {
   }
 
   @Test
-  void onlyWhatLastsIsExtended() {
+  void onlyClaimsOfLongCallsAreExtended() {
     assertTrue(claims.mayCall(inFlight));
     claims.extend();
     assertEquals(List.of("claim m"), store.calls);
@@ -89,7 +89,7 @@ class DedupeClaimsTest {
   }
 
   @Test
-  void onALaneThatWentAwayOnlyWhatIsAtWorkIsExtended() {
+  void onARevokedLaneOnlyClaimsOfRunningCallsAreExtended() {
     InFlightMessage running = Arrivals.stamped(lane, "n");
     running.step();
     assertTrue(claims.mayCall(inFlight));

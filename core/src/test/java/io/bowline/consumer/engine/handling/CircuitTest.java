@@ -46,7 +46,7 @@ class CircuitTest {
   }
 
   @Test
-  void aSuccessBetweenBeginsTheCountAnew() {
+  void aSuccessResetsTheCount() {
     assertTrue(circuit.failed(false, 0));
     assertTrue(circuit.failed(false, 0));
     assertFalse(circuit.isCalm());
@@ -66,7 +66,7 @@ class CircuitTest {
   }
 
   @Test
-  void aProbeThatEndsWellClosesItAndTheWaitsBeginAnew() {
+  void aSuccessfulProbeClosesTheCircuitAndResetsTheWaits() {
     opens(0);
     assertTrue(circuit.begin());
     circuit.succeeded(true);

@@ -61,7 +61,7 @@ class GateTest {
   }
 
   @Test
-  void withoutPauseAndLimitNobodyAsks() {
+  void theGateIsFreeWithoutPauseAndLimit() {
     Gate gate = unlimited();
     assertTrue(gate.isFree());
     gate.pause("for a test");
@@ -180,7 +180,7 @@ class GateTest {
   }
 
   @Test
-  void failuresOfCallsBegunBeforeItOpenedAreHeldAgainstNobody() {
+  void failuresOfCallsStartedBeforeTheCircuitOpenedDoNotCount() {
     Gate gate = breaking(1);
     assertTrue(gate.ended(Arrivals.of(lane, null, 1), down));
     assertFalse(gate.ended(Arrivals.of(lane, null, 1), down));

@@ -56,7 +56,7 @@ class VirtualThreadsTest {
   }
 
   @Test
-  void theyAreUsedWhereSaid() throws InterruptedException {
+  void virtualThreadsAreUsedWhenSet() throws InterruptedException {
     if (JAVA >= 21) {
       fixture.builder.virtualThreads(true);
       assertTrue(isVirtual(handlersThread()));
@@ -85,7 +85,7 @@ class VirtualThreadsTest {
     assertEquals(3, fixture.running.get());
     keys.forEach(fixture::release);
     Await.until("all are accepted", () -> member.accepted().size() == keys.size());
-    assertEquals(3, fixture.mostAtWork.get());
+    assertEquals(3, fixture.mostRunning.get());
   }
 
   @Test

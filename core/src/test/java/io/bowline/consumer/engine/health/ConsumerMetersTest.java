@@ -173,7 +173,7 @@ class ConsumerMetersTest {
   }
 
   @Test
-  void lanesThatGoAndWhatCannotBeAcknowledgedShow() throws InterruptedException {
+  void metricsShowLostLanesAndLostAcknowledgements() throws InterruptedException {
     ScriptedSubscription member = broker.nextSubscription();
     member.deliver(1, "k", "held", Map.of());
     Await.until("it arrived", () -> member.handedOut() == 1);

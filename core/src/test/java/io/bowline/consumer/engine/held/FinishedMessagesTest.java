@@ -65,7 +65,7 @@ final class FinishedMessagesTest {
   }
 
   @Test
-  void aWaitInVainEndsInTimeWithWhatThereIs() {
+  void aWaitThatTimesOutReturnsTheFinishedMessages() {
     finished.add(work());
     assertEquals(1, all(finished.await(Machine.REAL, 2, SHORT)).size());
   }

@@ -27,7 +27,7 @@ class KeySchedulerBatchTest {
   }
 
   @Test
-  void aBatchIsWhatIsThereUpToItsMost() {
+  void aBatchHasTheAvailableMessagesUpToItsLimit() {
     List<InFlightMessage> works = List.of(work("a"), work("a"), work("a"), work("a"), work("a"));
     KeyQueue queue = scheduler.add(works.get(0)).orElseThrow();
     works.subList(1, 5).forEach(scheduler::add);

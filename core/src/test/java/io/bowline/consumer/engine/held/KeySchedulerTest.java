@@ -164,7 +164,7 @@ class KeySchedulerTest {
   }
 
   @Test
-  void aPauseForAnotherReasonLetsNobodyPass() {
+  void noMessagePassesOneThatWaitsForARetry() {
     InFlightMessage[] works = works(2);
     KeyQueue queue = queue(works);
     assertTrue(scheduler.letPass(queue));
@@ -175,7 +175,7 @@ class KeySchedulerTest {
   }
 
   @Test
-  void aBatchLetsNobodyPass() {
+  void noMessagePassesABatch() {
     KeyScheduler batches = new KeyScheduler(2);
     KeyQueue queue = batches.add(Arrivals.of(lane, "a", 0)).orElseThrow();
     batches.add(Arrivals.of(lane, "a", 0));
