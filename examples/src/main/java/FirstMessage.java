@@ -17,8 +17,7 @@ public final class FirstMessage {
     bowline.admin().ensure(topic);
 
     bowline
-        .consumer("beans.deduct", "bean-service")
-        .deadLetters("beans.dead")
+        .consumer(topic, "bean-service")
         .start(message -> System.out.println("Deducted " + message.text() + " beans"));
 
     ReliableProducer producer = bowline.producer("trade-service").open();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline;
 
+import io.bowline.transport.TopicSpec;
 import io.bowline.audit.AuditMode;
 import io.bowline.audit.AuditRefused;
 import io.bowline.audit.AuditReport;
@@ -158,6 +159,22 @@ public final class Bowline implements AutoCloseable {
    */
   public ConsumerBuilder consumer(String topic, String group) {
     return new ConsumerBuilder(broker, topic, group);
+  }
+
+  /**
+   * Configures a consumer for one of the groups of a topic, with the dead-letter topic of the spec
+   * if it has one. Nothing is created: {@code admin().ensure(topic)} does that.
+   *
+   * @throws IllegalArgumentException if the spec does not name this group
+   */
+  public ConsumerBuilder consumer(TopicSpec topic, String group) {
+    if (!topic.groups().contains(group)) {
+      throw new IllegalArgumentException(
+          "The spec of %s has the groups %s, but not %s: correct the name, or add it by groups(…)"
+              .formatted(topic.topic(), topic.groups(), group));
+    }
+    ConsumerBuilder builder = consumer(topic.topic(), group);
+    return topic.deadLetters().map(builder::deadLetters).orElse(builder);
   }
 
   /**
