@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline;
 
-import io.bowline.transport.TopicSpec;
 import io.bowline.audit.AuditMode;
 import io.bowline.audit.AuditRefused;
 import io.bowline.audit.AuditReport;
@@ -20,6 +19,7 @@ import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.BrokerMeters;
 import io.bowline.transport.BrokerState;
 import io.bowline.transport.Connected;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;

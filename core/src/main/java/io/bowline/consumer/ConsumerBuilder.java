@@ -220,7 +220,9 @@ public final class ConsumerBuilder {
     return this;
   }
 
-  /** Parks the key of a dead-lettered message, for at most 10,000 keys: see {@link #parkKey(int)}. */
+  /**
+   * Parks the key of a dead-lettered message, for at most 10,000 keys: see {@link #parkKey(int)}.
+   */
   public ConsumerBuilder parkKey() {
     return parkKey(DEFAULT_MAX_PARKED_KEYS);
   }
@@ -418,9 +420,9 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * Joins the group and starts consuming, with a handler that returns before its work is done. {@link
-   * #concurrency} limits the open stages; the calls share at most {@value #MAX_CALLING_THREADS}
-   * threads.
+   * Joins the group and starts consuming, with a handler that returns before its work is done.
+   * {@link #concurrency} limits the open stages; the calls share at most {@value
+   * #MAX_CALLING_THREADS} threads.
    *
    * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
@@ -430,9 +432,9 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * Joins the group and starts consuming, with a handler of batches: messages of one key in order, or messages
-   * without a key of one lane. A batch has what is available, at most this many messages; it does
-   * not wait to be full.
+   * Joins the group and starts consuming, with a handler of batches: messages of one key in order,
+   * or messages without a key of one lane. A batch has what is available, at most this many
+   * messages; it does not wait to be full.
    *
    * @throws IllegalArgumentException unless {@code most} is at least 1
    * @throws TransportException if a topic does not exist, or the group cannot be joined

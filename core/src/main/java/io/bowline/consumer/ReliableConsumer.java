@@ -43,11 +43,12 @@ public interface ReliableConsumer extends AutoCloseable {
   boolean isPaused();
 
   /**
-   * The current status with its reasons. It is STUCK where a restart may help: a call of the handler
-   * or a poll has lasted for {@link ConsumerBuilder#stuckAfter}, or the polling thread died. It is
-   * DEGRADED while messages wait for another reason: a pause, an open circuit, a lost connection, a
-   * key that fails or holds up its lane, or ten failed calls in a row. Handlers are checked about
-   * once a second. Does not wait. While the status is STUCK, it is also logged at WARN once a minute.
+   * The current status with its reasons. It is STUCK where a restart may help: a call of the
+   * handler or a poll has lasted for {@link ConsumerBuilder#stuckAfter}, or the polling thread
+   * died. It is DEGRADED while messages wait for another reason: a pause, an open circuit, a lost
+   * connection, a key that fails or holds up its lane, or ten failed calls in a row. Handlers are
+   * checked about once a second. Does not wait. While the status is STUCK, it is also logged at
+   * WARN once a minute.
    */
   Health health();
 

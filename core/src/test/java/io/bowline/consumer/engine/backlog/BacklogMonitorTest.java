@@ -98,8 +98,7 @@ class BacklogMonitorTest {
   }
 
   @Test
-  void withoutACurrentAnswerTheBacklogIsUnknownWithAReason()
-      throws InterruptedException {
+  void withoutACurrentAnswerTheBacklogIsUnknownWithAReason() throws InterruptedException {
     answers = false;
     assertUnknown("not asked yet");
     thread.start();
