@@ -132,7 +132,7 @@ final class RabbitConnections {
         !settings.tls()
             && ConnectFailures.row(seen) == VerdictRule.UNREACHABLE
             && !(seen instanceof ConnectException || seen instanceof UnknownHostException);
-    return unexplained && RabbitTls.isSpokenAt(host, factory.getConnectionTimeout())
+    return unexplained && RabbitTls.isUsedAt(host, factory.getConnectionTimeout())
         ? new TlsPortException(seen)
         : seen;
   }

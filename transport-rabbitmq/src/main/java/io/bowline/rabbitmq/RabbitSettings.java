@@ -2,9 +2,9 @@
 package io.bowline.rabbitmq;
 
 import com.rabbitmq.client.Address;
-import io.bowline.rabbitmq.RabbitTls.Store;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerEvents;
+import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
@@ -128,20 +128,20 @@ final class RabbitSettings {
   }
 
   /** The trusted authorities, or null for the JVM's. */
-  @Nullable Store trustStore() {
+  @Nullable KeyStoreFile trustStore() {
     return store("ssl.trust.store");
   }
 
   /** Our own certificate, or null for none. */
-  @Nullable Store keyStore() {
+  @Nullable KeyStoreFile keyStore() {
     return store("ssl.key.store");
   }
 
-  private @Nullable Store store(String name) {
+  private @Nullable KeyStoreFile store(String name) {
     String file = config.properties().get(name);
     String type = choice(name + ".type", "PKCS12", "JKS", "PEM");
     String password = config.properties().getOrDefault(name + ".password", "");
-    return file == null ? null : new Store(name, file, type, password);
+    return file == null ? null : new KeyStoreFile(name, file, type, password);
   }
 
   private void checkTls() {

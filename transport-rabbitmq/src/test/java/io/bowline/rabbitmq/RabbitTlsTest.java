@@ -7,13 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.rabbitmq.RabbitTls.Store;
 import io.bowline.testkit.tls.TestCertificates;
+import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +42,21 @@ final class RabbitTlsTest {
   }
 
   @Test
+  void certificatesAreReadWithoutAPasswordUnlessTheyAreEncrypted() throws Exception {
+    Path bundle = folder.resolve("bundle.pem");
+    Files.writeString(bundle, "# Főtanúsítvány\n" + Files.readString(CERTIFICATES.authority()));
+    KeyStore jks = KeyStore.getInstance("JKS");
+    jks.load(null, null);
+    jks.setCertificateEntry("ca", store(bundle, "PEM", "").read().getCertificate("certificate-0"));
+    Path file = folder.resolve("trust.jks");
+    try (OutputStream out = Files.newOutputStream(file)) {
+      jks.store(out, "changeit".toCharArray());
+    }
+    assertEquals(1, store(file, "JKS", "").read().size());
+    refusal(store(CERTIFICATES.trustStore(), "PKCS12", ""));
+  }
+
+  @Test
   void aWrongPasswordIsRefusedAndNotShown() {
     String text = refusal(store(CERTIFICATES.trustStore(), "PKCS12", "hunter2"));
     assertTrue(text.contains("trust.p12 (PKCS12)"), text);
@@ -50,7 +67,7 @@ final class RabbitTlsTest {
   void whatIsNoStoreIsRefusedByName() throws IOException {
     refusal(store(folder.resolve("missing.p12"), "PKCS12", ""));
     Path text = Files.writeString(folder.resolve("text.pem"), "nothing");
-    assertTrue(refusal(store(text, "PEM", "")).contains("no certificate in it"));
+    assertTrue(refusal(store(text, "PEM", "")).contains("No certificate"));
     Path old =
         Files.writeString(
             folder.resolve("old.pem"),
@@ -58,11 +75,11 @@ final class RabbitTlsTest {
     assertTrue(refusal(store(old, "PEM", "")).contains("PKCS#8"));
   }
 
-  private static Store store(Path file, String type, String password) {
-    return new Store("ssl.trust.store", file.toString(), type, password);
+  private static KeyStoreFile store(Path file, String type, String password) {
+    return new KeyStoreFile("ssl.trust.store", file.toString(), type, password);
   }
 
-  private static String refusal(Store store) {
+  private static String refusal(KeyStoreFile store) {
     TransportException refused =
         assertThrows(TransportException.class, () -> RabbitTls.context(store, null));
     assertEquals(Verdict.REFUSED, refused.verdict());

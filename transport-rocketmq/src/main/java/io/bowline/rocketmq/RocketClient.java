@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.Closeable;
@@ -45,7 +46,7 @@ final class RocketClient {
 
   RocketClient(RocketSettings settings) {
     this.settings = settings;
-    trusted = settings.verifiesCertificates() ? TrustStore.managers(settings.trustStore()) : null;
+    trusted = settings.verifiesCertificates() ? KeyStoreFile.trusting(settings.trustStore()) : null;
     clients = new Clients(client, trusted == null ? null : new VerifiedChannels(trusted));
   }
 

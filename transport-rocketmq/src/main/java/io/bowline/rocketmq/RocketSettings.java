@@ -3,19 +3,18 @@ package io.bowline.rocketmq;
 
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerEvents;
+import io.bowline.transport.Durations;
+import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** The checked settings of an address. Immutable. */
 final class RocketSettings {
@@ -26,7 +25,6 @@ final class RocketSettings {
 
   private static final int CONFIRM_TIMEOUTS_PER_REQUEST = 10;
   private static final Duration LONGEST_LEASE = Duration.ofHours(12);
-  private static final Pattern DURATION = Pattern.compile("(\\d{1,9})(ms|s|m)");
   private static final List<String> LOOPBACK = List.of("127.0.0.1", "localhost", "[::1]", "::1");
 
   /** Each option with its default; the documentation explains them. */
@@ -65,7 +63,7 @@ final class RocketSettings {
     await = duration("await", Duration.ofSeconds(20));
     ssl = ssl();
     verified = ssl && choice("ssl.verify", "true", "false").equals("true");
-    if (!verified && trustStore().isPresent()) {
+    if (!verified && trustStore() != null) {
       throw refused("RocketMQ option 'ssl.trust.store' needs ssl=true and ssl.verify=true");
     }
     if (config.address().user().isPresent() && config.address().password().isEmpty()) {
@@ -86,14 +84,13 @@ final class RocketSettings {
     for (String name : config.properties().keySet()) {
       if (!DEFAULTS.containsKey(name)) {
         throw refused(
-            "RocketMQ option '" + name + "' is not known; known are " + new TreeSet<>(known()));
+            "RocketMQ option '"
+                + name
+                + "' is not known; known are "
+                + new TreeSet<>(DEFAULTS.keySet()));
       }
     }
     return new RocketSettings(config);
-  }
-
-  private static Set<String> known() {
-    return DEFAULTS.keySet();
   }
 
   /** The proxies in the client's format: {@code host:port;host:port}. */
@@ -153,15 +150,16 @@ final class RocketSettings {
     return verified;
   }
 
-  /** The authorities for the proxies' certificates; the JVM's if none are configured. */
-  Optional<TrustStore> trustStore() {
-    return text("ssl.trust.store")
+  /** The authorities for the proxies' certificates; null for those of the JVM. */
+  @Nullable KeyStoreFile trustStore() {
+    String name = "ssl.trust.store";
+    String password = text(name + ".password").orElse("");
+    return text(name)
         .map(
             file ->
-                new TrustStore(
-                    Path.of(file),
-                    text("ssl.trust.store.password").orElse(""),
-                    choice("ssl.trust.store.type", "PKCS12", "JKS", "PEM")));
+                new KeyStoreFile(
+                    name, file, choice(name + ".type", "PKCS12", "JKS", "PEM"), password))
+        .orElse(null);
   }
 
   /** A temporary access key's security token, a secret. */
@@ -216,18 +214,9 @@ final class RocketSettings {
 
   private Duration duration(String option, Duration most) {
     String value = text(option).orElse("");
-    Matcher parts = DURATION.matcher(value);
-    if (parts.matches()) {
-      long amount = Long.parseLong(parts.group(1));
-      Duration given =
-          switch (parts.group(2)) {
-            case "ms" -> Duration.ofMillis(amount);
-            case "s" -> Duration.ofSeconds(amount);
-            default -> Duration.ofMinutes(amount);
-          };
-      if (given.toMillis() > 0 && given.compareTo(most) <= 0) {
-        return given;
-      }
+    Duration given = Durations.parse(value).orElse(null);
+    if (given != null && given.compareTo(most) <= 0) {
+      return given;
     }
     throw refused(
         "RocketMQ option '%s' must be a time such as 500ms, 30s or 2m, at most %ds, but it was '%s'"
