@@ -12,10 +12,12 @@ import io.bowline.rabbitmq.KnownBug.Version;
 import io.bowline.rabbitmq.LaneConsumer.Source;
 import io.bowline.rabbitmq.QueueKind.Replacement;
 import io.bowline.rabbitmq.RabbitDelivery.Content;
+import io.bowline.rabbitmq.SpillFiles.Spilled;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,6 +39,9 @@ final class ConsumeChannel {
   /** Not seeded by the clock: the name is part of the id of messages that have none. */
   private static final SecureRandom NAMES = new SecureRandom();
 
+  /** The bytes after which a poll reads no further message of a lane from files. */
+  private static final int MOST_READ = 1 << 20;
+
   private final ConsumeTarget target;
   private final Collection<Integer> lanes;
   private final Channel channel;
@@ -52,6 +57,9 @@ final class ConsumeChannel {
 
   /** Limited by the prefetch of the queues. */
   private List<RabbitDelivery> arrived = new ArrayList<>();
+
+  /** The messages that wait in files, by their tags. */
+  private final Map<Long, Spilled> spilled = new HashMap<>();
 
   private boolean first = true;
   private @Nullable String end;
@@ -125,22 +133,20 @@ final class ConsumeChannel {
     QueueKind kind = target.queues.get(lane);
     AMQP.Queue.DeclareOk before = channel.queueDeclarePassive(queue);
     first &= before.getConsumerCount() == 0;
-    String counter = kind.counts() ? QueueKind.countHeader(server) : null;
     Source source =
         new Source(
             channel,
             queue,
             "bowline-" + name + "-" + lane,
             target.members(),
-            (consumer, message) -> arrive(lane, message, counter),
-            consumer -> cancelled(lane),
-            () -> end("the prefetch exceeded the memory limit; it is smaller now"));
+            (consumer, message) -> arrive(lane, message),
+            consumer -> cancelled(lane));
     Replacement replacement = kind.replacement(server);
     if (replacement == Replacement.IF_ALONE && !(target.exclusive() && source.isAlone())) {
       replacement = Replacement.NEVER;
     }
-    boolean sorts = kind.single() && kind.counts();
-    LaneConsumer started = new LaneConsumer(source, replacement, limit.lane(lane), sorts);
+    LaneConsumer started =
+        new LaneConsumer(source, replacement, limit.lane(lane), kind.needsSorting());
     started.announce(before.getConsumerCount() == 0 ? before.getMessageCount() : 0);
     consumers.put(lane, started);
   }
@@ -153,16 +159,17 @@ final class ConsumeChannel {
     end("queue " + target.queue(lane) + " cancelled its consumer");
   }
 
-  private void arrive(int lane, Delivery message, @Nullable String counter) {
+  private void arrive(int lane, Delivery message) {
     try {
-      add(lane, message, counter);
+      add(lane, message);
     } catch (RuntimeException | Error e) {
       end("receiving a message failed"); // at once, or later messages would overtake it
       throw e;
     }
   }
 
-  private void add(int lane, Delivery message, @Nullable String counter) {
+  private RabbitDelivery delivery(int lane, Delivery message) {
+    String counter = target.queues.get(lane).counts() ? QueueKind.countHeader(server) : null;
     AMQP.BasicProperties properties = message.getProperties();
     Content content =
         new Content(
@@ -174,14 +181,18 @@ final class ConsumeChannel {
             RabbitMessages.id(properties),
             () -> RabbitMessages.raw(target.topic, lane, message));
     int returns = RabbitMessages.returns(properties, message.getEnvelope().isRedeliver(), counter);
-    RabbitDelivery delivery =
-        new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
+    return new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
+  }
+
+  private void add(int lane, Delivery message) {
+    RabbitDelivery delivery = delivery(lane, message);
+    PrefetchLimit.Lane share = limit.lane(lane);
     Runnable stop = null;
     lock.lock();
     try {
-      if (end == null) {
+      if (end == null && (share.fits(delivery.size()) || !spill(delivery, message))) {
         arrived.add(delivery);
-        stop = limit.lane(lane).arrived(delivery.size());
+        stop = share.arrived(delivery.size());
       }
     } finally {
       lock.unlock();
@@ -190,6 +201,21 @@ final class ConsumeChannel {
       stop.run(); // without the lock, since it may take that of another channel
     }
     signal.ring();
+  }
+
+  /** Moves a message to a file, with the lock held; otherwise lets its lane be stopped. */
+  private boolean spill(RabbitDelivery delivery, Delivery message) {
+    PrefetchLimit.Lane share = limit.lane(delivery.lane());
+    boolean sorts = target.queues.get(delivery.lane()).needsSorting();
+    Spilled place = sorts ? limit.files().write(message) : null;
+    if (place == null) {
+      share.stoppedBy(() -> end("the prefetch exceeded the memory limit; it is smaller now"));
+      return false;
+    }
+    spilled.put(delivery.tag(), place);
+    arrived.add(delivery.spilled());
+    share.observed(delivery.size());
+    return true;
   }
 
   /** Passes what has arrived to the lanes. */
@@ -338,25 +364,43 @@ final class ConsumeChannel {
     }
   }
 
-  /** Moves received messages of a lane to a list, until it has this size. */
+  /** Moves received messages of a lane to a list, until it has at most this size. */
   void take(int lane, int max, List<RabbitDelivery> taken) {
-    int before = taken.size();
     distribute(System.nanoTime());
-    consumer(lane).window().take(max, taken);
-    if (taken.size() == before) {
-      return;
-    }
-    long bytes = 0;
-    for (int i = before; i < taken.size(); i++) {
-      bytes += taken.get(i).size();
-    }
+    LaneWindow window = consumer(lane).window();
+    long freed = 0;
+    long read = 0;
     lock.lock();
     try {
-      if (end == null) {
-        limit.lane(lane).taken(bytes);
+      while (end == null && taken.size() < max && read < MOST_READ) {
+        RabbitDelivery next = window.take();
+        if (next == null) {
+          break;
+        }
+        if (next.isSpilled()) {
+          next = reload(next);
+          read += next.size();
+        } else {
+          freed += next.size();
+        }
+        taken.add(next);
       }
+      if (freed > 0) {
+        limit.lane(lane).taken(freed);
+      }
+    } catch (IOException e) {
+      end("reading a message from its temporary file failed: " + e);
     } finally {
       lock.unlock();
+    }
+  }
+
+  private RabbitDelivery reload(RabbitDelivery placeholder) throws IOException {
+    Spilled place = Objects.requireNonNull(spilled.remove(placeholder.tag()));
+    try {
+      return delivery(placeholder.lane(), limit.files().read(place));
+    } finally {
+      limit.files().release(place);
     }
   }
 
@@ -447,6 +491,9 @@ final class ConsumeChannel {
    */
   void giveUp(String why) {
     end(why);
+    // The client keeps this object until the broker has answered, behind all that it has sent.
+    distribute(System.nanoTime());
+    consumers.values().forEach(consumer -> consumer.window().discard());
     try {
       if (channel.isOpen()) {
         tags.flush(channel::basicAck);
@@ -463,6 +510,8 @@ final class ConsumeChannel {
       if (end == null) {
         end = why;
         lanes.forEach(lane -> limit.lane(lane).ended());
+        spilled.values().forEach(limit.files()::release);
+        spilled.clear();
       }
     } finally {
       lock.unlock();

@@ -60,7 +60,6 @@ final class LaneConsumer {
    *
    * @param name starts the names of its consumers; unique on the channel
    * @param members the queue by which the members of the group are counted
-   * @param stop ends the channel because its messages take too much memory
    */
   record Source(
       Channel channel,
@@ -68,8 +67,7 @@ final class LaneConsumer {
       String name,
       String members,
       DeliverCallback deliver,
-      CancelCallback cancelled,
-      Runnable stop) {
+      CancelCallback cancelled) {
 
     boolean isAlone() throws IOException {
       return GroupMembers.isAlone(channel, members);
@@ -86,7 +84,7 @@ final class LaneConsumer {
     this.source = source;
     this.replacement = replacement;
     this.limit = limit;
-    this.least = replacement == Replacement.NEVER ? limit.usual() : limit.first();
+    this.least = replacement == Replacement.NEVER ? limit.fixed(sorts) : limit.first();
     this.window = new LaneWindow(sorts);
     this.nextChange = System.nanoTime();
     this.rule = new PrefetchRule(least, nextChange);
@@ -152,7 +150,9 @@ final class LaneConsumer {
     // A queue that answers late is reported as empty and without consumers.
     boolean empty = queue.getMessageCount() == 0 && queue.getConsumerCount() > 0;
     announce(queue.getMessageCount());
-    return !empty && extend(Math.max(least, window.collected() / 2), limit.mostCollected());
+    int most = limit.mostCollected();
+    int step = Math.min(Math.max(least, window.collected() / 2), Math.max(limit.most(), most / 2));
+    return !empty && extend(step, most);
   }
 
   /** The queue has this many messages ready for this consumer. */
@@ -171,7 +171,7 @@ final class LaneConsumer {
     boolean wasFilling = filling;
     filling = false;
     boolean starved = !paused && window.isExhausted() && demand.starved().test(lane);
-    if (starved && extend(Math.max(wanted, window.unsettled()), most())) {
+    if (starved && extend(Math.min(Math.max(wanted, window.unsettled()), limit.most()), most())) {
       return;
     }
     if (wanted == window.prefetch() || now - nextChange < 0) {
@@ -193,13 +193,17 @@ final class LaneConsumer {
   }
 
   private int wanted(boolean idle, boolean paused, long now) {
+    int present = window.prefetch();
+    if (window.hasSpilled() && present > most()) {
+      // The next member must still be able to collect everything.
+      return window.unsettled() + most() <= limit.mostCollected() ? most() : present;
+    }
     // The engine reads that far ahead only if it lacks keys.
     boolean lacksKeys = idle && 4 * (window.unsettled() - window.waiting()) >= 3 * limit.usual();
     int free =
         Math.min(
             (lacksKeys ? most() : limit.usual()) - window.waiting(),
             most() - window.unsettledOfEarlierConsumers());
-    int present = window.prefetch();
     int wanted = rule.prefetch(new Load(present, window.unsettled(), free, idle), now);
     return (wanted > present ? !paused : window.hasSpareConsumers()) ? wanted : present;
   }
@@ -244,7 +248,7 @@ final class LaneConsumer {
 
   /** Asks for up to this many more messages; false if that is not possible. */
   private boolean extend(int more, int most) throws IOException {
-    int allowed = Math.min(Math.min(more, limit.most()), most - window.unsettled());
+    int allowed = Math.min(more, most - window.unsettled());
     return allowed > 0 && replacement != Replacement.NEVER && !outgrown && replace(allowed, true);
   }
 
@@ -280,9 +284,6 @@ final class LaneConsumer {
   private String consume(int prefetch, Map<String, Object> arguments) throws IOException {
     // RabbitMQ 3 returns the messages of a channel's consumers in the order of their names.
     String name = String.format(Locale.ROOT, "%s-%012d", source.name, consumers++);
-    if (prefetch > 1) {
-      limit.stoppedBy(source.stop);
-    }
     source.channel.basicQos(prefetch, false);
     long start = System.nanoTime();
     source.channel.basicConsume(

@@ -8,6 +8,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The unacknowledged messages of one queue on one channel, and the consumers that received them.
@@ -36,6 +37,7 @@ final class LaneWindow {
 
   private long lastTag;
   private int unsettled;
+  private int spilled;
 
   /** A consumer, which receives the delivery tags after one. */
   private static final class Consumer {
@@ -102,6 +104,7 @@ final class LaneWindow {
     lastTag = delivery.tag();
     consumers.getLast().unsettled++;
     unsettled++;
+    spilled += delivery.isSpilled() ? 1 : 0;
     if (delivery.returns() > 0) {
       unsettledByReturns.merge(delivery.returns(), 1, Integer::sum);
     }
@@ -126,11 +129,22 @@ final class LaneWindow {
     }
   }
 
-  /** Moves messages to this list, until it has this size. */
-  void take(int max, List<RabbitDelivery> taken) {
-    while (taken.size() < max && !ready.isEmpty()) {
-      taken.add(ready.removeFirst());
-    }
+  /** Removes the next message; null if none is ready. */
+  @Nullable RabbitDelivery take() {
+    RabbitDelivery next = ready.pollFirst();
+    spilled -= next != null && next.isSpilled() ? 1 : 0;
+    return next;
+  }
+
+  /** Whether some of the messages that have not been taken are in files. */
+  boolean hasSpilled() {
+    return spilled > 0;
+  }
+
+  /** Frees the memory of the messages that have not been taken. They still count as unsettled. */
+  void discard() {
+    ready.clear();
+    collected.clear();
   }
 
   /** How many messages have not been taken. */

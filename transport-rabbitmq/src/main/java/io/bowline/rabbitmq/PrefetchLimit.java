@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits how many messages the broker may send ahead for each lane. AMQP only counts messages, so
  * the number depends on the sizes observed in that lane: each has an equal share of {@value
- * #MOST_BYTES} bytes, or one message if that is more. Thread-safe.
+ * #MOST_BYTES} bytes, or one message if that is more. Messages beyond the share wait in {@link
+ * SpillFiles}, or else their lane is stopped. Thread-safe.
  */
 final class PrefetchLimit {
   /** 32 MiB. */
@@ -27,17 +28,23 @@ final class PrefetchLimit {
   private final int most;
   private final long share;
   private final List<Lane> lanes;
+  private final SpillFiles files;
   private volatile long waiting;
 
   /**
    * @param usual the most messages of a lane whose handlers have enough work
    * @param most the most messages of a lane that needs more to find other keys
    */
-  PrefetchLimit(int usual, int most, int lanes) {
+  PrefetchLimit(int usual, int most, int lanes, SpillFiles files) {
+    this.files = files;
     this.usual = Math.min(usual, Math.max(1, USUAL_TOTAL / lanes));
     this.most = most;
     this.share = MOST_BYTES / lanes;
     this.lanes = Stream.generate(Lane::new).limit(lanes).toList();
+  }
+
+  SpillFiles files() {
+    return files;
   }
 
   Lane lane(int lane) {
@@ -65,17 +72,30 @@ final class PrefetchLimit {
   /** The share of one lane. It keeps the observed sizes when the lane gets another channel. */
   final class Lane {
     private volatile long largest = SMALLEST;
-    private long waiting;
+    private volatile long waiting;
     private @Nullable Runnable stop;
 
     /** The most unsettled messages. */
     int most() {
-      return (int) Math.max(1, Math.min(most, share / largest));
+      return mostOf(largest);
     }
 
-    /** The largest prefetch while the handlers have enough work, and that of a fixed one. */
+    private int mostOf(long bytes) {
+      return (int) Math.max(1, Math.min(most, share / bytes));
+    }
+
+    /** The largest prefetch while the handlers have enough work. */
     int usual() {
       return Math.min(usual, most());
+    }
+
+    /**
+     * The prefetch of a lane that cannot change it.
+     *
+     * @param sorts whether it must collect all that another member returns, whatever the sizes
+     */
+    int fixed(boolean sorts) {
+      return sorts && files.hasRoom() ? Math.min(usual, mostOf(SMALLEST)) : usual();
     }
 
     /** The first prefetch of a lane that can change it. */
@@ -88,10 +108,25 @@ final class PrefetchLimit {
      * that changes its prefetch holds up to twice the limit, and may return that many.
      */
     int mostCollected() {
+      if (files.hasRoom()) {
+        return 2 * mostOf(SMALLEST);
+      }
       return PrefetchLimit.this.waiting < MOST_BYTES / 2 ? 2 * most() : most();
     }
 
-    /** The lane may receive several messages, so it would hold less after this is run. */
+    /** Whether another message of this size is within the share, or the only one. */
+    boolean fits(int bytes) {
+      long held = waiting;
+      return held == 0 || held + bytes <= share;
+    }
+
+    /** Records the size of a message. Called by one thread at a time. */
+    void observed(int bytes) {
+      long before = largest;
+      largest = Math.max(Math.max(SMALLEST, bytes), before - before / 64);
+    }
+
+    /** The lane holds more than its share, and would hold less after this is run. */
     void stoppedBy(Runnable action) {
       synchronized (PrefetchLimit.this) {
         stop = action;
@@ -99,7 +134,7 @@ final class PrefetchLimit {
     }
 
     /**
-     * Adds a message that waits for a poll.
+     * Adds a message that waits in memory for a poll.
      *
      * @return what the caller must run to stop a lane, this or another, whose messages are larger
      *     than expected; null while all waiting ones are within the limit
@@ -107,7 +142,7 @@ final class PrefetchLimit {
     @Nullable Runnable arrived(int bytes) {
       synchronized (PrefetchLimit.this) {
         add(bytes);
-        largest = Math.max(Math.max(SMALLEST, bytes), largest - largest / 64);
+        observed(bytes);
         return PrefetchLimit.this.waiting > MOST_BYTES ? furthestAbove() : null;
       }
     }

@@ -28,7 +28,7 @@ final class PublishLoop implements PublishChannels.Events {
   private static final Duration RETRY = Duration.ofMillis(200);
 
   /** How often lanes without a channel look for one that has become free. */
-  private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
+  private static final Duration RECHECK = Duration.ofMillis(10);
 
   /**
    * The most messages of one write to the socket. Longer runs save little, and the first message
@@ -82,7 +82,7 @@ final class PublishLoop implements PublishChannels.Events {
 
   /** Publishes until the queue is closed. */
   void run() {
-    while (queue.await(isChannelWanted() ? LOOK_AGAIN : null)) {
+    while (queue.await(isChannelWanted() ? RECHECK : null)) {
       try {
         publishSome();
       } catch (IOException e) {

@@ -74,6 +74,11 @@ record QueueKind(Type type, boolean single, OptionalLong declaredLimit) {
     return type == Type.QUORUM || type == Type.UNKNOWN;
   }
 
+  /** Whether its order is promised, and returns can change it: see {@link LaneWindow}. */
+  boolean needsSorting() {
+    return single && counts();
+  }
+
   /**
    * The header that a counting queue writes at every redelivery. It leaves other headers as the
    * publisher wrote them.

@@ -21,7 +21,11 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -108,12 +112,26 @@ final class RabbitConnections {
           configure(fresh, role);
         });
     String name = settings.connectionName() + " " + role;
+    ExecutorService callbacks = onTheReadingThread();
     // With TLS the name is needed for the certificate; otherwise all its addresses are tried.
     Connection opened =
         settings.tls()
-            ? own.newConnection(null, new ListAddressResolver(List.of(host)), name)
-            : own.newConnection(List.of(host), name);
+            ? own.newConnection(callbacks, new ListAddressResolver(List.of(host)), name)
+            : own.newConnection(callbacks, List.of(host), name);
     return new OpenConnection(opened, socket.get(), host.toString());
+  }
+
+  /**
+   * Runs the callbacks of consumers, none of which waits for the broker. With a pool, the client
+   * would queue up to 1,000 messages of any size for each channel.
+   */
+  private static ExecutorService onTheReadingThread() {
+    return new ThreadPoolExecutor(0, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>()) {
+      @Override
+      public void execute(Runnable callback) {
+        callback.run();
+      }
+    };
   }
 
   private void configure(Socket socket, String role) throws SocketException {

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * settled is known to the polling thread only.
  */
 final class RabbitDelivery implements Delivery {
+  private static final byte[] SPILLED = new byte[0];
+
   private final String channel;
   private final long tag;
   private final Content content;
@@ -56,12 +58,26 @@ final class RabbitDelivery implements Delivery {
     this.size = content.size();
   }
 
+  /** A delivery without content, which takes the place of this one while it is in a file. */
+  RabbitDelivery spilled() {
+    Supplier<RawMessage> none = () -> RawMessage.ofText(null, Map.of());
+    return new RabbitDelivery(
+        channel,
+        tag,
+        new Content(content.topic, content.lane, null, Map.of(), SPILLED, null, none),
+        returns);
+  }
+
+  boolean isSpilled() {
+    return content.body == SPILLED;
+  }
+
   /** The next delivery of the same message. */
   RabbitDelivery again() {
     return attempt(attempt + 1);
   }
 
-  /** The same delivery with another attempt number. */
+  /** A copy with another attempt number. */
   RabbitDelivery attempt(int counted) {
     return new RabbitDelivery(channel, tag, content, returns, counted);
   }

@@ -33,7 +33,7 @@ final class RabbitMessages {
   /** How often the broker delivered a message before, on quorum queues. */
   static final String DELIVERIES = "x-delivery-count";
 
-  /** The same from RabbitMQ 4.3 on, where the other one counts only failed deliveries. */
+  /** The count of deliveries from RabbitMQ 4.3 on, where {@link #DELIVERIES} counts failures. */
   static final String ACQUIRED = "x-acquired-count";
 
   /** Headers that the broker adds to a delivery. */

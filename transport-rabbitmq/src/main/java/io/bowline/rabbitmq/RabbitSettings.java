@@ -33,7 +33,7 @@ final class RabbitSettings {
   private static final int PORT = 5672;
   private static final int TLS_PORT = 5671;
 
-  /** Each known property with its unit and default, for people. */
+  /** Each known property with its unit and default, for messages. */
   private static final Map<String, String> KNOWN =
       new TreeMap<>(
           Map.ofEntries(
@@ -41,6 +41,7 @@ final class RabbitSettings {
               Map.entry("connection.name", "shown in RabbitMQ's management, bowline"),
               Map.entry("address.order", "random or listed, in which hosts are tried, random"),
               Map.entry("prefetch", "messages per lane, as many as a consumer may hold, to 2000"),
+              Map.entry("prefetch.disk.mib", "MiB of temporary files for large messages, 4096"),
               Map.entry("channel.rpc.timeout", "milliseconds for an answer of RabbitMQ, 10000"),
               Map.entry(
                   "write.timeout",
@@ -84,6 +85,7 @@ final class RabbitSettings {
     settings.hosts();
     settings.heartbeatSeconds();
     settings.prefetch();
+    settings.prefetchDiskBytes();
     settings.rpcTimeout();
     settings.foreignLanes();
     settings.queuesExpire();
@@ -104,7 +106,7 @@ final class RabbitSettings {
     return hostNames().stream().map(Address::parseAddress).toList();
   }
 
-  /** As {@code host:port}, for people. */
+  /** As {@code host:port}, for messages. */
   List<String> hostNames() {
     return address().hosts(tls() ? TLS_PORT : PORT);
   }
@@ -198,7 +200,12 @@ final class RabbitSettings {
     return number("prefetch", MAX_PREFETCH, 1, MAX_PREFETCH);
   }
 
-  /** The same while the handlers have enough work, and for a prefetch that cannot change. */
+  /** The limit of the {@link SpillFiles} of all subscriptions. */
+  long prefetchDiskBytes() {
+    return (long) number("prefetch.disk.mib", 4096, 0, 1 << 20) << 20;
+  }
+
+  /** The limit of a lane while the handlers have enough work, and a prefetch that is fixed. */
   int usualPrefetch() {
     return number("prefetch", USUAL_PREFETCH, 1, MAX_PREFETCH);
   }

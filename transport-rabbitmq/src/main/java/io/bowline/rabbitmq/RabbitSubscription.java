@@ -37,7 +37,7 @@ final class RabbitSubscription implements Subscription {
   private static final Logger log = LoggerFactory.getLogger(RabbitSubscription.class);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
-  /** The same while a lane waits for deliveries that are on their way. */
+  /** The interval of checks while a lane waits for deliveries that are on their way. */
   private static final Duration SHORT_INTERVAL = Duration.ofMillis(5);
 
   private static final long WIDEN_NANOS = Duration.ofMinutes(1).toNanos();
@@ -77,6 +77,7 @@ final class RabbitSubscription implements Subscription {
       SupervisedConnection consuming,
       GroupQueues.Membership membership,
       ConsumeTarget target,
+      SpillFiles files,
       LaneListener listener) {
     this.consuming = consuming;
     this.membership = membership;
@@ -86,7 +87,7 @@ final class RabbitSubscription implements Subscription {
     this.deliveryLimits = new DeliveryLimits(target, membership.facts(), listener);
     this.deletedQueues = new DeletedQueues(target, listener);
     PrefetchLimit limit =
-        new PrefetchLimit(target.usualPrefetch(), target.mostPrefetch(), target.lanes());
+        new PrefetchLimit(target.usualPrefetch(), target.mostPrefetch(), target.lanes(), files);
     this.shares = new LaneShares(target, consuming, signal, limit, deliveryLimits);
     this.members = new GroupMembers(target.members(), consuming, signal);
     this.attempts = new Attempts(limit.total());

@@ -31,6 +31,7 @@ final class RabbitTransport implements Transport {
   private final RabbitAudit audit;
   private final RabbitAdmin admin;
   private final RabbitPublisher publisher;
+  private final SpillFiles spillFiles;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private RabbitTransport(RabbitSettings settings) {
@@ -38,6 +39,7 @@ final class RabbitTransport implements Transport {
     this.connections = new RabbitConnections(settings);
     this.topics = new RabbitTopics(connections.consuming(), settings);
     this.groups = new GroupQueues(topics, settings.queuesExpire());
+    this.spillFiles = new SpillFiles(settings.prefetchDiskBytes());
     this.audit = new RabbitAudit(topics, settings);
     this.admin = new RabbitAdmin(topics, groups, audit);
     this.publisher = new RabbitPublisher(connections.publishing(), topics, settings);
@@ -93,6 +95,7 @@ final class RabbitTransport implements Transport {
                 () -> renew(spec, topic.lanes()),
                 () -> audit.queues(spec.topic())),
             new ConsumeTarget(spec.topic(), spec.group(), queues, usual, most),
+            spillFiles,
             lanes);
     subscription.open(connection);
     return subscription;

@@ -5,13 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Delivery;
+import com.rabbitmq.client.Envelope;
 import io.bowline.rabbitmq.PrefetchLimit.Lane;
 import org.junit.jupiter.api.Test;
 
 final class PrefetchLimitTest {
   private static final int MIB = 1 << 20;
 
-  private final PrefetchLimit limit = new PrefetchLimit(1_000, 2_000, 2);
+  private final PrefetchLimit limit = new PrefetchLimit(1_000, 2_000, 2, new SpillFiles(0));
   private final Lane large = limit.lane(0);
   private final Lane small = limit.lane(1);
   private final Runnable stopLarge = large::ended;
@@ -61,10 +64,24 @@ final class PrefetchLimitTest {
 
   @Test
   void manyLanesWithTinyMessagesAreBoundedTogether() {
-    Lane lane = new PrefetchLimit(1_000, 2_000, 1_024).lane(0);
+    Lane lane = new PrefetchLimit(1_000, 2_000, 1_024, new SpillFiles(0)).lane(0);
     lane.arrived(0);
     assertEquals(19, lane.usual());
     assertEquals(32, lane.most());
+  }
+
+  @Test
+  void sizesLimitTheCollectedRedeliveriesOnlyAfterTheFilesRefusedAMessage() {
+    SpillFiles files = new SpillFiles(MIB);
+    Lane lane = new PrefetchLimit(1_000, 2_000, 2, files).lane(0);
+    lane.observed(4 * MIB);
+    assertEquals(4_000, lane.mostCollected());
+    assertEquals(1_000, lane.fixed(true));
+    assertEquals(4, lane.fixed(false));
+    Envelope envelope = new Envelope(1, false, "", "");
+    assertNull(files.write(new Delivery(envelope, new BasicProperties(), new byte[MIB])));
+    assertEquals(8, lane.mostCollected());
+    assertEquals(4, lane.fixed(true));
   }
 
   @Test

@@ -214,6 +214,48 @@ class RabbitDeliveriesIT {
   }
 
   @Test
+  void aLaneKeepsItsOrderWhenMoreWasReturnedThanFitsIntoMemory() throws IOException {
+    env.ensure(8);
+    IntFunction<String> body = i -> "m" + i + " ".repeat(i % 2 * 900_000);
+    for (int i = 0; i < 40; i++) {
+      env.confirmed(env.message(0, body.apply(i)));
+    }
+    crashWith(40);
+    crashWith(5);
+    try (Subscription next = subscribe(env.transport(), new Diary())) {
+      for (int i = 0; i < 40; i++) {
+        String text = RabbitEnvironment.text(RabbitEnvironment.next(next));
+        assertEquals("m" + i, text.strip());
+        assertTrue(text.equals(body.apply(i)));
+      }
+    }
+  }
+
+  @Test
+  void messagesBeyondTheMemoryAreDeliveredOnceAndNarrowThePrefetch() throws IOException {
+    env.ensure(1);
+    for (int i = 0; i < 26; i++) {
+      BasicProperties properties =
+          new BasicProperties.Builder().messageId("m" + i).headers(Map.of("n", i)).build();
+      env.plain().basicPublish(env.topic(), "0", properties, new byte[(4 << 20) + i]);
+    }
+    Patience.until("all are stored", () -> backlog() == 26, this::backlog);
+    try (Subscription member = subscribe(env.transport(), new Diary())) {
+      Patience.until(
+          "a prefetch of 7 has followed that of 16",
+          () -> member.poll(0, Duration.ofMillis(50)).isEmpty() && backlog() == 3,
+          this::backlog);
+      for (int i = 0; i < 26; i++) {
+        Delivery next = RabbitEnvironment.next(member);
+        assertEquals(
+            List.of("m" + i, Map.of("n", "" + i), (4 << 20) + i, 1),
+            List.of(next.nativeId(), next.headers(), next.body().length, next.attempt()));
+        assertTrue(member.accept(next));
+      }
+    }
+  }
+
+  @Test
   void whatAPolicyDropsAtACloseIsReportedWithoutTheManagementApi() {
     limitByPolicy(1);
     env.ensure(1);

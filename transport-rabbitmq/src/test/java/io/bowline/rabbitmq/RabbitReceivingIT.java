@@ -213,7 +213,9 @@ final class RabbitReceivingIT {
       env.plain().basicPublish(env.topic(), "0", RabbitEnvironment.persistent("m" + i), body);
     }
     try (CapturedLog log = CapturedLog.begin();
-        Subscription subscription = env.subscribe(new Diary())) {
+        Subscription subscription =
+            env.open(Map.of("prefetch.disk.mib", "0"))
+                .subscribe(new SubscriptionSpec(env.topic(), "g", 100), new Diary())) {
       Patience.until(
           "more was sent ahead than fits",
           () -> polledNone(subscription) && !log.with("it is smaller now").isEmpty());
