@@ -38,7 +38,7 @@ final class BrokerDeadLetters {
    *
    * @return whether there may be more
    */
-  boolean look() throws Exception {
+  boolean check() throws Exception {
     boolean more = false;
     String name = MixAll.getDLQTopic(topics.group());
     for (GroupQueue queue : GroupQueue.of(topics.admin(), name, topics.group())) {

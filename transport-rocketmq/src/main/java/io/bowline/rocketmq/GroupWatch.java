@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread of a member that looks at the brokers for what proxies do not show: messages in retry
- * topics, and losses. It looks for as long as the member runs, since a message can reach a retry
+ * The thread of a member that checks the brokers for what proxies do not show: messages in retry
+ * topics, and losses. It runs for as long as the member runs, since a message can reach a retry
  * topic hours after its consumer has left.
  */
 final class GroupWatch {
@@ -24,7 +24,7 @@ final class GroupWatch {
   private static final Duration USUAL_PAUSE = Duration.ofSeconds(5);
   private static final Duration SHORT_PAUSE = Duration.ofMillis(500);
 
-  /** How many looks in a row fail before a warning: receivers report a broker's restart. */
+  /** How many checks in a row fail before a warning: receivers report a broker's restart. */
   private static final int QUIET_FAILURES = 6;
 
   private final RetryTopics topics;
@@ -47,7 +47,7 @@ final class GroupWatch {
   /** Call it before the member's first receive, which would correct a position without a trace. */
   void start() {
     attempt(this::checkRetention);
-    attempt(this::lookAtDeadLetters);
+    attempt(this::checkDeadLetters);
     RocketClient.daemon("bowline-rocketmq-watch", this::run);
   }
 
@@ -58,7 +58,7 @@ final class GroupWatch {
         soon = false;
         failure = null;
         if (!news.hasLosses()) {
-          look();
+          check();
         }
         failures = failure == null ? 0 : failures + 1;
         if (failure != null && failures >= QUIET_FAILURES && !news.isClosed()) {
@@ -71,8 +71,8 @@ final class GroupWatch {
     }
   }
 
-  private void look() {
-    attempt(this::lookAtDeadLetters);
+  private void check() {
+    attempt(this::checkDeadLetters);
     attempt(
         () -> {
           for (BrokerData broker : Brokers.of(topics.admin(), topics.topic())) {
@@ -93,9 +93,9 @@ final class GroupWatch {
     }
   }
 
-  private void lookAtDeadLetters() throws Exception {
+  private void checkDeadLetters() throws Exception {
     try {
-      soon |= mayReadDeadLetters && deadLetters.look();
+      soon |= mayReadDeadLetters && deadLetters.check();
     } catch (MQBrokerException e) {
       if (e.getResponseCode() != ResponseCode.NO_PERMISSION) {
         throw e;
@@ -141,7 +141,7 @@ final class GroupWatch {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (Exception e) {
-      log.debug("A look at the brokers of {} failed", member.who(), e);
+      log.debug("A check of the brokers of {} failed", member.who(), e);
       failure = e;
     }
   }

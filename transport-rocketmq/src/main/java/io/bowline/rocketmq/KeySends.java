@@ -27,21 +27,21 @@ final class KeySends {
     void start(Runnable ended);
   }
 
-  private record MessagePosition(String topic, int lane, @Nullable String key) {}
+  private record Key(String topic, int lane, @Nullable String key) {}
 
-  private final ConcurrentMap<MessagePosition, Line> lines = new ConcurrentHashMap<>();
+  private final ConcurrentMap<Key, Line> lines = new ConcurrentHashMap<>();
 
   /** The sends behind the one in flight; most keys have none. */
   private final class Line implements Runnable {
-    private final MessagePosition place;
+    private final Key key;
     private @Nullable Deque<Send> waiting;
     private boolean over;
 
     /** Set by whichever comes first: the end of the send in flight, or the return of its start. */
     private final AtomicBoolean met = new AtomicBoolean();
 
-    Line(MessagePosition place) {
-      this.place = place;
+    Line(Key key) {
+      this.key = key;
     }
 
     synchronized boolean joined(Send send) {
@@ -78,7 +78,7 @@ final class KeySends {
           return;
         }
       }
-      lines.remove(place, this);
+      lines.remove(key, this);
     }
   }
 
@@ -87,16 +87,16 @@ final class KeySends {
    * last one.
    */
   void add(Outgoing message, Send send) {
-    MessagePosition place = new MessagePosition(message.topic(), message.lane(), message.key());
-    Line mine = new Line(place);
-    for (Line there = lines.putIfAbsent(place, mine);
+    Key key = new Key(message.topic(), message.lane(), message.key());
+    Line mine = new Line(key);
+    for (Line there = lines.putIfAbsent(key, mine);
         there != null;
-        there = lines.putIfAbsent(place, mine)) {
+        there = lines.putIfAbsent(key, mine)) {
       if (there.joined(send)) {
         return;
       }
       // It has just ended.
-      lines.remove(place, there);
+      lines.remove(key, there);
     }
     mine.start(send);
   }

@@ -215,7 +215,7 @@ final class RocketAdmin implements TopicAdmin {
   private static void pause() {
     try {
       if (new CountDownLatch(1).await(POLL.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new IllegalStateException("A latch that nobody counts down opened");
+        throw new IllegalStateException("A latch opened without a countdown");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

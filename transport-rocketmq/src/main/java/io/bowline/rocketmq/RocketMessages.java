@@ -186,7 +186,7 @@ final class RocketMessages {
       @Nullable String group,
       byte[] body) {}
 
-  /** The same for a message that did not come from a proxy. */
+  /** Converts a message that did not come from a proxy. */
   RocketDelivery read(Content content, MessagePosition place, int attempt, SubscribedTopic topic) {
     Map<String, String> headers = new LinkedHashMap<>();
     Map<String, String> beside = new HashMap<>();

@@ -59,7 +59,7 @@ final class RocketSender {
         clock.scheduleWithFixedDelay(this::failOverdue, every, every, TimeUnit.MILLISECONDS);
   }
 
-  /** This topic was there. */
+  /** Records that a topic exists. */
   void saw(String topic) {
     if (!seen.contains(topic)) {
       seen.add(topic);

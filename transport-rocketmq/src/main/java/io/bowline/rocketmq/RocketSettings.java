@@ -167,7 +167,7 @@ final class RocketSettings {
     return text("token");
   }
 
-  /** For people. */
+  /** Describes the use of TLS, for the log. */
   String tls() {
     if (!ssl) {
       return "off";

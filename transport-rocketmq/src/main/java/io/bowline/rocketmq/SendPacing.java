@@ -63,33 +63,68 @@ final class SendPacing<T> {
     }
   }
 
+  /** Sends in the order in which they were added, linked by their own fields. */
+  private static final class Chain<T> {
+    private @Nullable Ticket<T> oldest;
+    private @Nullable Ticket<T> newest;
+
+    void add(Ticket<T> ticket) {
+      ticket.earlier = newest;
+      if (newest == null) {
+        oldest = ticket;
+      } else {
+        newest.later = ticket;
+      }
+      newest = ticket;
+    }
+
+    void remove(Ticket<T> ticket) {
+      Ticket<T> earlier = ticket.earlier;
+      Ticket<T> later = ticket.later;
+      if (earlier == null) {
+        oldest = later;
+      } else {
+        earlier.later = later;
+      }
+      if (later == null) {
+        newest = earlier;
+      } else {
+        later.earlier = earlier;
+      }
+      ticket.earlier = null;
+      ticket.later = null;
+    }
+
+    List<Ticket<T>> toList() {
+      List<Ticket<T>> all = new ArrayList<>();
+      for (Ticket<T> each = oldest; each != null; each = each.later) {
+        all.add(each);
+      }
+      return all;
+    }
+  }
+
   private record Destination(String topic, int lane) {}
 
   private static final class Lane<T> {
-    private final Destination destination;
     private final Set<Ticket<T>> ready = new LinkedHashSet<>();
     private int open;
     private int started;
     private long progressAt;
     private boolean inTurns;
-
-    private Lane(Destination destination, long now) {
-      this.destination = destination;
-      progressAt = now;
-    }
   }
 
   private final long timeout;
+  private final Chain<T> waiting = new Chain<>();
+  private final Chain<T> started = new Chain<>();
+
+  /** Idle lanes stay until the next call of {@link #overdue}, since most are used again by then. */
   private final Map<Destination, Lane<T>> lanes = new HashMap<>();
-  private final Set<Ticket<T>> waiting = new LinkedHashSet<>();
 
   /** The lanes with sends that wait only for the limit; some may have none any more. */
   private final Deque<Lane<T>> turns = new ArrayDeque<>();
 
-  /** The started sends, linked in the order of their starts. */
-  private @Nullable Ticket<T> oldest;
-
-  private @Nullable Ticket<T> newest;
+  private int open;
   private long startedBytes;
   private long limit = FIRST_BYTES;
   private long answeredAt;
@@ -101,11 +136,14 @@ final class SendPacing<T> {
 
   /** Registers a send, which waits until it is {@link #ready}. */
   synchronized Ticket<T> add(T send, String topic, int number, int bodyBytes, long now) {
-    if (lanes.isEmpty() && now - answeredAt > PAUSE_NANOS) {
+    if (open == 0 && now - answeredAt > PAUSE_NANOS) {
       limit = FIRST_BYTES;
     }
-    Lane<T> lane = lanes.computeIfAbsent(new Destination(topic, number), to -> new Lane<>(to, now));
-    lane.open++;
+    Lane<T> lane = lanes.computeIfAbsent(new Destination(topic, number), to -> new Lane<>());
+    if (lane.open++ == 0) {
+      lane.progressAt = now;
+    }
+    open++;
     Ticket<T> ticket = new Ticket<>(send, lane, bodyBytes + REQUEST_BYTES, now);
     waiting.add(ticket);
     return ticket;
@@ -136,13 +174,7 @@ final class SendPacing<T> {
     ticket.answerAheadAt = answeredAt;
     ticket.lane.started++;
     startedBytes += ticket.bytes;
-    ticket.earlier = newest;
-    if (newest == null) {
-      oldest = ticket;
-    } else {
-      newest.later = ticket;
-    }
-    newest = ticket;
+    started.add(ticket);
   }
 
   /**
@@ -154,11 +186,9 @@ final class SendPacing<T> {
   synchronized List<Ticket<T>> ended(Ticket<T> ticket, boolean answered, long now) {
     Lane<T> lane = ticket.lane;
     ticket.ended = true;
-    if (--lane.open == 0) {
-      lanes.remove(lane.destination);
-      if (lanes.isEmpty()) {
-        notifyAll();
-      }
+    lane.open--;
+    if (--open == 0) {
+      notifyAll();
     }
     if (!ticket.started) {
       waiting.remove(ticket);
@@ -187,21 +217,10 @@ final class SendPacing<T> {
   private void unlink(Ticket<T> ticket) {
     ticket.lane.started--;
     startedBytes -= ticket.bytes;
-    Ticket<T> earlier = ticket.earlier;
-    Ticket<T> later = ticket.later;
-    if (earlier == null) {
-      oldest = later;
-    } else {
-      earlier.later = later;
+    if (ticket.later != null) {
+      ticket.later.answerAheadAt = latest(ticket.later.answerAheadAt, ticket.answerAheadAt);
     }
-    if (later == null) {
-      newest = earlier;
-    } else {
-      later.earlier = earlier;
-      later.answerAheadAt = latest(later.answerAheadAt, ticket.answerAheadAt);
-    }
-    ticket.earlier = null;
-    ticket.later = null;
+    started.remove(ticket);
   }
 
   private List<Ticket<T>> startMore(Lane<T> freed, long now) {
@@ -231,9 +250,10 @@ final class SendPacing<T> {
 
   /** The overdue sends; waiting ones first, so that the end of another does not start them. */
   synchronized List<Ticket<T>> overdue(long now) {
-    List<Ticket<T>> started = new ArrayList<>();
+    lanes.values().removeIf(lane -> lane.open == 0);
+    List<Ticket<T>> unanswered = new ArrayList<>();
     Set<Lane<T>> seen = new HashSet<>();
-    for (Ticket<T> each = oldest; each != null; each = each.later) {
+    for (Ticket<T> each = started.oldest; each != null; each = each.later) {
       if (each.earlier != null) {
         each.answerAheadAt = latest(each.answerAheadAt, each.earlier.answerAheadAt);
       }
@@ -241,32 +261,30 @@ final class SendPacing<T> {
         each.lane.progressAt = latest(each.lane.progressAt, each.answerAheadAt);
       }
       if (now - latest(each.since, each.answerAheadAt) >= timeout) {
-        started.add(each);
+        unanswered.add(each);
       }
     }
     List<Ticket<T>> overdue = new ArrayList<>();
-    for (Ticket<T> each : waiting) {
+    for (Ticket<T> each : waiting.toList()) {
       if (now - latest(each.since, each.lane.progressAt) >= timeout) {
         overdue.add(each);
       }
     }
-    overdue.addAll(started);
+    overdue.addAll(unanswered);
     return overdue;
   }
 
   /** All sends that have not ended, waiting ones first. */
   synchronized List<Ticket<T>> all() {
-    List<Ticket<T>> all = new ArrayList<>(waiting);
-    for (Ticket<T> each = oldest; each != null; each = each.later) {
-      all.add(each);
-    }
+    List<Ticket<T>> all = waiting.toList();
+    all.addAll(started.toList());
     return all;
   }
 
   /** Waits until all sends have ended, at most the timeout. */
   synchronized void awaitNone() throws InterruptedException {
     long end = System.nanoTime() + timeout;
-    for (long left = timeout; !lanes.isEmpty() && left > 0; left = end - System.nanoTime()) {
+    for (long left = timeout; open > 0 && left > 0; left = end - System.nanoTime()) {
       TimeUnit.NANOSECONDS.timedWait(this, left);
     }
   }
