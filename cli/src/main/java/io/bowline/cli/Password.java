@@ -32,7 +32,7 @@ record Password(String text, boolean demanded) {
         .map(text -> new Password(text, false));
   }
 
-  /** The same for a command, whose terminal then hides it. */
+  /** Reads the password for a command, whose terminal then hides it. */
   static Optional<Password> of(@Nullable Path file, String variable, Terminal terminal) {
     if (file != null && !Files.exists(file)) {
       terminal.secrets().add(file.toString()); // it may be the password itself

@@ -37,7 +37,7 @@ final class BrokerCommandsTest {
   }
 
   @Test
-  void whatIsSentIsConfirmedAndCounted() {
+  void sentMessagesAreConfirmedAndCounted() {
     Result sent = Shell.run("send", address, "beans", "100", "--key", "user-7", "--json");
     assertEquals(Exit.FINE, sent.status(), sent.err());
     assertEquals("CONFIRMED", sent.json().get("outcome").asText());
@@ -98,7 +98,7 @@ final class BrokerCommandsTest {
   }
 
   @Test
-  void whatCannotBeReadIsAFinding() {
+  void anUnreadableSettingIsAFinding() {
     Result audit = Shell.run("audit", address, "beans", "--json");
     assertEquals(Exit.FINDINGS, audit.status(), audit.err());
     assertFalse(audit.json().get("fine").asBoolean());
@@ -108,7 +108,7 @@ final class BrokerCommandsTest {
   }
 
   @Test
-  void whatIsMadeOfATopicIsLookedAt() {
+  void anExistingTopicIsAudited() {
     String[] ask = {
       "audit",
       address,
@@ -140,7 +140,7 @@ final class BrokerCommandsTest {
   }
 
   @Test
-  void whatIsMissingIsReportedAndThenMade() {
+  void missingResourcesAreReportedAndThenCreated() {
     String[] plan = {"ensure", address, "new", "--lanes", "4", "--group", "g", "--dry-run"};
     Result missing = Shell.run(plan);
     assertEquals(Exit.FINDINGS, missing.status(), missing.err());
@@ -200,7 +200,7 @@ final class BrokerCommandsTest {
 
   /** It would see nothing of what died before, and seem empty. */
   @Test
-  void aReaderThatNobodyMadeIsNotMade() {
+  void aMissingReaderGroupIsNotCreated() {
     String[] list = {"dead-letters", "list", address, "dead", "other", "--quiet", "1s"};
     Result refused = Shell.run(list);
     assertEquals(Exit.FINDINGS, refused.status(), refused.out());

@@ -64,7 +64,7 @@ final class CommandLineKafkaIT {
   }
 
   @Test
-  void whatIsSentIsCountedAndTailed() {
+  void sentMessagesAreCountedAndTailed() {
     Result sent =
         Jar.run(patient("send", address, topic, "100", "--key", "user-7", "--id", "id-1"));
     assertEquals(Exit.FINE, sent.status(), sent.err());

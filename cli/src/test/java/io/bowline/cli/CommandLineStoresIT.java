@@ -58,7 +58,7 @@ final class CommandLineStoresIT {
   }
 
   @Test
-  void anOutboxOfPostgresLetsGoWhatIsParked() throws Exception {
+  void aPostgresOutboxRetriesParkedMessages() throws Exception {
     String address = Servers.postgres().address();
     Stores.parkOne(JdbcOutbox.in(database(address), name));
     assertEquals(Exit.FINDINGS, Jar.run("outbox", "list", address, name).status());

@@ -20,7 +20,7 @@ final class MainTest {
   }
 
   @Test
-  void whatIsMissingIsNamed() {
+  void aMissingArgumentIsNamed() {
     wrong("'ADDRESS', 'TOPIC', 'GROUP'", "backlog");
     wrong("--all | --id", "dead-letters", "replay", "memory://m", "dead", "group");
     wrong("--all | --token", "outbox", "retry", "jdbc:h2:mem:none", "trades");

@@ -17,7 +17,7 @@ final class MessageViewTest {
   }
 
   @Test
-  void whatIsNoTextIsShownInHexadecimal() {
+  void binaryDataIsShownInHexadecimal() {
     assertEquals("user-7\t00ff", view(new byte[] {0, (byte) 0xff}, 100).line());
     assertEquals("hex", view(new byte[] {0, 1}, 100).json().get("encoding"));
   }

@@ -20,7 +20,7 @@ final class ReleasedCommandsTest {
   private final Set<String> today = new TreeSet<>();
 
   @Test
-  void commandsTakeWhatTheyTook() throws IOException {
+  void commandsAcceptTheirReleasedOptions() throws IOException {
     today.add("variable " + Access.PASSWORD);
     today.add("variable " + StoreAccess.PASSWORD);
     describe(Main.commandLine(Terminal.system()));

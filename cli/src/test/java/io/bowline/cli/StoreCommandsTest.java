@@ -74,7 +74,7 @@ final class StoreCommandsTest {
   }
 
   @Test
-  void whatIsParkedIsListedAndSentAgain() throws Exception {
+  void parkedMessagesAreListedAndSentAgain() throws Exception {
     JdbcSchema.of(database).create();
     Stores.parkOne(JdbcOutbox.in(database, "trades"));
     Result list = Shell.run("outbox", "list", address, "trades", "--json");

@@ -78,7 +78,7 @@ final class SourceRulesTest {
   }
 
   @Test
-  void nobodySignsHisCode() {
+  void noFileHasAnAuthorTag() {
     holds(DocRules::authors);
   }
 

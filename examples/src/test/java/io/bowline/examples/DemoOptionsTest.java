@@ -29,7 +29,7 @@ class DemoOptionsTest {
   }
 
   @Test
-  void whatIsNoNumberOfOrdersIsReported() {
+  void anInvalidNumberOfOrdersIsReported() {
     for (String wrong : new String[] {"0", "-1", "many", ""}) {
       var error = assertThrows(IllegalArgumentException.class, () -> parse("--orders", wrong));
       assertTrue(String.valueOf(error.getMessage()).contains("'" + wrong + "'"));

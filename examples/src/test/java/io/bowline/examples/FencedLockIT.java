@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class FencedLockIT {
   @Test
-  void whoStoodStillPastItsLeaseIsRefusedWhereItWrites() throws Exception {
+  void aHolderPausedPastItsLeaseIsFencedOff() throws Exception {
     assertTrue(FencedLock.play(null));
   }
 }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class GapAlarmIT {
   @Test
-  void whatIsLostOnPurposeIsNamedAndReported() throws Exception {
+  void deletedMessagesAreReportedAsAGap() throws Exception {
     assertTrue(new GapAlarm(Servers.kafka().address()).play());
   }
 }

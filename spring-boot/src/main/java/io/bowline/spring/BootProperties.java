@@ -113,7 +113,7 @@ final class BootProperties {
     }
   }
 
-  /** The same for each spelling of a name, and for each element of a list. */
+  /** One key for all spellings of a name, and for all elements of a list. */
   private static String relaxed(String name) {
     return name.toLowerCase(Locale.ROOT).replaceAll("\\[\\d+]|[^a-z0-9]", "");
   }

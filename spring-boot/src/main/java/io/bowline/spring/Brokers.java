@@ -47,7 +47,7 @@ final class Brokers {
     return this.<T>now(what, start).orElseGet(() -> LateStart.keepingAlive(what, start));
   }
 
-  /** The same for what does not keep the JVM alive, such as a relay. */
+  /** Starts a part that does not keep the JVM alive, such as a relay. */
   <T extends AutoCloseable> LateStart<T> startDaemon(String what, Supplier<? extends T> start) {
     return this.<T>now(what, start).orElseGet(() -> LateStart.of(what, start));
   }

@@ -192,17 +192,9 @@ final class Listener {
             "other methods of group %s read the same topic, and its parameters name no type of message: add types = \"name\", or types = \"*\" for all others"
                 .formatted(member.settings.declared().group()));
       }
-      addNames(type, names);
+      names.addAll(ListenerValues.byTypeName(type).keySet());
     }
     return names;
-  }
-
-  private static void addNames(Class<?> type, Set<String> names) {
-    names.add(type.getName());
-    names.add(type.getSimpleName());
-    if (type.isSealed()) {
-      Arrays.stream(type.getPermittedSubclasses()).forEach(subclass -> addNames(subclass, names));
-    }
   }
 
   ListenerSettings settings() {
@@ -229,7 +221,7 @@ final class Listener {
     return routes.of(messages.get(0)).with(messages, connection);
   }
 
-  /** The same, and waits for that end. */
+  /** Calls the method for these messages, and waits for the end of its work. */
   void handle(List<Received> messages, @Nullable Connection connection) throws Exception {
     begin(messages, connection).toCompletableFuture().get();
   }

@@ -58,7 +58,7 @@ final class ListenerSettings {
           listener.inbox());
     }
 
-    /** The same for methods that share the messages of a topic. */
+    /** Equal for methods that share the messages of a topic. */
     List<String> subscription() {
       return List.of(broker, topic, group);
     }

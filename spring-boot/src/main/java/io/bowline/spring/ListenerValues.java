@@ -10,6 +10,7 @@ import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -75,24 +76,30 @@ record ListenerValues(ObjectProvider<ValueCodecs> codecs, ObjectProvider<Validat
     }
     Codec<?> codec = values.of(type);
     Map<String, Codec<?>> subclasses = new HashMap<>();
-    addSubclasses(ResolvableType.forType(type).toClass(), values, subclasses);
+    Class<?> declared = ResolvableType.forType(type).toClass();
+    byTypeName(declared)
+        .forEach(
+            (name, subclass) -> {
+              if (subclass != declared) {
+                subclasses.put(name, values.of(subclass));
+              }
+            });
     return subclasses.isEmpty()
         ? message -> message.body(codec)
         : message -> message.body(subclasses.getOrDefault(message.type().orElse(""), codec));
   }
 
-  /** The type of a message may choose among the subclasses that a sealed class declares. */
-  private static void addSubclasses(
-      Class<?> type, ValueCodecs values, Map<String, Codec<?>> codecs) {
-    if (!type.isSealed() || type.isEnum()) {
-      return;
+  /** A class and, if it is sealed, its subclasses, each by its full and its simple name. */
+  static Map<String, Class<?>> byTypeName(Class<?> type) {
+    Map<String, Class<?>> classes = new LinkedHashMap<>();
+    classes.put(type.getName(), type);
+    classes.put(type.getSimpleName(), type);
+    if (type.isSealed() && !type.isEnum()) {
+      for (Class<?> subclass : type.getPermittedSubclasses()) {
+        classes.putAll(byTypeName(subclass));
+      }
     }
-    for (Class<?> subclass : type.getPermittedSubclasses()) {
-      Codec<?> codec = values.of(subclass);
-      codecs.put(subclass.getName(), codec);
-      codecs.put(subclass.getSimpleName(), codec);
-      addSubclasses(subclass, values, codecs);
-    }
+    return classes;
   }
 
   private Validator validator(ListenerMethod method, Class<?> type) {

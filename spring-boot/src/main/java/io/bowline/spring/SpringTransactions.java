@@ -66,7 +66,7 @@ public final class SpringTransactions implements ManagedTransactions {
     return new SpringTransactions(manager, database, new DefaultTransactionDefinition());
   }
 
-  /** The same with this isolation level, and this timeout in seconds. */
+  /** Transactions with this isolation level, and this timeout in seconds. */
   SpringTransactions with(int isolation, int timeout) {
     DefaultTransactionDefinition how = new DefaultTransactionDefinition(definition);
     how.setIsolationLevel(isolation);

@@ -19,7 +19,7 @@ final class TestBrokers {
 
   private TestBrokers() {}
 
-  /** The same broker, unless another test context has it: then a new one. */
+  /** This broker, unless another test context has it: then a new one. */
   static BrokerAccess unshared(BrokerAccess asked) {
     if (!isForTestCache()) {
       return asked;

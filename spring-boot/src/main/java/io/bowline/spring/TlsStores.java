@@ -160,7 +160,7 @@ final class TlsStores {
     return write(password, false);
   }
 
-  /** The same for the key and its chain. */
+  /** Writes the key and its chain to a PKCS12 file, and returns its path. */
   Path writeKey(String password) {
     return write(password, true);
   }

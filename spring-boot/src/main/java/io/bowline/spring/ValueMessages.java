@@ -22,7 +22,7 @@ final class ValueMessages {
   /** One per class of the application that was sent: creating a codec copies the mapper. */
   private final Map<Class<?>, Codec<Object>> known = new ConcurrentHashMap<>();
 
-  /** The same for the classes that a test has read. */
+  /** The codecs of the classes that a test has read. */
   private final Map<Class<?>, Codec<Object>> read = new ConcurrentHashMap<>();
 
   ValueMessages(ObjectProvider<ValueCodecs> codecs) {

@@ -126,7 +126,7 @@ final class AppendAfterCommitTest {
   }
 
   @Test
-  void whatIsAppendedBeforeTheCommitIsSent() {
+  void aMessageAppendedBeforeTheCommitIsSent() {
     shop.run(
         context -> {
           TransactionTemplate fresh = transaction(context);

@@ -48,7 +48,7 @@ final class KafkaAccessTest {
   }
 
   @Test
-  void whatOneClientHasIsUsed() {
+  void aSettingOfOnlyOneClientIsUsed() {
     BrokerAccess access =
         new BootSettings(
                 "spring.kafka.consumer.bootstrap-servers=one:9093",

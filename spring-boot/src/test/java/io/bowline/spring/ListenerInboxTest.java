@@ -99,7 +99,7 @@ final class ListenerInboxTest {
   }
 
   @Test
-  void whatTheDatabaseRefusesJustBeforeTheCommitUsesUpAttempts() {
+  void aDatabaseErrorJustBeforeTheCommitUsesUpAttempts() {
     Shop shop = shop(true, Storing.class);
     String tooLong = "x".repeat(300);
     shop.run(
@@ -209,7 +209,8 @@ final class ListenerInboxTest {
     "Dirty, READ_UNCOMMITTED",
     "Unlike, the same on both"
   })
-  void whatAnInboxCannotHonourEndsTheStart(String listener, String reason) throws Exception {
+  void aListenerThatAnInboxCannotSupportFailsTheStart(String listener, String reason)
+      throws Exception {
     Shop shop = shop(false, Class.forName(getClass().getName() + "$" + listener));
     assertRefused(shop.property("bowline.listener.auto-startup", "false"), reason);
   }

@@ -185,7 +185,7 @@ final class ListenerParametersTest {
                 billing.handle(Billing.order("x").header("tenant", "north"))));
   }
 
-  static class WithStage extends Billing.Noting {
+  static class WithFuture extends Billing.Noting {
     final List<CompletableFuture<Void>> stages = new CopyOnWriteArrayList<>();
 
     @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
@@ -198,10 +198,10 @@ final class ListenerParametersTest {
 
   @Test
   void aMessageIsAcknowledgedWhenItsStageSucceeds() {
-    Billing billing = new Billing(WithStage.class);
+    Billing billing = new Billing(WithFuture.class);
     billing.run(
         context -> {
-          List<CompletableFuture<Void>> stages = context.getBean(WithStage.class).stages;
+          List<CompletableFuture<Void>> stages = context.getBean(WithFuture.class).stages;
           billing.send(Billing.order("one"));
           Patience.until("it is called", () -> stages.size() == 1);
           stages.get(0).completeExceptionally(new IllegalStateException("fails once"));
@@ -300,7 +300,7 @@ final class ListenerParametersTest {
 
   @ParameterizedTest
   @MethodSource("mistakes")
-  void whatWouldBeIgnoredOrLoseMessagesEndsTheStart(Class<?> listener, String advice) {
+  void anIgnoredOrUnsafeDeclarationFailsTheStart(Class<?> listener, String advice) {
     new Billing(listener).isRefused(advice);
   }
 

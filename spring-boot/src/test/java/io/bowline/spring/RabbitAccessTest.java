@@ -56,7 +56,7 @@ final class RabbitAccessTest {
   }
 
   @Test
-  void whatCannotBeCarriedOverIsRefused() {
+  void unsupportedSettingsAreRefused() {
     new BootSettings(HOST, TLS, "spring.rabbitmq.ssl.validate-server-certificate=false")
         .isRefused("spring.rabbitmq.ssl.trust-store");
     new BootSettings(BootSettings.bundle())

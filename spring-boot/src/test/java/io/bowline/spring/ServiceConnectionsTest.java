@@ -89,7 +89,7 @@ final class ServiceConnectionsTest {
   }
 
   @Test
-  void whatComesFromPropertiesIsNotAServiceConnection() {
+  void detailsFromPropertiesAreNotAServiceConnection() {
     BootSettings settings =
         new BootSettings()
             .service(new PropertiesKafkaConnectionDetails())

@@ -82,7 +82,7 @@ final class SpringInboxTest {
 
   /** As a deadlock does on MariaDB: what comes after it would be committed without the inbox. */
   @Test
-  void whatTheDatabaseRolledBackUnderTheHandlerIsDoneAgain() {
+  void aTransactionThatTheDatabaseRolledBackIsRetried() {
     shop.run(
         context -> {
           Trades trades = context.getBean(Trades.class);

@@ -125,7 +125,7 @@ final class SpringProcessesIT {
   }
 
   @Test
-  void whatWasCommittedIsDeductedOnceWhateverEndsAService() throws Exception {
+  void committedOrdersAreDeductedOnceHoweverAServiceEnds() throws Exception {
     jdbc.execute("create table trade (id varchar(100) primary key)");
     jdbc.execute("create table deduction (id varchar(100))");
     start();

@@ -56,7 +56,7 @@ final class TransactionalOutboxTest {
   }
 
   @Test
-  void whatIsCommittedIsSentAndWhatIsRolledBackIsNot() {
+  void onlyCommittedMessagesAreSent() {
     shop.run(
         context -> {
           transaction(context)

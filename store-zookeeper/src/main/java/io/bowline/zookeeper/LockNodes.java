@@ -98,7 +98,7 @@ final class LockNodes {
     }
   }
 
-  /** The same, but waits; not without a connection. */
+  /** Removes the node and waits for that; without a connection it throws, and removes it later. */
   void delete(String what, String path) {
     if (!isConnected()) {
       remove(path);

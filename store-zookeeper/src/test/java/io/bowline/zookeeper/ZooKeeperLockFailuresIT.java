@@ -106,7 +106,7 @@ final class ZooKeeperLockFailuresIT {
   }
 
   @Test
-  void aKilledServerThatComesBackKnowsWhoHoldsTheLock() throws Exception {
+  void aLockSurvivesARestartOfTheServer() throws Exception {
     try (CuratorFramework one = Zoo.started(SERVER.address(), SHORTER);
         CuratorFramework other = Zoo.started(SERVER.address(), SHORTER)) {
       ZooKeeperLockLeases leases = ZooKeeperLockLeases.in(one, realm);
@@ -160,7 +160,7 @@ final class ZooKeeperLockFailuresIT {
   }
 
   @Test
-  void aTakingWhoseAnswerIsLostLocksNothingForLong() throws Exception {
+  void anAcquireWithALostReplyLeavesNoLastingLock() throws Exception {
     taken(locks).close(); // so that its session, which continues, is there
     cable.dropAnswers();
     assertThrows(ZooKeeperStoreException.class, () -> locks.take("u2", Duration.ZERO));
@@ -170,7 +170,7 @@ final class ZooKeeperLockFailuresIT {
   }
 
   @Test
-  void aMadeNodeWhoseAnswerIsLostIsRemovedThoughItsSessionGoesOn() throws Exception {
+  void aNodeCreatedWithALostReplyIsRemovedWithinItsSession() throws Exception {
     String place = "/bowline/lock/" + NodeName.of(realm) + "/" + NodeName.of("u1");
     otherClient.create().creatingParentsIfNeeded().forPath(place); // stays, though it is empty
     taken(locks).close();
@@ -188,7 +188,7 @@ final class ZooKeeperLockFailuresIT {
   }
 
   @Test
-  void aGivingBackWhoseConnectionIsGoneIsDoneWhenItIsBack() throws Exception {
+  void aReleaseWithoutAConnectionCompletesAfterTheReconnect() throws Exception {
     HeldLock held = taken(locks);
     long before = handle(client).getSessionId();
     cable.refuseConnections();

@@ -62,7 +62,7 @@ final class ZooKeeperLockLeasesIT {
   }
 
   @Test
-  void nothingStaysOfANameThatIsFreeAndTokensGrowAllTheSame() throws Exception {
+  void aFreeNameLeavesNoNodeAndTokensStillGrow() throws Exception {
     String place = "/bowline/lock/" + NodeName.of(realm);
     LockLease first = taken();
     assertEquals(List.of(NodeName.of("u1")), nodes(place));
@@ -85,7 +85,7 @@ final class ZooKeeperLockLeasesIT {
   }
 
   @Test
-  void whoAsksForWhatIsTakenWritesNothing() throws Exception {
+  void askingForAHeldLockWritesNothing() throws Exception {
     LockLease held = taken();
     for (int i = 0; i < 10; i++) {
       assertEquals(Optional.empty(), taken(leases, LEASE));
@@ -107,7 +107,7 @@ final class ZooKeeperLockLeasesIT {
   }
 
   @Test
-  void aNodeThatSomebodyRemovedByHandIsNotRenewed() throws Exception {
+  void aManuallyDeletedNodeIsNotRenewed() throws Exception {
     LockLease held = taken();
     String place = "/bowline/lock/" + NodeName.of(realm) + "/" + NodeName.of("u1");
     client.delete().forPath(place + "/" + nodes(place).get(0));

@@ -71,7 +71,7 @@ public abstract class AttemptStoreConformance {
   }
 
   @Test
-  final void whatOneProcessCountedTheNextGoesOnWith() {
+  final void attemptCountsCarryOverToTheNextProcess() {
     assertEquals(1, begin(open(), message("m")));
     assertEquals(2, begin(open(), message("m")));
     open().clear(List.of(message("m")));
@@ -92,7 +92,7 @@ public abstract class AttemptStoreConformance {
   }
 
   @Test
-  final void whatIsForgivenCountsNoMore() {
+  final void aForgivenAttemptIsNotCounted() {
     AttemptStore store = open();
     store.begin(List.of(message("m")));
     store.begin(List.of(message("m")));
@@ -109,7 +109,7 @@ public abstract class AttemptStoreConformance {
   }
 
   @Test
-  final void whatIsClearedBeginsAnew() {
+  final void aClearedCountStartsAgain() {
     AttemptStore store = open();
     store.clear(List.of(message("m")));
     store.begin(List.of(message("m")));

@@ -25,7 +25,7 @@ public interface BrokerFixture {
   /** The configuration of the transport. Tests change only its timeouts. */
   TransportConfig config();
 
-  /** The same configuration with an address at which no broker answers. */
+  /** {@link #config} with an address at which no broker answers. */
   TransportConfig nowhere();
 
   /** Connects to the broker. The test closes the transport. */

@@ -3,6 +3,7 @@ package io.bowline.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.testkit.engine.broker.Environment;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
@@ -23,8 +24,6 @@ import org.junit.jupiter.api.TestInstance;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class Conformance {
-  private static final Duration SOON = Duration.ofSeconds(3);
-
   private BrokerFixture fixture;
   private @Nullable Environment env;
 
@@ -77,6 +76,6 @@ abstract class Conformance {
 
   /** A short timeout: 3 s. */
   static Duration soon() {
-    return SOON;
+    return Environment.SOON;
   }
 }

@@ -4,8 +4,9 @@ package io.bowline.testkit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.message.Message;
-import io.bowline.testkit.Environment.Place;
 import io.bowline.testkit.PlainClient.Feature;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.Member;
 import io.bowline.transport.Outgoing;
 import java.util.Optional;
 import org.junit.jupiter.api.Assumptions;

@@ -121,7 +121,7 @@ public abstract class DedupeStoreConformance {
   }
 
   @Test
-  final void whatIsDoneIsDoneForAll() {
+  final void aDoneMessageIsDoneForAllProcesses() {
     DedupeStore store = open(LONG);
     assertTrue(store.done(claim(store, "m")));
     assertDone(store, "m");
@@ -147,7 +147,7 @@ public abstract class DedupeStoreConformance {
   }
 
   @Test
-  final void whatIsReleasedCanBeClaimedAtOnce() {
+  final void aReleasedMessageCanBeClaimedAtOnce() {
     DedupeStore store = open(LONG);
     Claim first = claim(store, "m");
     store.release(first);
@@ -219,7 +219,7 @@ public abstract class DedupeStoreConformance {
   }
 
   @Test
-  final void aClaimThatIsOverIsGoodIfNobodyFollowed() {
+  final void anExpiredClaimIsValidUntilTheNextClaim() {
     DedupeStore store = open(SHORT);
     Claim claim = claim(store, "m");
     awaitShortLeases();
@@ -228,7 +228,7 @@ public abstract class DedupeStoreConformance {
   }
 
   @Test
-  final void whatIsDoneIsNeitherReleasedNorExtended() {
+  final void aDoneMessageIsNeitherReleasedNorExtended() {
     DedupeStore store = open(SHORT);
     Claim claim = claim(store, "m");
     assertTrue(store.done(claim));
@@ -241,7 +241,7 @@ public abstract class DedupeStoreConformance {
   }
 
   @Test
-  final void whatIsDoneThoughNothingIsKnownOfItIsDoneAndInDoubt() {
+  final void completingAnUnknownMessageMarksItDoneAndInDoubt() {
     DedupeStore store = open(LONG);
     Claim claim = claim(store, "m");
     store.release(claim); // as if it had been forgotten
@@ -250,7 +250,7 @@ public abstract class DedupeStoreConformance {
   }
 
   @Test
-  final void whatIsNotKnownIsReleasedAndExtendedInVain() {
+  final void releasingOrExtendingAnUnknownMessageHasNoEffect() {
     DedupeStore store = open(LONG);
     Claim claim = claim(store, "m");
     store.release(claim);

@@ -21,6 +21,7 @@ import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.retry.Retry;
 import io.bowline.telemetry.Telemetry;
+import io.bowline.testkit.engine.broker.Environment;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

@@ -7,8 +7,11 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.producer.ProducerBuilder;
-import io.bowline.testkit.LossScenario.With;
-import io.bowline.testkit.ReceiveScenario.Topics;
+import io.bowline.testkit.engine.scenario.FaultSchedule;
+import io.bowline.testkit.engine.scenario.LossScenario;
+import io.bowline.testkit.engine.scenario.LossScenario.With;
+import io.bowline.testkit.engine.scenario.ReceiveScenario;
+import io.bowline.testkit.engine.scenario.ReceiveScenario.Topics;
 import io.bowline.testkit.servers.BrokerServer;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +40,7 @@ import org.junit.jupiter.api.Test;
  * there, so nothing may be reported. They need a {@link BrokerFixture#address}. Their random seed
  * is printed; {@code -Dbowline.seed=…} repeats it.
  */
-public abstract class GapConformance extends FaultStage {
+public abstract class GapConformance extends FaultConformance {
   private static final Duration FAULTS = Duration.ofSeconds(20);
   private static final Duration LONG_FAULTS = Duration.ofMinutes(2);
   private static final int LANES = 4;

@@ -130,7 +130,7 @@ public abstract class GapStoreConformance {
   }
 
   @Test
-  final void whatWasSavedLastComesWithTheNextClaim() {
+  final void theNextClaimReturnsTheLastSave() {
     GapStore store = open();
     Claim claim = store.claim(lane(0));
     save(store, claim, chain(7, 1), chain(8, 5));
@@ -285,7 +285,7 @@ public abstract class GapStoreConformance {
   }
 
   @Test
-  final void ofThoseWhoClaimAtOnceTheLastOneSaves() throws Exception {
+  final void onlyTheLastOfConcurrentClaimsCanSave() throws Exception {
     for (int round = 0; round < ROUNDS; round++) {
       GroupLane lane = lane(round);
       GapStore one = open();
@@ -318,7 +318,7 @@ public abstract class GapStoreConformance {
   }
 
   @Test
-  final void whatWasSavedOutlivesAKilledDatabase() {
+  final void savedStateSurvivesAKilledDatabase() {
     BrokerServer database = breakable();
     GapStore store = open();
     Claim claim = store.claim(lane(0));
@@ -353,7 +353,7 @@ public abstract class GapStoreConformance {
   }
 
   @Test
-  final void aFrozenDatabaseFailsInTimeAndWhatItDoesLateSpoilsNothing() {
+  final void aFrozenDatabaseTimesOutAndItsLateWritesAreHarmless() {
     BrokerServer database = breakable();
     GapStore store = open();
     Claim claim = store.claim(lane(0));

@@ -16,7 +16,8 @@ import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
-import io.bowline.testkit.Environment.Place;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.Member;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
@@ -220,7 +221,7 @@ public abstract class HandlerFaults extends Conformance {
     Place place = stored();
     Duration lease = fixture().lease();
     Duration work =
-        FaultStage.isLong() ? LONG_WORK : lease.multipliedBy(2).plus(lease.dividedBy(2));
+        FaultConformance.isLong() ? LONG_WORK : lease.multipliedBy(2).plus(lease.dividedBy(2));
     Queue<String> begun = new ConcurrentLinkedQueue<>();
     ReliableConsumer consumer =
         started(

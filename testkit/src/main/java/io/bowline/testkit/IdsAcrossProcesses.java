@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.id.MessageIds;
+import io.bowline.testkit.engine.child.ChildJvm;
+import io.bowline.testkit.engine.child.IdProcess;
+import io.bowline.testkit.engine.child.IdSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,7 +116,7 @@ public abstract class IdsAcrossProcesses {
   }
 
   @Test
-  final void noIdIsDrawnTwiceByProcessesThatAreKilledStandStillAndBeginAnew() throws IOException {
+  final void idsAreUniqueAcrossKillsPausesAndRestarts() throws IOException {
     List<Drawing> running = new ArrayList<>();
     try {
       for (int i = 0; i < PROCESSES; i++) {

@@ -10,7 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Received;
-import io.bowline.testkit.FragileDatabase.Fault;
+import io.bowline.testkit.engine.store.FragileDatabase;
+import io.bowline.testkit.engine.store.FragileDatabase.Fault;
+import io.bowline.testkit.engine.store.InboxMessages;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -154,14 +156,14 @@ public abstract class InboxConformance {
   }
 
   @Test
-  final void whatOneProcessDidTheNextKnows() throws Exception {
+  final void theNextProcessSkipsProcessedMessages() throws Exception {
     billing(this::deduct).handle(message("m"));
     billing(this::deduct).handle(message("m"));
     assertEquals(1, effects(message("m")));
   }
 
   @Test
-  final void whatTheEffectThrowsGoesOnAndNothingOfItStays() throws Exception {
+  final void anExceptionOfTheEffectPropagatesAndRollsBack() throws Exception {
     IllegalStateException thrown = new IllegalStateException("a test");
     Handler failing =
         billing(
@@ -177,7 +179,7 @@ public abstract class InboxConformance {
   }
 
   @Test
-  final void whatCannotBeProcessedIsToldAsThat() throws Exception {
+  final void anUnprocessableMessageIsReportedAsUnprocessable() throws Exception {
     Unprocessable thrown = new Unprocessable("a test");
     Handler failing =
         billing(
@@ -190,7 +192,7 @@ public abstract class InboxConformance {
   }
 
   @Test
-  final void messagesOfOneKeyAreToldApart() throws Exception {
+  final void messagesOfOneKeyAreDistinguished() throws Exception {
     Handler handler = billing(this::deduct);
     handler.handle(message("m1"));
     handler.handle(message("m2"));
@@ -295,7 +297,7 @@ public abstract class InboxConformance {
     }
   }
 
-  /** The same, but only waits for a short time. */
+  /** Whether the call returns normally within a second. */
   private static boolean returnsWithin(Future<?> call) throws InterruptedException {
     try {
       call.get(1, TimeUnit.SECONDS);

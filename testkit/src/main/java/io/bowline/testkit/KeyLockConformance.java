@@ -191,7 +191,7 @@ public abstract class KeyLockConformance {
   }
 
   @Test
-  final void whoseProcessIsCutOffKnowsItBeforeAnotherHasTheLock() throws InterruptedException {
+  final void aDisconnectedHolderNoticesBeforeAnotherHasTheLock() throws InterruptedException {
     Opened one = process(SHORT);
     KeyLock other = process(SHORT).locks;
     HeldLock held = taken(one.locks, "u1");
@@ -208,7 +208,7 @@ public abstract class KeyLockConformance {
   }
 
   @Test
-  final void closingALockTwiceFreesNobodyElses() throws InterruptedException {
+  final void closingALockTwiceDoesNotFreeTheNextHolders() throws InterruptedException {
     KeyLock one = locks();
     KeyLock other = locks();
     HeldLock held = taken(one, "u1");
@@ -233,7 +233,7 @@ public abstract class KeyLockConformance {
   }
 
   @Test
-  final void whoIsInterruptedWhileItWaitsHoldsNothing() throws InterruptedException {
+  final void anInterruptedWaiterHoldsNoLock() throws InterruptedException {
     KeyLock one = locks();
     KeyLock other = locks();
     HeldLock held = taken(one, "u1");
@@ -244,7 +244,7 @@ public abstract class KeyLockConformance {
   }
 
   @Test
-  final void namesAreToldApartWhateverTheyAre() throws InterruptedException {
+  final void similarNamesAreDifferentLocks() throws InterruptedException {
     KeyLock one = locks();
     String longName = "n".repeat(5_000);
     List<String> names =

@@ -164,7 +164,7 @@ public abstract class KeySequencesConformance {
    * The same keys in as many orders as there are threads, so that wrong locking leads to deadlocks.
    */
   @Test
-  final void batchesWithKeysInCommonHoldNobodyUp() throws Exception {
+  final void batchesWithCommonKeysDoNotDeadlock() throws Exception {
     List<SequenceKey> keys = IntStream.range(0, 20).mapToObj(i -> key("k" + i)).toList();
     List<List<Long>> drawn =
         together(

@@ -5,7 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.ConsumerBuilder;
-import io.bowline.testkit.Environment.Place;
+import io.bowline.testkit.engine.broker.Arrival;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.Samples;
+import io.bowline.testkit.engine.broker.Traffic;
+import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.BrokerState;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Delivery;
@@ -23,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests what a subscription does for the flow control of a consumer. */
-abstract class LaneRoomConformance extends FaultStage {
+abstract class LaneRoomConformance extends FaultConformance {
   private static final Duration WAIT = Duration.ofMillis(50);
   private static final int MAX_POLL = 50;
 

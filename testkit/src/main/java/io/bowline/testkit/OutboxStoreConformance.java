@@ -173,7 +173,7 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
-  final void aBeatRenewsWhatARelayHas() {
+  final void aHeartbeatRenewsTheLeasesOfItsRelay() {
     OutboxStore store = open();
     String relay = relay();
     List<LaneLease> mine = takeAll(store, relay, SHORT);
@@ -199,7 +199,7 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
-  final void whatIsGivenBackOrLeftIsFreeAtOnce() {
+  final void releasedLanesAreFreeAtOnce() {
     OutboxStore store = open();
     String one = relay();
     List<LaneLease> all = takeAll(store, one, LONG);
@@ -287,7 +287,7 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
-  final void whatIsFinishedTogetherIsGoneWhereTheLeaseHolds() {
+  final void aBatchFinishDeletesOnlyInLeasedLanes() {
     append(keyed("k", "1"), keyed("other", "2"), message("3"), message("4"), message("5"));
     OutboxStore store = open();
     List<LaneLease> leases = takeAll(store, relay(), LONG);
@@ -303,7 +303,7 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
-  final void whatIsFinishedIsGoneAndNothingElse() {
+  final void aFinishDeletesOnlyItsMessages() {
     append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
     OutboxStore store = open();
     LaneLease lane = full(store, takeAll(store, relay(), LONG));
@@ -329,7 +329,7 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
-  final void aFinishOfWhoGaveTheLaneBackChangesNothing() {
+  final void aFinishAfterTheReleaseOfTheLaneChangesNothing() {
     append(keyed("k", "1"));
     OutboxStore store = open();
     LaneLease lane = full(store, takeAll(store, relay(), LONG));
@@ -340,7 +340,7 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
-  final void aFinishAfterTheLeaseIsGoodIfNobodyFollowed() {
+  final void aFinishAfterTheLeaseIsValidUntilTheNextLease() {
     append(keyed("k", "1"));
     OutboxStore store = open();
     LaneLease lane = full(store, takeAll(store, relay(), Duration.ofMillis(1)));
@@ -379,7 +379,7 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
-  final void whatIsUnparkedComesAgainInItsOldOrder() {
+  final void unparkedMessagesKeepTheirOrder() {
     append(keyed("k", "1"), keyed("k", "2"));
     OutboxStore store = open();
     List<LaneLease> leases = takeAll(store, relay(), LONG);
@@ -446,7 +446,7 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
-  final void whatWaitsIsCountedWithItsAge() {
+  final void waitingMessagesAreCountedWithTheirAge() {
     OutboxStore store = open();
     assertEquals(0, store.pending().rows());
     assertEquals(Duration.ZERO, store.pending().oldest());
@@ -478,7 +478,7 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
-  final void whoListensIsWokenUntilHeDoesNot() {
+  final void aListenerIsWokenUntilItIsClosed() {
     OutboxStore store = open();
     AtomicInteger woken = new AtomicInteger();
     OutboxStore.Listening listening = store.listen(woken::incrementAndGet);

@@ -77,7 +77,7 @@ public final class Patience {
   }
 
   /** Whether the condition became true within this time. */
-  static boolean holdsWithin(Duration limit, BooleanSupplier holds) {
+  public static boolean holdsWithin(Duration limit, BooleanSupplier holds) {
     long end = System.nanoTime() + limit.toNanos();
     for (long begun = System.nanoTime(); !holds.getAsBoolean(); begun = System.nanoTime()) {
       long now = System.nanoTime();

@@ -3,7 +3,11 @@ package io.bowline.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.testkit.ReceiveScenario.Topics;
+import io.bowline.testkit.engine.scenario.ChildService;
+import io.bowline.testkit.engine.scenario.CrashScenario;
+import io.bowline.testkit.engine.scenario.CrashingProcess;
+import io.bowline.testkit.engine.scenario.ReceiveScenario;
+import io.bowline.testkit.engine.scenario.ReceiveScenario.Topics;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -30,7 +34,7 @@ import org.junit.jupiter.api.Test;
  * -Dbowline.long=true} there are {@value #LONG_KILLS} kills instead of {@value #KILLS}, and {@value
  * #LONG_ROUNDS} rounds of each other test instead of {@value #ROUNDS}.
  */
-public abstract class ReceiveFaults extends FaultStage {
+public abstract class ReceiveFaults extends FaultConformance {
   private static final int LONG_KILLS = 20;
   private static final int KILLS = 3;
   private static final int LONG_ROUNDS = 3;

@@ -9,8 +9,10 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendReport;
-import io.bowline.testkit.Environment.Place;
-import io.bowline.testkit.SendScenario.Keys;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.scenario.SendReading;
+import io.bowline.testkit.engine.scenario.SendScenario;
+import io.bowline.testkit.engine.scenario.SendScenario.Keys;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
@@ -43,7 +45,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * {@value #FAULTS} in {@value #SENDS}.
  */
 @ExtendWith(Seed.class)
-public abstract class SendFaults extends FaultStage {
+public abstract class SendFaults extends FaultConformance {
   private static final int LONG_FAULTS = 20;
   private static final int LONG_SENDS = 100_000;
   private static final int LONG_PACE = 1_000;

@@ -7,7 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Environment.Place;
+import io.bowline.testkit.engine.broker.BreakableBroker;
+import io.bowline.testkit.engine.broker.Environment;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.Samples;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;

@@ -83,7 +83,7 @@ public abstract class SentLogConformance {
   }
 
   @Test
-  final void whatIsReadBeginsWithTheLastMarkBefore() {
+  final void aReadBeginsWithTheLastEarlierMark() {
     SentLog log = open();
     log.add(List.of(mark(chain, 1, 1), mark(chain, 2, 2), mark(chain, 4, 4), mark(chain, 6, 6)));
     assertEquals(List.of(2L, 4L), numbers(log, 3, 5));
@@ -154,7 +154,7 @@ public abstract class SentLogConformance {
   }
 
   @Test
-  final void whatOneProcessWroteTheNextReads() {
+  final void theNextProcessReadsEarlierMarks() {
     open().add(List.of(mark(chain, 1, 1)));
     open().add(List.of(mark(chain, 2, 2)));
     assertEquals(List.of(1L, 2L), numbers(open(), 0, 9));

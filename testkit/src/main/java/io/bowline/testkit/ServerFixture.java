@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit;
 
+import io.bowline.testkit.engine.child.ChildMember;
+import io.bowline.testkit.engine.child.MemberSettings;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.FreePorts;
 import io.bowline.transport.BrokerAddress;

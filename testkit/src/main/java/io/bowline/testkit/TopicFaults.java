@@ -6,7 +6,7 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Message;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
-import io.bowline.testkit.Environment.Place;
+import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportConfig;

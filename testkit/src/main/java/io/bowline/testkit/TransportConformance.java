@@ -6,7 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Environment.Place;
+import io.bowline.testkit.engine.broker.Arrival;
+import io.bowline.testkit.engine.broker.BreakableBroker;
+import io.bowline.testkit.engine.broker.Environment;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.Samples;
+import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerState;
 import io.bowline.transport.Delivery;

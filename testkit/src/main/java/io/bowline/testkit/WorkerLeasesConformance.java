@@ -128,14 +128,14 @@ public abstract class WorkerLeasesConformance {
   }
 
   @Test
-  final void aLeaseSaysWhoHoldsIt() {
+  final void aLeaseNamesItsHolder() {
     String owner = UUID.randomUUID().toString();
     WorkerLease lease = open().take(ONE, owner, terms(HOUR, NONE)).orElseThrow();
     assertEquals(new WorkerLease(3, owner), lease);
   }
 
   @Test
-  final void whatOneProcessHoldsIsHeldForAll() {
+  final void aLeaseExcludesOtherProcesses() {
     WorkerLease lease = taken(open(), ONE, HOUR);
     assertTrue(take(open(), ONE, terms(HOUR, NONE)).isEmpty(), "it is held");
     assertTrue(open().renew(lease, terms(HOUR, NONE)), "its owner is known by the token alone");
@@ -148,7 +148,7 @@ public abstract class WorkerLeasesConformance {
   }
 
   @Test
-  final void whoFallsSilentIsFollowedAfterLeaseAndCoolDown() {
+  final void anUnrenewedWorkerIsFreeAfterLeaseAndCoolDown() {
     WorkerLeases store = open();
     long began = System.nanoTime();
     assertTrue(take(store, OTHER, terms(MOMENT, HOUR)).isPresent());
@@ -159,7 +159,7 @@ public abstract class WorkerLeasesConformance {
   }
 
   @Test
-  final void whatIsRenewedIsKept() {
+  final void aRenewedLeaseIsKept() {
     WorkerLeases store = open();
     WorkerLease kept = taken(store, ONE, SHORT);
     var left = taken(store, OTHER, SHORT);
@@ -182,7 +182,7 @@ public abstract class WorkerLeasesConformance {
   }
 
   @Test
-  final void whatIsGivenBackIsFreeAfterItsCoolDown() {
+  final void aReleasedWorkerIsFreeAfterItsCoolDown() {
     WorkerLeases store = open();
     WorkerLease lease = taken(store, ONE, HOUR);
     WorkerLease other = taken(store, OTHER, HOUR);
@@ -195,7 +195,7 @@ public abstract class WorkerLeasesConformance {
   }
 
   @Test
-  final void whoGaveItBackCannotRenewIt() {
+  final void aReleasedLeaseCannotBeRenewed() {
     WorkerLeases store = open();
     WorkerLease lease = taken(store, ONE, HOUR);
     store.giveBack(lease, terms(HOUR, NONE));
@@ -203,7 +203,7 @@ public abstract class WorkerLeasesConformance {
   }
 
   @Test
-  final void whoLostItCanNeitherRenewItNorGiveItBack() {
+  final void aLostLeaseCanBeNeitherRenewedNorReleased() {
     WorkerLeases store = open();
     WorkerLease lost = taken(store, ONE, MOMENT);
     WorkerLease next = awaitFree(store, ONE);
@@ -224,7 +224,7 @@ public abstract class WorkerLeasesConformance {
   }
 
   @Test
-  final void afterAGivingBackOnlyWhatWasUsedCounts() {
+  final void afterAReleaseOnlyTheUsedTimeCounts() {
     WorkerLeases store = open();
     WorkerLease lease = take(store, ONE, terms(HOUR, 10_000, 20_000)).orElseThrow();
     store.giveBack(lease, terms(HOUR, 15_000, 15_000));
@@ -234,7 +234,7 @@ public abstract class WorkerLeasesConformance {
   }
 
   @Test
-  final void renewalsRaiseWhatMayHaveBeenUsedAndNeverLowerIt() {
+  final void renewalsRaiseTheReservedTimeAndNeverLowerIt() {
     WorkerLeases store = open();
     WorkerLease lease = take(store, ONE, terms(HOUR, 10_000, 20_000)).orElseThrow();
     assertTrue(store.renew(lease, terms(HOUR, 10_000, 30_000)));

@@ -82,7 +82,7 @@ final class BrokenAttemptStores {
     }
   }
 
-  @CaughtBy("whatOneProcessCountedTheNextGoesOnWith")
+  @CaughtBy("attemptCountsCarryOverToTheNextProcess")
   static final class ForgetsWithItsProcess extends AttemptStoreConformance {
     @Override
     protected AttemptStore open() {
@@ -103,7 +103,7 @@ final class BrokenAttemptStores {
     }
   }
 
-  @CaughtBy({"whatIsForgivenCountsNoMore", "aBatchIsCountedInTheOrderOfItsMessages"})
+  @CaughtBy({"aForgivenAttemptIsNotCounted", "aBatchIsCountedInTheOrderOfItsMessages"})
   static final class NeverForgives extends SharedStore {
     NeverForgives() {
       super(
@@ -114,7 +114,7 @@ final class BrokenAttemptStores {
     }
   }
 
-  @CaughtBy({"whatIsClearedBeginsAnew", "aBatchIsCountedInTheOrderOfItsMessages"})
+  @CaughtBy({"aClearedCountStartsAgain", "aBatchIsCountedInTheOrderOfItsMessages"})
   static final class NeverClears extends SharedStore {
     NeverClears() {
       super(

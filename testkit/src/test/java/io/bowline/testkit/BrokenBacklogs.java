@@ -3,6 +3,7 @@ package io.bowline.testkit;
 
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import io.bowline.testkit.Forwarding.Reading;
+import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import io.bowline.transport.BrokerAdmin;

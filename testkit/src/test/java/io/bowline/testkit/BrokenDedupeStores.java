@@ -76,7 +76,7 @@ final class BrokenDedupeStores {
     }
   }
 
-  @CaughtBy("whatIsDoneIsDoneForAll")
+  @CaughtBy("aDoneMessageIsDoneForAllProcesses")
   static final class ForgetsWithItsProcess extends DedupeStoreConformance {
     @Override
     protected DedupeStore open(Duration lease) {
@@ -121,7 +121,7 @@ final class BrokenDedupeStores {
     }
   }
 
-  @CaughtBy({"whatIsDoneIsDoneForAll", "idsMayBeLongAndOfAnyLetters"})
+  @CaughtBy({"aDoneMessageIsDoneForAllProcesses", "idsMayBeLongAndOfAnyLetters"})
   static final class ReportsDoneAsBusy extends SharedStore {
     ReportsDoneAsBusy() {
       super(
@@ -144,7 +144,7 @@ final class BrokenDedupeStores {
     }
   }
 
-  @CaughtBy({"doneIsNotForgottenWithItsLease", "whatIsDoneIsNeitherReleasedNorExtended"})
+  @CaughtBy({"doneIsNotForgottenWithItsLease", "aDoneMessageIsNeitherReleasedNorExtended"})
   static final class ForgetsWhatIsDoneWithTheLease extends DedupeStoreConformance {
     private final InMemoryDedupeStore shared = new InMemoryDedupeStore();
     private final Map<DedupeKey, Long> over = new ConcurrentHashMap<>();

@@ -53,7 +53,7 @@ final class BrokenGapStores {
     }
   }
 
-  @CaughtBy({"whatWasSavedLastComesWithTheNextClaim", "everyPartOfAStateIsKept"})
+  @CaughtBy({"theNextClaimReturnsTheLastSave", "everyPartOfAStateIsKept"})
   static final class ForgetsWithItsMember extends GapStoreConformance {
     @Override
     protected GapStore open() {
@@ -127,7 +127,7 @@ final class BrokenGapStores {
   /** A member that claimed once may save for ever. */
   @CaughtBy({
     "anEarlierClaimSavesNothing",
-    "ofThoseWhoClaimAtOnceTheLastOneSaves",
+    "onlyTheLastOfConcurrentClaimsCanSave",
     "aClaimSeesAWholeSaveAndNothingIsSavedBehindIt"
   })
   static final class IgnoresClaims extends SharedStore {
@@ -152,7 +152,7 @@ final class BrokenGapStores {
     }
   }
 
-  @CaughtBy({"eachClaimIsAboveTheLast", "ofThoseWhoClaimAtOnceTheLastOneSaves"})
+  @CaughtBy({"eachClaimIsAboveTheLast", "onlyTheLastOfConcurrentClaimsCanSave"})
   static final class ClaimsAreAllAlike extends SharedStore {
     ClaimsAreAllAlike() {
       super(

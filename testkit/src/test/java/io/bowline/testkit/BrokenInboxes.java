@@ -152,8 +152,8 @@ final class BrokenInboxes {
   }
 
   @CaughtBy({
-    "whatTheEffectThrowsGoesOnAndNothingOfItStays",
-    "whatCannotBeProcessedIsToldAsThat",
+    "anExceptionOfTheEffectPropagatesAndRollsBack",
+    "anUnprocessableMessageIsReportedAsUnprocessable",
     "ifTheFirstOfTwoFailsTheOtherDoesTheWork",
     "aMessageThatComesTwiceAtOnceTakesEffectOnce",
     "copiesThatComeAtOnceAndFailAtRandomTakeEffectOnce"
@@ -180,8 +180,8 @@ final class BrokenInboxes {
   }
 
   @CaughtBy({
-    "whatTheEffectThrowsGoesOnAndNothingOfItStays",
-    "whatCannotBeProcessedIsToldAsThat",
+    "anExceptionOfTheEffectPropagatesAndRollsBack",
+    "anUnprocessableMessageIsReportedAsUnprocessable",
     "copiesThatComeAtOnceAndFailAtRandomTakeEffectOnce"
   })
   static final class SwallowsWhatTheHandlerThrows extends Simple {
@@ -195,7 +195,10 @@ final class BrokenInboxes {
     }
   }
 
-  @CaughtBy({"whatTheEffectThrowsGoesOnAndNothingOfItStays", "whatCannotBeProcessedIsToldAsThat"})
+  @CaughtBy({
+    "anExceptionOfTheEffectPropagatesAndRollsBack",
+    "anUnprocessableMessageIsReportedAsUnprocessable"
+  })
   static final class WrapsWhatTheHandlerThrows extends Simple {
     @Override
     void handle(DataSource source, String group, Received message, Effect effect) {
@@ -208,7 +211,7 @@ final class BrokenInboxes {
   }
 
   @CaughtBy({
-    "messagesOfOneKeyAreToldApart",
+    "messagesOfOneKeyAreDistinguished",
     "idsMayBeLongAndOfAnyLetters",
     "aMessageWithoutStampIsKnownByTheBrokersId"
   })
@@ -252,7 +255,7 @@ final class BrokenInboxes {
   }
 
   @CaughtBy({
-    "whatOneProcessDidTheNextKnows",
+    "theNextProcessSkipsProcessedMessages",
     "copiesThatComeAtOnceAndFailAtRandomTakeEffectOnce",
     "aMessageThatComesTwiceAtOnceTakesEffectOnce"
   })

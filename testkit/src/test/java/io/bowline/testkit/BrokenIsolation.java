@@ -3,6 +3,7 @@ package io.bowline.testkit;
 
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import io.bowline.testkit.Forwarding.Reading;
+import io.bowline.testkit.engine.broker.Traffic;
 import io.bowline.testkit.memory.InMemoryFixture;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.Delivery;

@@ -161,7 +161,7 @@ final class BrokenKeySequences {
   }
 
   /** Locks the rows in the order of the batch, and gets the deadlock as an error. */
-  @CaughtBy("batchesWithKeysInCommonHoldNobodyUp")
+  @CaughtBy("batchesWithCommonKeysDoNotDeadlock")
   static final class LocksInTheOrderOfTheBatch extends SharedStore {
     private final Map<SequenceKey, ReentrantLock> rows = new ConcurrentHashMap<>();
 

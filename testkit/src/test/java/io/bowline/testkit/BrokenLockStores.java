@@ -145,7 +145,7 @@ final class BrokenLockStores {
     }
   }
 
-  @CaughtBy("whoseProcessIsCutOffKnowsItBeforeAnotherHasTheLock")
+  @CaughtBy("aDisconnectedHolderNoticesBeforeAnotherHasTheLock")
   static final class KnowsNoEnd extends Shared {
     KnowsNoEnd() {
       super(
@@ -159,7 +159,7 @@ final class BrokenLockStores {
     }
   }
 
-  @CaughtBy("whoseProcessIsCutOffKnowsItBeforeAnotherHasTheLock")
+  @CaughtBy("aDisconnectedHolderNoticesBeforeAnotherHasTheLock")
   static final class EndsBeforeItSays extends Shared {
     EndsBeforeItSays() {
       super(
@@ -207,14 +207,14 @@ final class BrokenLockStores {
     }
   }
 
-  @CaughtBy("namesAreToldApartWhateverTheyAre")
+  @CaughtBy("similarNamesAreDifferentLocks")
   static final class TakesCapitalsForSmallLetters extends Shared {
     TakesCapitalsForSmallLetters() {
       super(() -> new Confuses(name -> name.toLowerCase(Locale.ROOT)));
     }
   }
 
-  @CaughtBy("namesAreToldApartWhateverTheyAre")
+  @CaughtBy("similarNamesAreDifferentLocks")
   static final class CutsLongNames extends Shared {
     CutsLongNames() {
       super(() -> new Confuses(name -> name.substring(0, Math.min(255, name.length()))));

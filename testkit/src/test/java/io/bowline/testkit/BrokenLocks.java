@@ -84,7 +84,7 @@ final class BrokenLocks {
     }
   }
 
-  @CaughtBy("whoseProcessIsCutOffKnowsItBeforeAnotherHasTheLock")
+  @CaughtBy("aDisconnectedHolderNoticesBeforeAnotherHasTheLock")
   static final class ReportsNoLoss extends Fronted {
     @Override
     KeyLock broken(KeyLock healthy) {
@@ -98,7 +98,7 @@ final class BrokenLocks {
     }
   }
 
-  @CaughtBy("closingALockTwiceFreesNobodyElses")
+  @CaughtBy("closingALockTwiceDoesNotFreeTheNextHolders")
   static final class FreesWhoeverHoldsIt extends KeyLockConformance {
     private final Map<String, Boolean> names = new ConcurrentHashMap<>();
 
@@ -167,7 +167,7 @@ final class BrokenLocks {
     }
   }
 
-  @CaughtBy("whoIsInterruptedWhileItWaitsHoldsNothing")
+  @CaughtBy("anInterruptedWaiterHoldsNoLock")
   static final class HearsNoInterrupt extends Fronted {
     @Override
     KeyLock broken(KeyLock healthy) {

@@ -149,7 +149,7 @@ final class BrokenOutboxes {
   /** Takes away what any relay names, without a look at the epoch: what a zombie does is done. */
   @CaughtBy({
     "aFinishUnderAnEarlierEpochChangesNothing",
-    "aFinishOfWhoGaveTheLaneBackChangesNothing"
+    "aFinishAfterTheReleaseOfTheLaneChangesNothing"
   })
   static final class TrustsZombies extends Shared {
     TrustsZombies() {
@@ -237,7 +237,7 @@ final class BrokenOutboxes {
   }
 
   /** Parks the message and lets the rest of its key pass. */
-  @CaughtBy({"aParkedKeyIsPutAsideWithAllOfItAndNoOther", "whatIsUnparkedComesAgainInItsOldOrder"})
+  @CaughtBy({"aParkedKeyIsPutAsideWithAllOfItAndNoOther", "unparkedMessagesKeepTheirOrder"})
   static final class ParksOneOfAKey extends Shared {
     ParksOneOfAKey() {
       super(
@@ -252,7 +252,7 @@ final class BrokenOutboxes {
   }
 
   /** Forgets what a relay has with its beat. */
-  @CaughtBy({"aBeatRenewsWhatARelayHas"})
+  @CaughtBy({"aHeartbeatRenewsTheLeasesOfItsRelay"})
   static final class DoesNotRenew extends Shared {
     DoesNotRenew() {
       super(
@@ -282,7 +282,7 @@ final class BrokenOutboxes {
   }
 
   /** Knows no age of what no relay has seen yet. */
-  @CaughtBy({"whatWaitsIsCountedWithItsAge"})
+  @CaughtBy({"waitingMessagesAreCountedWithTheirAge"})
   static final class KnowsNoAgeWithoutRelay extends Shared {
     KnowsNoAgeWithoutRelay() {
       super(

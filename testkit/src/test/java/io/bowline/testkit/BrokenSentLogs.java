@@ -44,7 +44,7 @@ final class BrokenSentLogs {
   }
 
   @CaughtBy({
-    "whatOneProcessWroteTheNextReads",
+    "theNextProcessReadsEarlierMarks",
     "aReportCountsWhatSeveralProcessesSentBeforeAndAfterARestart",
     "threadsAndProcessesAtOnceLoseNoMark"
   })
@@ -56,7 +56,7 @@ final class BrokenSentLogs {
   }
 
   @CaughtBy({
-    "whatIsReadBeginsWithTheLastMarkBefore",
+    "aReadBeginsWithTheLastEarlierMark",
     "aReportCountsWhatSeveralProcessesSentBeforeAndAfterARestart"
   })
   static final class ReadsNothingBefore extends SharedLog {

@@ -62,7 +62,7 @@ final class BrokenWorkerLeases {
     }
   }
 
-  @CaughtBy("whatOneProcessHoldsIsHeldForAll")
+  @CaughtBy("aLeaseExcludesOtherProcesses")
   static final class ForgetsWithItsProcess extends WorkerLeasesConformance {
     @Override
     protected WorkerLeases open(String name) {
@@ -105,7 +105,7 @@ final class BrokenWorkerLeases {
     }
   }
 
-  @CaughtBy("aLeaseSaysWhoHoldsIt")
+  @CaughtBy("aLeaseNamesItsHolder")
   static final class ChangesTheToken extends SharedStore {
     ChangesTheToken() {
       super(
@@ -121,8 +121,8 @@ final class BrokenWorkerLeases {
   }
 
   @CaughtBy({
-    "whoFallsSilentIsFollowedAfterLeaseAndCoolDown",
-    "whatIsGivenBackIsFreeAfterItsCoolDown"
+    "anUnrenewedWorkerIsFreeAfterLeaseAndCoolDown",
+    "aReleasedWorkerIsFreeAfterItsCoolDown"
   })
   static final class KnowsNoCoolDown extends SharedStore {
     KnowsNoCoolDown() {
@@ -137,7 +137,7 @@ final class BrokenWorkerLeases {
     }
   }
 
-  @CaughtBy({"whatIsRenewedIsKept", "aRenewalCountsFromItself"})
+  @CaughtBy({"aRenewedLeaseIsKept", "aRenewalCountsFromItself"})
   static final class OnlySaysThatItRenews extends SharedStore {
     OnlySaysThatItRenews() {
       super(
@@ -153,7 +153,7 @@ final class BrokenWorkerLeases {
     }
   }
 
-  @CaughtBy("whoGaveItBackCannotRenewIt")
+  @CaughtBy("aReleasedLeaseCannotBeRenewed")
   static final class KeepsTheOwnerOfWhatWasGivenBack extends SharedStore {
     KeepsTheOwnerOfWhatWasGivenBack() {
       super(
@@ -169,7 +169,7 @@ final class BrokenWorkerLeases {
     }
   }
 
-  @CaughtBy("whoLostItCanNeitherRenewItNorGiveItBack")
+  @CaughtBy("aLostLeaseCanBeNeitherRenewedNorReleased")
   static final class AsksForNoToken extends SharedStore {
     AsksForNoToken() {
       super(
@@ -197,8 +197,8 @@ final class BrokenWorkerLeases {
 
   @CaughtBy({
     "aTimeThatMayHaveBeenUsedIsNotUsedAgain",
-    "afterAGivingBackOnlyWhatWasUsedCounts",
-    "renewalsRaiseWhatMayHaveBeenUsedAndNeverLowerIt",
+    "afterAReleaseOnlyTheUsedTimeCounts",
+    "renewalsRaiseTheReservedTimeAndNeverLowerIt",
     "oneThatWasUsedLaterIsPassedOverForAnother"
   })
   static final class ForgetsWhatWasUsed extends SharedStore {

@@ -68,7 +68,7 @@ final class CarelessDedupeStores {
     }
   }
 
-  @CaughtBy("whatIsDoneIsNeitherReleasedNorExtended")
+  @CaughtBy("aDoneMessageIsNeitherReleasedNorExtended")
   static final class ReleasesWhatIsDone extends SharedStore {
     ReleasesWhatIsDone() {
       super(
@@ -82,7 +82,10 @@ final class CarelessDedupeStores {
     }
   }
 
-  @CaughtBy({"whatIsReleasedCanBeClaimedAtOnce", "whatIsNotKnownIsReleasedAndExtendedInVain"})
+  @CaughtBy({
+    "aReleasedMessageCanBeClaimedAtOnce",
+    "releasingOrExtendingAnUnknownMessageHasNoEffect"
+  })
   static final class NeverReleases extends SharedStore {
     NeverReleases() {
       super(
@@ -135,7 +138,7 @@ final class CarelessDedupeStores {
     }
   }
 
-  @CaughtBy("whatIsDoneThoughNothingIsKnownOfItIsDoneAndInDoubt")
+  @CaughtBy("completingAnUnknownMessageMarksItDoneAndInDoubt")
   static final class WritesDoneOnlyWhereItKnows extends SharedStore {
     WritesDoneOnlyWhereItKnows() {
       super(
@@ -154,7 +157,7 @@ final class CarelessDedupeStores {
   }
 
   /** Takes a claim whose lease is over for nobody's. */
-  @CaughtBy("aClaimThatIsOverIsGoodIfNobodyFollowed")
+  @CaughtBy("anExpiredClaimIsValidUntilTheNextClaim")
   static final class DropsClaimsThatAreOver extends SharedStore {
     DropsClaimsThatAreOver() {
       super(

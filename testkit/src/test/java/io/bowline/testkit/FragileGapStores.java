@@ -108,7 +108,7 @@ final class FragileGapStores {
     }
   }
 
-  @CaughtBy("whatWasSavedOutlivesAKilledDatabase")
+  @CaughtBy("savedStateSurvivesAKilledDatabase")
   static final class ForgetsWhenKilled extends OnFragile {
     ForgetsWhenKilled() {
       super(
@@ -124,7 +124,7 @@ final class FragileGapStores {
 
   @CaughtBy({
     "aKilledDatabaseIsFoundAgainByTheSameStore",
-    "aFrozenDatabaseFailsInTimeAndWhatItDoesLateSpoilsNothing"
+    "aFrozenDatabaseTimesOutAndItsLateWritesAreHarmless"
   })
   static final class PretendsToSave extends OnFragile {
     PretendsToSave() {
@@ -139,7 +139,7 @@ final class FragileGapStores {
   }
 
   /** Calls that came while it was frozen are carried out at the first call after it. */
-  @CaughtBy("aFrozenDatabaseFailsInTimeAndWhatItDoesLateSpoilsNothing")
+  @CaughtBy("aFrozenDatabaseTimesOutAndItsLateWritesAreHarmless")
   static final class DoesLateWhatFailed extends OnFragile {
     DoesLateWhatFailed() {
       super(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.RawMessage;
 import io.bowline.message.RawMessage.Header;
+import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;

@@ -18,12 +18,12 @@ final class PatienceTest {
   }
 
   @Test
-  void whatHoldsNeedsNoTime() {
+  void aTrueConditionNeedsNoWait() {
     Patience.until(Duration.ZERO, "it holds", () -> true, () -> "nothing");
   }
 
   @Test
-  void aWaitInVainSaysWhatItWaitedForAndWhatItFound() {
+  void aTimeoutNamesTheConditionAndTheState() {
     AssertionError failure =
         assertThrows(
             AssertionError.class,

@@ -94,7 +94,7 @@ class SendLedgerTest {
   }
 
   @Test
-  void whatNobodySentIsFound() {
+  void aMessageThatWasNeverSentIsFound() {
     arrived("a", 1);
     assertFinding("sent by nobody");
   }
@@ -133,7 +133,7 @@ class SendLedgerTest {
   }
 
   @Test
-  void aDuplicateOvertakesNobody() {
+  void aDuplicateIsNotAReordering() {
     called("a", "b");
     ended(Outcome.CONFIRMED, "a", "b");
     arrived("a", 1);

@@ -133,7 +133,7 @@ class JacksonCodecTest {
         "{\"bean\":\"a\",\"grams\":1,}",
         "{'bean':'a','grams':1}",
       })
-  void whatDoesNotFitIsRefused(String json) {
+  void aValueThatDoesNotFitIsRefused(String json) {
     JacksonCodec<Line> lines = JacksonCodec.of(Line.class);
     assertThrows(Undecodable.class, () -> Bodies.of(json).body(lines));
   }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class JsonDeadLettersTest {
 
   @Test
-  void whatIsNoJsonOfTheTypeGoesToTheDeadLettersAtOnce() throws InterruptedException {
+  void anUndecodableBodyIsDeadLetteredAtOnce() throws InterruptedException {
     InMemoryBroker broker = InMemoryBroker.named("json-dead-letters");
     Codec<Line> lines = JacksonCodec.of(Line.class);
     BlockingQueue<Line> handled = new LinkedBlockingQueue<>();

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.testkit.engine.containers.ContainersDatabases;
+import io.bowline.testkit.engine.containers.ContainersEngine;
+import io.bowline.testkit.engine.containers.ContainersImages;
+import io.bowline.testkit.engine.containers.ContainersRecipes;
+import io.bowline.testkit.engine.containers.ContainersServer;
 import java.util.Optional;
 import java.util.function.BiFunction;
 

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.testkit.engine.servers.LocalKafkaNode;
+import io.bowline.testkit.engine.servers.LocalKafkaNode.Listener;
+import io.bowline.testkit.engine.servers.ServerClasspath;
+import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.faults.FaultProxy;
-import io.bowline.testkit.servers.LocalKafkaNode.Listener;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import io.bowline.testkit.servers.LocalKafkaNode.Listener;
+import io.bowline.testkit.engine.servers.LocalKafkaNode;
+import io.bowline.testkit.engine.servers.LocalKafkaNode.Listener;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

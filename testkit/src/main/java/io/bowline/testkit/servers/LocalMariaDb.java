@@ -2,6 +2,11 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.LocalDatabase;
+import io.bowline.testkit.engine.servers.LocalMySql;
+import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerRoot;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,6 +2,10 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.LocalRabbitInstallation;
+import io.bowline.testkit.engine.servers.RabbitHealth;
+import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.faults.FaultProxy;
 import java.net.URI;
 import java.util.Optional;

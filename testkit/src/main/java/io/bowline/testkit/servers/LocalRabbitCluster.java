@@ -2,6 +2,9 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.LocalRabbitInstallation;
+import io.bowline.testkit.engine.servers.RabbitHealth;
+import io.bowline.testkit.engine.servers.ServerFolder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -2,6 +2,9 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerRoot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -192,7 +195,7 @@ final class LocalRabbitNode {
     all.put("RABBITMQ_PID_FILE", inside("pid"));
     all.put("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1");
     all.put("RABBITMQ_NODE_PORT", "" + amqpPort);
-    // By default the AMQP port + 20000, which nobody kept free for us.
+    // By default the AMQP port + 20000, which may be in use.
     all.put("RABBITMQ_DIST_PORT", "" + distributionPort);
     all.put("ERL_EPMD_PORT", "" + self.epmdPort);
     all.put("ERL_EPMD_ADDRESS", "127.0.0.1");

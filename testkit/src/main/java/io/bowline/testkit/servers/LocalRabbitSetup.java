@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.tls.TestCertificates;
 import java.io.IOException;
 import java.io.UncheckedIOException;

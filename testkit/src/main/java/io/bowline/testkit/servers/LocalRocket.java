@@ -2,6 +2,9 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.ServerClasspath;
+import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.faults.FaultProxy;
 import java.nio.file.Path;
 import java.util.ArrayList;

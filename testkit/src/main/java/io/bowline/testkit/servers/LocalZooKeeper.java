@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.LocalDatabase;
+import io.bowline.testkit.engine.servers.ServerClasspath;
+import io.bowline.testkit.engine.servers.ServerFolder;
 import java.util.List;
 
 /**

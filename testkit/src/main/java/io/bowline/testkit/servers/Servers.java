@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.testkit.engine.servers.SharedServer;
+
 /**
  * Real brokers and databases, one of each kind, shared by all tests of this JVM and ended with it.
  *

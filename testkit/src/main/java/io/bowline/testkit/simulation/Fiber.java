@@ -85,7 +85,7 @@ final class Fiber {
     try {
       work.run();
     } catch (Crash crashed) {
-      // As a process that was killed: nobody hears of it.
+      // As a process that was killed: its failure is not reported.
     } catch (Throwable failure) { // reports it, and does not stop the simulation
       machine.failed(failure);
     } finally {

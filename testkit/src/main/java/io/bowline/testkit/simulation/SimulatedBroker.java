@@ -126,7 +126,7 @@ final class SimulatedBroker {
   /** The group has accepted a message. */
   void accepted(Lane lane, Kept kept, SimulatedMachine by) {
     lane.unaccepted.remove(kept.offset);
-    if (!kept.message.headers().containsKey(Watermark.HEADER)) { // nobody processes one
+    if (!kept.message.headers().containsKey(Watermark.HEADER)) { // no handler processes one
       ledger.accepted(kept.message.messageId(), by.name);
     }
   }

@@ -35,17 +35,17 @@ public record Simulation(
         seed, BrokerFlaw.NONE, UnaryOperator.identity(), UnaryOperator.identity());
   }
 
-  /** The same simulation with a faulty broker. */
+  /** A copy of this simulation with a faulty broker. */
   public Simulation flaw(BrokerFlaw flaw) {
     return new Simulation(seed, flaw, producers, members);
   }
 
-  /** The same simulation with a wrapper for each producer. */
+  /** A copy of this simulation with a wrapper for each producer. */
   public Simulation producers(UnaryOperator<ReliableProducer> around) {
     return new Simulation(seed, flaw, around, members);
   }
 
-  /** The same simulation with a wrapper for each member's transport. */
+  /** A copy of this simulation with a wrapper for each member's transport. */
   public Simulation members(UnaryOperator<Transport> around) {
     return new Simulation(seed, flaw, producers, around);
   }

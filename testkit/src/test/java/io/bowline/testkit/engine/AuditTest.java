@@ -17,7 +17,7 @@ final class AuditTest {
   private static final String ADDRESS = "memory://audited";
 
   @Test
-  void whatCannotBeReadIsUnverified() {
+  void anUnreadableSettingIsUnverified() {
     try (Bowline bowline = Bowline.connect(ADDRESS)) {
       AuditReport report = bowline.audit("a", "b");
       assertEquals(2, report.topics().size());

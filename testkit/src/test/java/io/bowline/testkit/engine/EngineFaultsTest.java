@@ -168,7 +168,7 @@ class EngineFaultsTest {
   }
 
   @Test
-  void whatTheBrokerLosesIsNamed() {
+  void messagesLostByTheBrokerAreReported() {
     try (ReliableProducer producer = producer()) {
       for (int i = 0; i < 10; i++) {
         producer.send(Message.to("orders").key("k").text("" + i)).join();
@@ -192,7 +192,7 @@ class EngineFaultsTest {
   }
 
   @Test
-  void whatFailsForGoodLiesAmongTheDeadAndNothingIsLeft() {
+  void permanentFailuresAreDeadLetteredAndLeaveNoBacklog() {
     try (ReliableProducer producer = producer();
         ReliableConsumer consumer =
             bowline

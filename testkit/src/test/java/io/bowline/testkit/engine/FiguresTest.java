@@ -57,7 +57,7 @@ final class FiguresTest {
   }
 
   @Test
-  void whatAProducerDoesShows() {
+  void aProducerHasMetrics() {
     broker.failNext(1, Verdict.NOT_STORED);
     Receipt stored = producer.send(Message.to("orders").text("100")).join();
     CompletableFuture<Receipt> nowhere = producer.send(Message.to("no such topic").text("100"));
@@ -72,7 +72,7 @@ final class FiguresTest {
   }
 
   @Test
-  void whatIsInFlightShows() {
+  void messagesInFlightHaveMetrics() {
     Receipt first = producer.send(Message.to("orders").text("1")).join();
     Patience.until( // a future may complete a moment before its place is free
         "nothing is in flight",
@@ -96,7 +96,7 @@ final class FiguresTest {
   }
 
   @Test
-  void theLagOfAGroupShowsOnceHoweverManyMembersTellIt() {
+  void theBacklogOfAGroupIsCountedOnceForAllMembers() {
     bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
     Receipt first = producer.send(Message.to("orders").text("1")).join();
     Receipt second = producer.send(Message.to(first.topic()).text("2")).join();

@@ -138,7 +138,7 @@ final class ProducersDistinguishedTest {
   }
 
   @Test
-  void whatAProducerSendsThatAnotherFollowedIsAZombies() throws InterruptedException {
+  void messagesOfASupersededProducerAreReportedAsAZombies() throws InterruptedException {
     ReliableProducer zombie = bowline.producer("shop").epochs(new EpochFolder(folder)).open();
     send(zombie, 5);
     send(bowline.producer("shop").epochs(new EpochFolder(folder)).open(), 1);

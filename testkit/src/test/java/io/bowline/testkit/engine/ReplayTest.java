@@ -78,7 +78,7 @@ class ReplayTest {
   }
 
   @Test
-  void whatIsNotSelectedStaysAndNothingIsReplayedTwice() {
+  void unselectedLettersStayAndNoneIsReplayedTwice() {
     List<Message> letters = new ArrayList<>();
     for (int i = 0; i < 30; i++) {
       letters.add(dead("id-" + i, "k" + i % 3));
@@ -202,7 +202,7 @@ class ReplayTest {
   }
 
   @Test
-  void whatWasReplayedTooOftenStaysAndIsReported() {
+  void aLetterReplayedTooOftenStaysAndIsReported() {
     try (ReliableConsumer consumer =
         fixture.consumer(
             message -> {
@@ -224,7 +224,7 @@ class ReplayTest {
 
   /** Otherwise a replay would run in circles with a consumer that still fails. */
   @Test
-  void whatDiesAgainMeanwhileIsLeftToTheNextReplay() {
+  void aLetterThatFailsAgainIsLeftToTheNextReplay() {
     try (ReliableConsumer consumer =
         fixture.consumer(
             message -> {

@@ -31,7 +31,7 @@ class ReplayTroubleTest {
   }
 
   @Test
-  void whatItsTopicRefusesStaysAndLaterOnesOfItsKeyWait() {
+  void aRefusedLetterStaysAndLaterOnesOfItsKeyWait() {
     Message gone = dead("a", "k").header("bowline-dead-topic", "gone");
     fixture.send(gone, dead("b", "k"), dead("c", "other"));
     ReplayReport report = fixture.replay().all().run(LONG);
@@ -45,7 +45,7 @@ class ReplayTroubleTest {
   }
 
   @Test
-  void whatDoesNotSayWhereItCameFromStays() {
+  void aLetterWithoutAnOriginStays() {
     fixture.send(Message.to("dead").id("stranger").key("k").text("?"), dead("a", "k"));
     ReplayReport report = fixture.replay().all().run(LONG);
     assertEquals(Map.of(Fate.NO_ORIGIN, 1L, Fate.REPLAYED, 1L), report.counts());
@@ -65,7 +65,7 @@ class ReplayTroubleTest {
 
   /** As after a crash between the confirmation and the acknowledgement. */
   @Test
-  void whatCouldNotBeAcknowledgedIsReplayedAgainUnderTheSameId() {
+  void anUnacknowledgedLetterIsReplayedAgainUnderTheSameId() {
     fixture.send(dead("a", "k"));
     AtomicBoolean dropped = new AtomicBoolean();
     ReplayReport report =

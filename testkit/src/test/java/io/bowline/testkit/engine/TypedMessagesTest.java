@@ -115,7 +115,7 @@ class TypedMessagesTest {
   }
 
   @Test
-  void whatIsUndecodableGoesToTheDeadLettersAtOnceAsItWas() {
+  void anUndecodableMessageIsDeadLetteredAtOnceAndUnchanged() {
     try (ReliableConsumer consumer = consumer()) {
       send(Message.to("counts").id("id-1").header("h", "v").text("s3cret"));
       send(Message.to("counts").body(7, codec));
@@ -137,7 +137,7 @@ class TypedMessagesTest {
   }
 
   @Test
-  void whatMayBeDecodedLaterIsTriedAgain() {
+  void aTransientDecodingFailureIsRetried() {
     codec.outages = 2;
     try (ReliableConsumer consumer = consumer()) {
       send(Message.to("counts").body(7, codec));

@@ -71,7 +71,7 @@ class FaultProxyTest {
   }
 
   @Test
-  void whatIsSaidIsHeardAndCounted() throws IOException {
+  void bytesAreForwardedAndCounted() throws IOException {
     try (Socket client = client()) {
       echoes(client, "hello");
     }
@@ -180,7 +180,7 @@ class FaultProxyTest {
   }
 
   @Test
-  void aCutThatWaitsInVainSaysWhatItSaw() throws IOException {
+  void aCutThatTimesOutReportsTheTraffic() throws IOException {
     try (Socket client = client()) {
       echoes(client, "a");
       AssertionError failure =

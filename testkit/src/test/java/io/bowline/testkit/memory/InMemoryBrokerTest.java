@@ -88,7 +88,7 @@ final class InMemoryBrokerTest {
   }
 
   @Test
-  void whatIsLostNeverArrives() {
+  void aLostMessageNeverArrives() {
     confirmed(send("a"));
     confirmed(send("b"));
     assertEquals(1, broker.lose("beans", message -> text(message.body()).equals("a")));
@@ -140,7 +140,7 @@ final class InMemoryBrokerTest {
   }
 
   @Test
-  void whatWasAcceptedAndNotYetFlushedComesAgainAfterACrash() {
+  void anUnflushedAcceptIsRedeliveredAfterACrash() {
     confirmed(send("a"));
     Transport doomed = Transports.open(config());
     Subscription held = doomed.subscribe(new SubscriptionSpec("beans", "cooks", 5), new Heard());

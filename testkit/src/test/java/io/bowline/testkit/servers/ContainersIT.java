@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.containers.ContainersEngine;
+import io.bowline.testkit.engine.servers.RabbitHealth;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

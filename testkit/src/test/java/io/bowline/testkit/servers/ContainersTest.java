@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.containers.ContainersEngine;
+import io.bowline.testkit.engine.containers.ContainersPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -29,7 +31,7 @@ class ContainersTest {
   }
 
   @Test
-  void aPortThatNobodyListensOnIsNoEngine() {
+  void aClosedPortIsNoEngine() {
     int port = FreePorts.take(1).get(0);
 
     assertFalse(answersInTime(URI.create("tcp://127.0.0.1:" + port)));

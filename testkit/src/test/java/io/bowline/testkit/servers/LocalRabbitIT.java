@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.LocalRabbitInstallation;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

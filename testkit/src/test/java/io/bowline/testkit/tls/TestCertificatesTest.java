@@ -163,7 +163,7 @@ class TestCertificatesTest {
   }
 
   @Test
-  void theyAreMadeOnceAndTellNoPassword() {
+  void certificatesAreMadeOnceAndPrintNoPassword() {
     assertEquals(CERTIFICATES, TestCertificates.get());
     assertEquals(32, CERTIFICATES.password().length());
     assertFalse(CERTIFICATES.toString().contains(CERTIFICATES.password()));

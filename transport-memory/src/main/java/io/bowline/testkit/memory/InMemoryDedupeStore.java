@@ -48,7 +48,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
     this.lease = lease;
   }
 
-  /** The same data with another lease. */
+  /** A store that shares this data, with another lease. */
   public InMemoryDedupeStore lease(Duration other) {
     return new InMemoryDedupeStore(rows, other);
   }

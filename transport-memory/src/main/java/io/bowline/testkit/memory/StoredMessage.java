@@ -9,7 +9,7 @@ import java.util.LinkedHashMap;
  * A stored message.
  *
  * @param since the time at which it was stored, by {@link System#nanoTime}
- * @param timestamp the same in milliseconds since 1970
+ * @param timestamp the time at which it was stored, in milliseconds since 1970
  */
 record StoredMessage(long offset, Outgoing message, long since, long timestamp) {
 

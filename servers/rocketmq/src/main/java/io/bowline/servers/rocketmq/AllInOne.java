@@ -86,7 +86,7 @@ public final class AllInOne {
       admin.updateBrokerConfig(broker, unchanged);
       LockSupport.parkNanos(POLL.toNanos());
     }
-    // Its shutdown takes seconds; nobody waits for it.
+    // Its shutdown takes seconds; there is no need to wait for it.
     Thread closing = new Thread(admin::shutdown, "bowline-registration-closing");
     closing.setDaemon(true);
     closing.start();

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.TransportConfig;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * The base of kits with faults of broker and network, which are always ended, and a random seed.
+ */
+@ExtendWith(Seed.class)
+abstract class FaultConformance extends Conformance {
+  private final List<Runnable> endings = new ArrayList<>();
+  private final long seed = Seed.value();
+
+  @AfterEach
+  final void heal() {
+    endings.forEach(Runnable::run);
+    endings.clear();
+    fixture().proxied().ifPresent(way -> way.proxy().forward());
+  }
+
+  final long seed() {
+    return seed;
+  }
+
+  /** Prints how to repeat the same run. */
+  final void printSeed() {
+    System.out.printf("[bowline] %s: -Dbowline.seed=%d%n", getClass().getSimpleName(), seed);
+  }
+
+  /** Whether the counts are the full ones: {@code -Dbowline.long=true}. */
+  static boolean isLong() {
+    return Boolean.getBoolean("bowline.long");
+  }
+
+  /** The speed factor: 1, and more in the tests of the kits. */
+  int haste() {
+    return 1;
+  }
+
+  /** The length of a fault that every send must survive: 2 s. */
+  final Duration aWhile() {
+    return Duration.ofSeconds(2).dividedBy(haste());
+  }
+
+  /** A fault that is ended in any case. */
+  final BrokerFault fault(FaultKind kind) {
+    BrokerFault fault = fixture().fault(kind).orElse(null);
+    Assumptions.assumeTrue(fault != null, () -> kind + " cannot be had of this broker");
+    return healedAtLast(Objects.requireNonNull(fault));
+  }
+
+  private BrokerFault healedAtLast(BrokerFault fault) {
+    Runnable ending = fault::heal;
+    return BrokerFault.of(
+        () -> {
+          endings.add(ending);
+          fault.strike();
+        },
+        () -> {
+          endings.remove(ending);
+          fault.heal();
+        });
+  }
+
+  final void last(Duration time) {
+    env().holdsWithin(time, () -> false);
+  }
+
+  /** The configuration, with the proxy's address if there is one. */
+  final TransportConfig throughProxy() {
+    TransportConfig direct = fixture().config();
+    return fixture()
+        .proxied()
+        .map(
+            way ->
+                new TransportConfig(
+                    BrokerAddress.parse(way.address()),
+                    direct.properties(),
+                    direct.connectTimeout(),
+                    direct.confirmTimeout(),
+                    direct.events()))
+        .orElse(direct);
+  }
+}

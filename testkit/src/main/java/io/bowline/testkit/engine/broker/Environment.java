@@ -1,0 +1,387 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.broker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.message.Lanes;
+import io.bowline.testkit.BrokerFixture;
+import io.bowline.testkit.OtherMember;
+import io.bowline.testkit.Patience;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
+import org.opentest4j.AssertionFailedError;
+
+/**
+ * The environment of one test: new names, a transport and members, which are all closed with it.
+ */
+public final class Environment implements AutoCloseable {
+  /** A short timeout. */
+  public static final Duration SOON = Duration.ofSeconds(3);
+
+  private static final String RUN = UUID.randomUUID().toString().substring(0, 8);
+  private static final AtomicInteger NAMES = new AtomicInteger();
+  private static final long SEND_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final int MAX_UNSETTLED = 500;
+
+  private final BrokerFixture fixture;
+  private final Transport transport;
+  private final Deque<Runnable> endings = new ArrayDeque<>();
+  private final List<Member> members = new CopyOnWriteArrayList<>();
+  private final List<Arrival> seen = new CopyOnWriteArrayList<>();
+  private @Nullable BreakableBroker broken;
+
+  /** A topic with its groups. */
+  public record Place(String topic, List<String> groups) {
+    public String group() {
+      return groups.get(0);
+    }
+
+    public SubscriptionSpec spec() {
+      return new SubscriptionSpec(topic, group(), MAX_UNSETTLED);
+    }
+
+    public Place of(String group) {
+      return new Place(topic, List.of(group));
+    }
+  }
+
+  public Environment(BrokerFixture fixture) {
+    this.fixture = fixture;
+    this.transport = connect(fixture.config());
+  }
+
+  /** The default transport of the environment. */
+  public Transport transport() {
+    return transport;
+  }
+
+  /** Another transport, closed with the environment. */
+  public Transport connect(TransportConfig config) {
+    Transport opened = fixture.connect(config);
+    endings.push(opened::close);
+    return opened;
+  }
+
+  public Duration patience() {
+    return fixture.patience();
+  }
+
+  /** A new name. */
+  public static String name() {
+    return "conformance-" + RUN + "-" + NAMES.incrementAndGet();
+  }
+
+  public Place place(int lanes) {
+    return place(lanes, 1);
+  }
+
+  public Place place(int lanes, int groups) {
+    String topic = name();
+    List<String> names = IntStream.range(0, groups).mapToObj(i -> topic + "-g" + i).toList();
+    transport.admin().ensure(new TopicSpec(topic, lanes, names));
+    transport.lanes(topic); // as a producer asks before its first send
+    return new Place(topic, names);
+  }
+
+  /** Sends these texts to a lane, one after another, and waits until all are confirmed. */
+  public void store(Place place, int lane, String... texts) {
+    List<CompletableFuture<Receipt>> sends =
+        List.of(texts).stream()
+            .map(text -> transport.send(Samples.message(place.topic(), lane, text)))
+            .toList();
+    sends.forEach(this::confirmed);
+  }
+
+  /** Sends a text under a key, to the key's lane. */
+  public CompletableFuture<Receipt> sendKeyed(Place place, String key, String text) {
+    int lane = Lanes.of(key, transport.lanes(place.topic()));
+    return transport.send(Samples.message(place.topic(), lane, key, text.getBytes(UTF_8)));
+  }
+
+  /** Sends "text 1", "text 2" … until one is confirmed, and returns that one. */
+  public String sendUntilConfirmed(Transport by, Place place, int lane, String text) {
+    long deadline = System.nanoTime() + patience().toNanos();
+    for (int attempt = 1; ; attempt++) {
+      String next = text + " " + attempt;
+      Throwable failure = outcome(by.send(Samples.message(place.topic(), lane, next)));
+      if (failure == null) {
+        return next;
+      }
+      if (deadline - System.nanoTime() < 0) {
+        throw new AssertionFailedError("No send was confirmed within " + patience(), failure);
+      }
+      LockSupport.parkNanos(SEND_PAUSE_NANOS);
+    }
+  }
+
+  /** Waits for the receipt. */
+  public Receipt confirmed(CompletableFuture<Receipt> send) {
+    Throwable failure = outcome(send);
+    if (failure != null) {
+      throw new AssertionFailedError("A send was not confirmed: " + failure, failure);
+    }
+    return send.join();
+  }
+
+  /** Waits for the result, and returns whether it was confirmed. */
+  public boolean isConfirmed(CompletableFuture<Receipt> send) {
+    return outcome(send) == null;
+  }
+
+  /** Waits for the failure. */
+  public TransportException failed(CompletableFuture<Receipt> send) {
+    Throwable failure = outcome(send);
+    if (failure instanceof TransportException expected) {
+      return expected;
+    }
+    if (failure == null) {
+      throw new AssertionFailedError("A send that should fail was confirmed: " + send.join());
+    }
+    throw new AssertionFailedError(
+        "A send failed with " + failure + " instead of a TransportException", failure);
+  }
+
+  /**
+   * Waits for the result: null if confirmed, otherwise the exception without a CompletionException
+   * around it.
+   */
+  private @Nullable Throwable outcome(CompletableFuture<Receipt> send) {
+    try {
+      return send.<@Nullable Throwable>handle((receipt, e) -> e)
+          .get(patience().toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException e) {
+      throw new AssertionFailedError("A send did not complete within " + patience());
+    } catch (Exception e) {
+      throw new AssertionError("Waiting for a send", e);
+    }
+  }
+
+  /** A member that accepts everything. */
+  public Member worker(Place place) {
+    return join(transport, place, true);
+  }
+
+  /** A member that settles nothing. */
+  public Member holder(Place place) {
+    return join(transport, place, false);
+  }
+
+  public Member join(Transport by, Place place, boolean accepts) {
+    Member member = Member.join(by, place.spec(), accepts, this);
+    members.add(member);
+    endings.push(member::close);
+    return member;
+  }
+
+  public OtherMember otherMember(Place place, int accepts) {
+    OtherMember other = fixture.startMember(place.spec(), accepts);
+    endings.push(other::close);
+    return other;
+  }
+
+  /** Runs at the end of the environment, before earlier resources are closed. */
+  public void atEnd(Runnable ending) {
+    endings.push(ending);
+  }
+
+  /** Receives every delivery of every member, in order. */
+  Consumer<Arrival> witness() {
+    return seen::add;
+  }
+
+  /** The texts that any member received, each once, in the order of their first arrival. */
+  public List<String> firstArrivals() {
+    return seen.stream().map(Arrival::text).distinct().toList();
+  }
+
+  public List<Arrival> seen() {
+    return List.copyOf(seen);
+  }
+
+  /** Waits until the condition is true, and fails after the fixture's patience. */
+  public void await(String what, BooleanSupplier holds, Supplier<?> found) {
+    if (!holdsWithin(patience(), holds)) {
+      throw new AssertionFailedError(
+          "Waited " + patience().toSeconds() + " s for " + what + "; found " + found.get());
+    }
+  }
+
+  /**
+   * Retries a call until it succeeds: with short timeouts, a busy machine may need several
+   * attempts.
+   */
+  public <T> T answered(String what, Supplier<T> question) {
+    AtomicReference<@Nullable T> answer = new AtomicReference<>();
+    AtomicReference<@Nullable TransportException> failure = new AtomicReference<>();
+    await(
+        what,
+        () -> {
+          try {
+            answer.set(question.get());
+          } catch (TransportException notYet) {
+            failure.set(notYet);
+          }
+          return answer.get() != null;
+        },
+        failure::get);
+    return Objects.requireNonNull(answer.get());
+  }
+
+  /**
+   * Calls something that must not wait for a blocked resource, and returns its result. If the call
+   * waits all the same, the resource is released after the fixture's patience, and the test fails.
+   * A call that does not wait returns long before that, however slow the machine is.
+   */
+  public <T> T returned(String what, Runnable letGo, Supplier<T> call) {
+    Thread caller = Thread.currentThread();
+    AtomicBoolean over = new AtomicBoolean();
+    CompletableFuture<Void> late =
+        CompletableFuture.runAsync(
+            () -> {
+              if (over.compareAndSet(false, true)) {
+                letGo.run();
+                caller.interrupt();
+              }
+            },
+            CompletableFuture.delayedExecutor(
+                patience().toMillis(),
+                TimeUnit.MILLISECONDS,
+                task -> new Thread(task, "let-go").start())); // waits for no other test's task
+    long begun = System.nanoTime();
+    boolean inTime = false;
+    T result;
+    try {
+      result = call.get();
+    } finally {
+      inTime = over.compareAndSet(false, true);
+      if (!inTime) {
+        late.join();
+        Thread.interrupted();
+      }
+    }
+    if (!inTime) {
+      throw new AssertionFailedError(
+          what + " waited " + patience().toSeconds() + " s for what was held");
+    }
+    long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+    System.out.printf("[bowline] %s took %d ms%n", what, millis);
+    return result;
+  }
+
+  /** Like {@link #returned}, for a call without a result. */
+  public void returns(String what, Runnable letGo, Runnable call) {
+    returned(
+        what,
+        letGo,
+        () -> {
+          call.run();
+          return true;
+        });
+  }
+
+  /** The next delivery, polled on this thread. */
+  public Delivery awaitDelivery(Subscription subscription) {
+    List<Delivery> one = new ArrayList<>();
+    await(
+        "a delivery",
+        () -> one.addAll(subscription.poll(1, Duration.ofMillis(100))),
+        () -> "nothing");
+    return one.get(0);
+  }
+
+  /** Polls one delivery on this thread and accepts it. */
+  public void awaitOne(Subscription subscription) {
+    if (!subscription.accept(awaitDelivery(subscription))) {
+      throw new AssertionFailedError("A delivery that had just come was not ours to accept");
+    }
+  }
+
+  /** Waits until the member has received these texts. */
+  public void awaitTexts(Member member, String... texts) {
+    List<String> expected = List.of(texts);
+    await(expected + " to arrive", () -> member.texts().containsAll(expected), member::texts);
+  }
+
+  /** Whether the condition became true within this time. */
+  public boolean holdsWithin(Duration time, BooleanSupplier holds) {
+    return Patience.holdsWithin(
+        time,
+        () -> {
+          boolean held = holds.getAsBoolean();
+          if (!held) {
+            members.forEach(Member::check);
+          }
+          return held;
+        });
+  }
+
+  /** The broker for faults; skips the test if it does not support them. */
+  public BreakableBroker breaksTheBroker() {
+    Assumptions.assumeTrue(fixture.breakable(), "this broker is not ours to break");
+    BreakableBroker breakable = new BreakableBroker(fixture);
+    broken = breakable;
+    return breakable;
+  }
+
+  /** Waits until the broker works again, for the next environment. */
+  private void healWholly(BreakableBroker broker) {
+    broker.heal();
+    await("the broker to make topics again", this::makesTopics, () -> "that it does not");
+  }
+
+  private boolean makesTopics() {
+    try {
+      return !place(1).topic().isEmpty();
+    } catch (TransportException notYet) {
+      return false;
+    }
+  }
+
+  /** Ends the faults, then closes members before their transports. */
+  @Override
+  public void close() {
+    AssertionError problems = new AssertionError("The environment did not end well");
+    members.forEach(member -> endings.push(member::check));
+    BreakableBroker broker = broken;
+    if (broker != null) {
+      endings.push(() -> healWholly(broker));
+    }
+    while (!endings.isEmpty()) {
+      try {
+        endings.pop().run();
+      } catch (RuntimeException | AssertionError problem) {
+        problems.addSuppressed(problem);
+      }
+    }
+    if (problems.getSuppressed().length > 0) {
+      throw problems;
+    }
+  }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.broker;
+
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.transport.Receipt;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/**
+ * A stream of messages: in each round one numbered message for each of eight keys, all confirmed.
+ */
+public final class Round {
+  private static final int KEYS = 8;
+  private static final Duration PACE = Duration.ofMillis(20);
+
+  private final Environment env;
+  private final Place place;
+  private final List<String> sent = new ArrayList<>();
+  private int number;
+
+  public Round(Environment env, Place place) {
+    this.env = env;
+    this.place = place;
+  }
+
+  /** Sends rounds until the condition is true or the time is over. */
+  public void untilHolds(Duration time, BooleanSupplier holds) {
+    long deadline = System.nanoTime() + time.toNanos();
+    while (!holds.getAsBoolean() && deadline - System.nanoTime() > 0) {
+      Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
+      number++;
+      for (int i = 0; i < KEYS; i++) {
+        // These keys fall in each of two, three or four lanes; k0 to k7 leave two of four empty.
+        String key = "key-" + i;
+        String text = key + ":" + number;
+        sends.put(text, env.sendKeyed(place, key, text));
+      }
+      sends.values().forEach(env::confirmed);
+      sent.addAll(sends.keySet());
+      env.holdsWithin(PACE, holds);
+    }
+  }
+
+  /** All texts, each "key:number", in the order of sending. */
+  public List<String> sent() {
+    return sent;
+  }
+
+  /** These texts, those of a key together and in their order. */
+  public static Map<String, List<String>> byKey(List<String> texts) {
+    Map<String, List<String>> keys = new TreeMap<>();
+    for (String text : texts) {
+      String key = text.substring(0, text.indexOf(':'));
+      keys.computeIfAbsent(key, fresh -> new ArrayList<>()).add(text);
+    }
+    return keys;
+  }
+
+  /**
+   * Finds places where a member received a number of a key and then, during the same assignment of
+   * the lane, not the next one.
+   */
+  public static List<String> holes(List<Arrival> arrivals) {
+    record Line(int term, String key) {}
+    List<String> holes = new ArrayList<>();
+    Map<Line, Integer> latest = new HashMap<>();
+    for (Arrival arrival : arrivals) {
+      int colon = arrival.text().indexOf(':');
+      Line line = new Line(arrival.term().number(), arrival.text().substring(0, colon));
+      int number = Integer.parseInt(arrival.text().substring(colon + 1));
+      int before = latest.getOrDefault(line, number - 1);
+      if (number > before + 1) {
+        holes.add(arrival.text() + " after " + before);
+      }
+      latest.put(line, Math.max(before, number));
+    }
+    return holes;
+  }
+}

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.child;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.JavaCommand;
+import io.bowline.testkit.servers.Signals;
+import java.io.BufferedReader;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * The parent's side of a JVM with the same class path. Its main class reads its settings from
+ * standard input, prints {@link #JOINED} when it has joined, then other lines, and ends when
+ * standard input ends.
+ */
+public final class ChildJvm {
+  /** The line that a child prints when it is ready. */
+  public static final String JOINED = "joined";
+
+  private static final int TAIL_LINES = 40;
+  private static final List<String> OPTIONS = List.of("-Xmx192m", "-Dfile.encoding=UTF-8");
+
+  private final Process process;
+  private final Path arguments;
+  private final DataOutputStream input;
+  private final Deque<String> tail = new ArrayDeque<>();
+  private final List<Thread> readers = new ArrayList<>();
+  private final CompletableFuture<Boolean> joined = new CompletableFuture<>();
+
+  /** The settings of a child; their text form contains no secret. */
+  public interface Settings {
+    void write(DataOutputStream out) throws IOException;
+  }
+
+  private ChildJvm(Process process, Path arguments) {
+    this.process = process;
+    this.arguments = arguments;
+    this.input = new DataOutputStream(process.getOutputStream());
+  }
+
+  /**
+   * Starts a child, and returns when it has joined.
+   *
+   * @param understood receives each line, on another thread; lines that it does not understand are
+   *     shown after a failure
+   */
+  public static ChildJvm start(Class<?> main, Settings settings, Predicate<String> understood) {
+    try {
+      Path arguments = Files.createTempFile("bowline-member", ".args");
+      JavaCommand java = JavaCommand.of(main).options(OPTIONS);
+      ChildJvm child = new ChildJvm(new ProcessBuilder(java.toList(arguments)).start(), arguments);
+      child.follow(child.process.getInputStream(), line -> child.heard(line, understood));
+      child.follow(child.process.getErrorStream(), child::complained);
+      // Stays open: when it closes, the child knows that this JVM has ended.
+      settings.write(child.input);
+      child.awaitJoined(settings);
+      return child;
+    } catch (IOException e) {
+      throw new UncheckedIOException("Starting a process for " + settings, e);
+    }
+  }
+
+  private void awaitJoined(Settings settings) {
+    boolean there = false;
+    try {
+      there =
+          joined
+              .completeOnTimeout(false, Patience.limit().toSeconds(), TimeUnit.SECONDS)
+              .applyToEither(process.onExit().thenApply(ended -> false), yes -> yes)
+              .get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException e) {
+      complained("waiting for it failed: " + e);
+    }
+    if (!there) {
+      kill();
+      String when =
+          "it ended, or did not join within " + Patience.limit().toSeconds() + " s; it said:\n";
+      throw new IllegalStateException("Starting " + settings + ": " + when + said());
+    }
+  }
+
+  private void follow(InputStream stream, Consumer<String> listener) {
+    Thread reader = new Thread(() -> readAll(stream, listener), "member-process-reader");
+    reader.setDaemon(true);
+    readers.add(reader);
+    reader.start();
+  }
+
+  private void readAll(InputStream stream, Consumer<String> listener) {
+    try (BufferedReader lines = new BufferedReader(new InputStreamReader(stream, UTF_8))) {
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        listener.accept(line);
+      }
+    } catch (IOException e) {
+      complained("its output ended: " + e);
+    }
+  }
+
+  /** Waits until all output of the ended process has been read. */
+  private void readUp() {
+    try {
+      for (Thread reader : readers) {
+        reader.join(TimeUnit.SECONDS.toMillis(5));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void heard(String line, Predicate<String> understood) {
+    if (line.equals(JOINED)) {
+      joined.complete(true);
+    } else if (!understood.test(line)) {
+      complained(line);
+    }
+  }
+
+  private void complained(String line) {
+    synchronized (tail) {
+      tail.addLast(line);
+      if (tail.size() > TAIL_LINES) {
+        tail.removeFirst();
+      }
+    }
+  }
+
+  /** The last lines that were not understood. */
+  public String said() {
+    synchronized (tail) {
+      return String.join("\n", tail);
+    }
+  }
+
+  public long pid() {
+    return process.pid();
+  }
+
+  /** Sends it another line. */
+  public void send(int what) {
+    try {
+      input.write(what);
+      input.flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException("Writing to process " + pid() + ", which said:\n" + said(), e);
+    }
+  }
+
+  /** Waits until it has ended by itself; false after this time. */
+  public boolean endsWithin(long millis) {
+    try {
+      return process.waitFor(millis, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  /** Its exit status, once it has ended. */
+  public int status() {
+    return process.exitValue();
+  }
+
+  /** Pauses it (SIGSTOP). */
+  public void pause() {
+    if (!Signals.stop(pid())) {
+      throw new IllegalStateException("Process " + pid() + " has ended, so it cannot be stopped");
+    }
+  }
+
+  /** Resumes it (SIGCONT). */
+  public void resume() {
+    if (!Signals.resume(pid())) {
+      throw new IllegalStateException("Process " + pid() + " ended while it was stopped");
+    }
+  }
+
+  /**
+   * Kills it (SIGKILL), and returns when it has ended and its output was read. Uses its handle,
+   * since {@link Process#destroyForcibly} discards unread output.
+   */
+  public void kill() {
+    process.toHandle().destroyForcibly();
+    process.onExit().join();
+    readUp();
+    try {
+      Files.deleteIfExists(arguments);
+    } catch (IOException e) {
+      complained("its argument file stays: " + e);
+    }
+  }
+}

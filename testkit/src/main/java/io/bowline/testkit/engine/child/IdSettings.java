@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.child;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * The settings of an {@link IdProcess}.
+ *
+ * @param opener the class that opens its ids
+ * @param address of the store; may contain a password
+ * @param name the shared name in the store
+ * @param skewMillis by how much its clock is ahead
+ * @param file the file for its ids
+ * @param most how many ids it creates
+ */
+public record IdSettings(
+    String opener, String address, String name, long skewMillis, Path file, long most)
+    implements ChildJvm.Settings {
+
+  @Override
+  public void write(DataOutputStream out) throws IOException {
+    out.writeUTF(opener);
+    out.writeUTF(address);
+    out.writeUTF(name);
+    out.writeLong(skewMillis);
+    out.writeUTF(file.toString());
+    out.writeLong(most);
+    out.flush();
+  }
+
+  static IdSettings read(DataInputStream in) throws IOException {
+    return new IdSettings(
+        in.readUTF(),
+        in.readUTF(),
+        in.readUTF(),
+        in.readLong(),
+        Path.of(in.readUTF()),
+        in.readLong());
+  }
+
+  /** Without the address. */
+  @Override
+  public String toString() {
+    return opener + " of " + name + ", clock ahead by " + skewMillis + " ms, to " + file;
+  }
+}

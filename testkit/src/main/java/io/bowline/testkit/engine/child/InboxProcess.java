@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.child;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.Bowline;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.retry.Retry;
+import io.bowline.testkit.InboxKills;
+import io.bowline.transport.TopicSpec;
+import java.io.DataInputStream;
+import java.io.PrintStream;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The main class of a consumer with an inbox. Its broker is in its own memory and starts empty with
+ * it: it sends every message twice, under the same id. It prints how many were acknowledged, ends
+ * in order after {@link #LEAVE}, and at once when its standard input ends.
+ */
+public final class InboxProcess {
+  public static final int LEAVE = 'l';
+  public static final String DONE = "done ";
+  private static final String GROUP = "billing";
+  private static final int KEYS = 20;
+
+  private final InboxSettings settings;
+  private final PrintStream out;
+  private final Set<String> done = new HashSet<>();
+
+  private InboxProcess(InboxSettings settings, PrintStream out) {
+    this.settings = settings;
+    this.out = out;
+  }
+
+  /** Runs until it receives {@link #LEAVE}, is killed, or its parent has ended. */
+  public static void main(String[] arguments) throws Exception {
+    PrintStream out = new PrintStream(System.out, true, UTF_8);
+    System.setOut(System.err);
+    DataInputStream in = new DataInputStream(System.in);
+    InboxProcess process = new InboxProcess(InboxSettings.read(in), out);
+    try (Bowline bowline = Bowline.connect("memory://inbox")) {
+      bowline.admin().ensure(TopicSpec.of(process.settings.topic()).lanes(4).groups(GROUP));
+      ReliableConsumer consumer = process.start(bowline);
+      out.println(ChildJvm.JOINED);
+      process.send(bowline);
+      if (in.read() == LEAVE) {
+        out.println(consumer.close(ReliableConsumer.DEFAULT_DRAIN));
+      }
+      Runtime.getRuntime().halt(0);
+    }
+  }
+
+  private ReliableConsumer start(Bowline bowline) throws ReflectiveOperationException {
+    InboxKills.Opener opener =
+        Class.forName(settings.opener())
+            .asSubclass(InboxKills.Opener.class)
+            .getDeclaredConstructor()
+            .newInstance();
+    Handler inbox = opener.open(settings.address(), GROUP, this::deduct);
+    return bowline
+        .consumer(settings.topic(), GROUP)
+        .retry(Retry.forever().backoff(Duration.ofMillis(5), Duration.ofMillis(200)))
+        .start(
+            message -> {
+              inbox.handle(message);
+              print(message);
+            });
+  }
+
+  /** Prints one line at a time, so that the last one has the highest count. */
+  private synchronized void print(Received message) {
+    if (done.add(message.id())) {
+      out.println(DONE + done.size());
+    }
+  }
+
+  private void send(Bowline bowline) {
+    ReliableProducer producer = bowline.producer("trade").open();
+    for (int i = settings.first(); i < settings.end(); i++) {
+      Message message = Message.to(settings.topic()).key("k" + i % KEYS).id("m" + i).text("m" + i);
+      // Under another key it may be handled at the same time.
+      Message copy = Message.to(settings.topic()).key("copy" + i % KEYS).id("m" + i).text("m" + i);
+      var unused = producer.sendAll(List.of(message, copy));
+    }
+  }
+
+  /** Inserts one row for the message, and updates one that all messages share. */
+  private void deduct(Received message, Connection connection) throws SQLException {
+    change(connection, "insert into " + settings.table() + " values (?, 1)", message.id());
+    change(connection, "update " + settings.table() + " set n = n + 1 where id = ?", "balance");
+  }
+
+  private static void change(Connection connection, String sql, String id) throws SQLException {
+    try (PreparedStatement change = connection.prepareStatement(sql)) {
+      change.setString(1, id);
+      change.executeUpdate();
+    }
+  }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.child;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.Transport;
+import io.bowline.transport.Transports;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The main class of a member in its own process. It reads its settings from standard input, prints
+ * what it received and settled, and ends when standard input ends, so that it never outlives its
+ * test.
+ */
+final class MemberProcess {
+  static final String GOT = "got ";
+  static final String SETTLED = "settled ";
+  private static final Duration WAIT = Duration.ofMillis(200);
+
+  private final MemberSettings settings;
+  private final PrintStream out;
+  private int toAccept;
+
+  private MemberProcess(MemberSettings settings, PrintStream out) {
+    this.settings = settings;
+    this.out = out;
+    this.toAccept = settings.accepts();
+  }
+
+  /** Runs until it is killed, or standard input ends. */
+  public static void main(String[] arguments) throws IOException {
+    PrintStream out = System.out;
+    // A client's log must not mix with what the parent reads.
+    System.setOut(System.err);
+    DataInputStream in = new DataInputStream(System.in);
+    MemberSettings settings = MemberSettings.read(in);
+    Thread watch = new Thread(() -> endWith(in), "parent-watch");
+    watch.setDaemon(true);
+    watch.start();
+    new MemberProcess(settings, new PrintStream(out, true, UTF_8)).run();
+  }
+
+  private static void endWith(InputStream in) {
+    try {
+      while (in.read() >= 0) {
+        // Nothing more is said; only the end matters.
+      }
+    } catch (IOException ended) {
+      System.err.println("The parent is gone: " + ended);
+    }
+    Runtime.getRuntime().halt(0);
+  }
+
+  private void run() {
+    try (Transport transport = Transports.open(settings.config());
+        Subscription subscription = transport.subscribe(settings.spec(), new IgnoringListener())) {
+      out.println(ChildJvm.JOINED);
+      while (!Thread.currentThread().isInterrupted()) {
+        pump(subscription);
+      }
+    }
+  }
+
+  private void pump(Subscription subscription) {
+    List<String> accepted = new ArrayList<>();
+    for (Delivery delivery : subscription.poll(10, WAIT)) {
+      String text = new String(delivery.body(), UTF_8);
+      out.println(GOT + text);
+      if (toAccept > 0 && subscription.accept(delivery)) {
+        toAccept--;
+        accepted.add(text);
+      }
+    }
+    if (!accepted.isEmpty()) {
+      subscription.poll(0, Duration.ZERO);
+      accepted.forEach(text -> out.println(SETTLED + text));
+    }
+  }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.scenario;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Message;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.testkit.BrokerFixture;
+import io.bowline.testkit.engine.broker.Environment;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.child.ChildJvm;
+import io.bowline.testkit.engine.scenario.ServiceSettings.Pace;
+import io.bowline.transport.Connected;
+import io.bowline.transport.TopicSpec;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/** A message that crashes each process which handles it, and the processes that follow. */
+public final class CrashScenario {
+  private static final String BEFORE = "before";
+  private static final String BEHIND = "behind";
+  private static final Pace PACE = new Pace(1, Duration.ZERO, 1, 1);
+
+  private final Environment env;
+  private final ServiceSettings settings;
+  private final Place place;
+  private final Place dead;
+
+  /** The topic contains the message, with others of its key before and after it. */
+  public CrashScenario(Environment env, BrokerFixture fixture, String address) {
+    this.env = env;
+    this.place = env.place(1);
+    this.dead = new Place(CrashingProcess.dead(place.topic()), List.of(place.topic() + "-reader"));
+    env.transport().admin().ensure(new TopicSpec(dead.topic(), 1, dead.groups()));
+    Path journal = journal();
+    env.atEnd(() -> remove(journal));
+    this.settings =
+        new ServiceSettings(address, fixture.config(), "fatal", journal, List.of(place), PACE, 0);
+    Connected broker = new Connected(env.transport(), fixture.config(), opened -> {});
+    List<Message> messages =
+        List.of(BEFORE, CrashingProcess.FATAL, BEHIND).stream()
+            .map(text -> Message.to(place.topic()).key("k").text(text))
+            .toList();
+    try (ReliableProducer producer = new ProducerBuilder(broker, "shop").open()) {
+      assertTrue(producer.sendAll(messages).join().allConfirmed());
+    }
+  }
+
+  private static Path journal() {
+    try {
+      return Files.createTempFile("bowline-fatal", ".journal");
+    } catch (IOException e) {
+      throw new UncheckedIOException("Creating a journal", e);
+    }
+  }
+
+  private static void remove(Path journal) {
+    try {
+      Files.deleteIfExists(CrashingProcess.attempts(journal));
+      Files.deleteIfExists(journal);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Removing " + journal, e);
+    }
+  }
+
+  /**
+   * Starts processes one after another until one gets past the message; returns how many crashed.
+   */
+  public int deaths() {
+    for (int deaths = 0; deaths <= CrashingProcess.LIMIT; deaths++) {
+      if (!ends()) {
+        return deaths;
+      }
+    }
+    throw new AssertionError("The message ended more processes than it had attempts");
+  }
+
+  /** Whether the next process crashed by the message. */
+  private boolean ends() {
+    ChildJvm jvm = ChildJvm.start(CrashingProcess.class, settings, line -> false);
+    try {
+      env.await("an end, or what is behind", () -> jvm.endsWithin(10) || did(BEHIND), jvm::said);
+      boolean ended = jvm.endsWithin(0);
+      if (ended) {
+        assertEquals(CrashingProcess.STATUS, jvm.status(), jvm::said);
+      }
+      return ended;
+    } finally {
+      jvm.kill();
+    }
+  }
+
+  private boolean did(String text) {
+    try {
+      return Files.readString(settings.journal()).contains(" " + text + EffectWriter.END);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Reading " + settings.journal(), e);
+    }
+  }
+
+  /** Checks that the message is the only dead letter, and that the others were handled. */
+  public void assertDead() {
+    assertTrue(did(BEFORE) && did(BEHIND), "what is before and behind was handled");
+    Member reader = env.worker(dead);
+    env.awaitTexts(reader, CrashingProcess.FATAL);
+    assertEquals(1, reader.texts().size(), () -> "dead letters: " + reader.texts());
+  }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.scenario;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.message.Received;
+import io.bowline.retry.Retry;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.child.ChildJvm;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Transport;
+import io.bowline.transport.Transports;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.Objects;
+
+/**
+ * The main class of a service that crashes each time it handles one particular message. Its
+ * attempts are counted in a file, and limited. It ends in order when its standard input ends.
+ */
+public final class CrashingProcess {
+  /** The message that crashes it. */
+  static final String FATAL = "fatal";
+
+  /** The kind of crash. */
+  static final int STATUS = 3;
+
+  /** The most attempts at a message. */
+  public static final int LIMIT = 3;
+
+  private CrashingProcess() {}
+
+  /** The topic of its dead letters. */
+  static String dead(String topic) {
+    return topic + "-dead";
+  }
+
+  /** The file with the counts. */
+  static Path attempts(Path journal) {
+    return journal.resolveSibling(journal.getFileName() + ".attempts");
+  }
+
+  /** Runs until the message arrives, it is killed, or its parent has ended. */
+  public static void main(String[] arguments) throws IOException {
+    PrintStream out = new PrintStream(System.out, true, UTF_8);
+    // A client's log must not mix with what the parent reads.
+    System.setOut(System.err);
+    DataInputStream in = new DataInputStream(System.in);
+    ServiceSettings settings = ServiceSettings.read(in);
+    Place place = settings.places().get(0);
+    try (EffectWriter effects = new EffectWriter(settings.journal(), settings.name());
+        AttemptFile attempts = new AttemptFile(attempts(settings.journal()));
+        Transport transport = Transports.open(settings.config())) {
+      Connected broker = new Connected(transport, settings.config(), opened -> {});
+      out.println(ChildJvm.JOINED); // before it joins: the message may be the first that comes
+      ReliableConsumer consumer =
+          new ConsumerBuilder(broker, place.topic(), place.group())
+              .retry(Retry.attempts(LIMIT))
+              .deadLetters(dead(place.topic()))
+              .attempts(attempts)
+              .start(message -> handle(message, effects));
+      Objects.requireNonNull(consumer);
+      while (in.read() >= 0) {
+        // Nothing more is said; only the end matters.
+      }
+      Runtime.getRuntime().halt(0);
+    }
+  }
+
+  private static void handle(Received message, EffectWriter effects) {
+    effects.began(message);
+    if (message.text().equals(FATAL)) {
+      Runtime.getRuntime().halt(STATUS);
+    }
+    effects.did(message);
+  }
+}

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.scenario;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.Gap;
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.testkit.BrokerFixture;
+import io.bowline.testkit.engine.broker.Environment;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.child.IgnoringListener;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Subscription;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Assumptions;
+
+/**
+ * A producer that sends to all lanes of a topic in turn, a broker that loses some messages, and the
+ * gaps that the consumers of one group report. Used by one thread.
+ */
+public final class LossScenario {
+  private final Environment env;
+  private final BrokerFixture fixture;
+  private final Place place;
+  private final Connected broker;
+  private final UnaryOperator<ConsumerBuilder> with;
+  private final ReliableProducer producer;
+  private final List<String> keys = new ArrayList<>();
+  private final Set<String> kept = new TreeSet<>();
+  private final Set<String> lost = new TreeSet<>();
+  private final Set<String> handled = ConcurrentHashMap.newKeySet();
+  private final List<Gap> gaps = new CopyOnWriteArrayList<>();
+  private final Duration lateness;
+  private int perLane;
+
+  /** The settings of producer and consumer. */
+  public record With(
+      UnaryOperator<ProducerBuilder> producer, UnaryOperator<ConsumerBuilder> consumer) {}
+
+  public LossScenario(Environment env, BrokerFixture fixture, int lanes, With with) {
+    this.env = env;
+    this.fixture = fixture;
+    this.with = with.consumer;
+    this.place = env.place(lanes);
+    this.broker = new Connected(env.transport(), fixture.config(), opened -> {});
+    this.producer = with.producer.apply(new ProducerBuilder(broker, "shop")).open();
+    for (int lane = 0; lane < lanes; lane++) {
+      keys.add(keyOf(lane, lanes));
+    }
+    env.atEnd(producer::close);
+    try (Subscription asked = env.transport().subscribe(place.spec(), new IgnoringListener())) {
+      lateness = asked.lateness();
+    }
+  }
+
+  private static String keyOf(int lane, int lanes) {
+    return IntStream.iterate(0, i -> i + 1)
+        .mapToObj(i -> "key-" + i)
+        .filter(key -> Lanes.of(key, lanes) == lane)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Sends this many messages to each lane, with the names {@code lane:number}. */
+  public void send(int more) {
+    kept.addAll(sent(more));
+  }
+
+  private List<String> sent(int more) {
+    List<String> names = new ArrayList<>();
+    for (int i = 0; i < more; i++) {
+      perLane++;
+      for (int lane = 0; lane < keys.size(); lane++) {
+        String name = lane + ":" + perLane;
+        producer.send(Message.to(place.topic()).key(keys.get(lane)).text(name)).join();
+        names.add(name);
+      }
+    }
+    return names;
+  }
+
+  /** One more member. */
+  public ReliableConsumer start() {
+    return with.apply(new ConsumerBuilder(broker, place.topic(), place.group()))
+        .onGap(gaps::add)
+        .start(message -> handled.add(message.text()));
+  }
+
+  /** Runs a member until it has processed this many messages of each lane. */
+  public void consume(int more) {
+    try (ReliableConsumer consumer = start()) {
+      send(more);
+      awaitHandled();
+      assertEquals(place.group(), consumer.group());
+    }
+  }
+
+  /**
+   * Runs a member until it has processed this many messages of each lane and reported all lost
+   * ones.
+   */
+  public void consumeUntilNamed(int more) {
+    try (ReliableConsumer consumer = start()) {
+      send(more);
+      awaitHandled();
+      env.await("what was lost to be named", () -> named().containsAll(lost), this::toString);
+      assertEquals(place.group(), consumer.group());
+    }
+  }
+
+  /** Sends this many messages to each lane and deletes them, while there is no member. */
+  public void lose(int more) {
+    List<String> names = sent(more);
+    boolean can = fixture.lose(place.topic(), place.group());
+    Assumptions.assumeTrue(can, "nothing can be lost on this broker");
+    lost.addAll(names);
+  }
+
+  /** Waits until all remaining messages are handled. */
+  public void awaitHandled() {
+    env.await("all to be handled", () -> handled.containsAll(kept), this::toString);
+  }
+
+  /** A broker may reveal the same loss before a later message shows its numbers. */
+  private List<Gap> numbered() {
+    return gaps.stream().filter(gap -> gap.cause() == Gap.Cause.UNKNOWN).toList();
+  }
+
+  /** Gives members time to report gaps. */
+  public void awaitNothingNamed() {
+    boolean named = env.holdsWithin(lateness.plusSeconds(1), () -> !gaps.isEmpty());
+    assertFalse(named, this::toString);
+  }
+
+  private Set<String> named() {
+    Set<String> named = new TreeSet<>();
+    for (Gap gap : numbered()) {
+      LongStream.rangeClosed(gap.from(), gap.to())
+          .forEach(number -> named.add(gap.lane() + ":" + number));
+    }
+    return named;
+  }
+
+  /** Checks that exactly the lost numbers were reported, each once. */
+  public void finish() {
+    assertEquals(lost, named(), this::toString);
+    int numbers = numbered().stream().mapToInt(gap -> (int) (gap.to() - gap.from() + 1)).sum();
+    assertEquals(lost.size(), numbers, () -> "some were named twice: " + gaps);
+    assertEquals(Set.of(), both(handled, lost), "were handled, and should be lost");
+  }
+
+  private static Set<String> both(Set<String> one, Set<String> other) {
+    return Collections.disjoint(one, other) ? Set.of() : new TreeSet<>(one);
+  }
+
+  /** For people. */
+  @Override
+  public String toString() {
+    Set<String> left = new TreeSet<>(kept);
+    left.removeAll(handled);
+    return "lost " + lost + ", named " + gaps + ", not handled " + left;
+  }
+}

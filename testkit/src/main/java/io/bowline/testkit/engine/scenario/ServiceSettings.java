@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.scenario;
+
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.child.ChildJvm;
+import io.bowline.testkit.engine.child.MemberSettings;
+import io.bowline.transport.TransportConfig;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The settings of a {@link ServiceProcess}.
+ *
+ * @param name the name in its effects
+ * @param journal the file to which it adds its effects
+ * @param places the topics it consumes, each with its first group
+ * @param gaps the port of the {@link SharedGapStore} with its progress; 0 without
+ */
+record ServiceSettings(
+    String address,
+    TransportConfig config,
+    String name,
+    Path journal,
+    List<Place> places,
+    Pace pace,
+    int gaps)
+    implements ChildJvm.Settings {
+
+  /** The speed of a service: how long each message takes, and how many it processes at once. */
+  record Pace(int concurrency, Duration work, int maxInMemory, int maxSpan) {}
+
+  @Override
+  public void write(DataOutputStream out) throws IOException {
+    MemberSettings.writeConfig(out, address, config);
+    out.writeUTF(name);
+    out.writeUTF(journal.toString());
+    out.writeInt(places.size());
+    for (Place place : places) {
+      out.writeUTF(place.topic());
+      out.writeUTF(place.group());
+    }
+    out.writeInt(pace.concurrency);
+    out.writeLong(pace.work.toNanos());
+    out.writeInt(pace.maxInMemory);
+    out.writeInt(pace.maxSpan);
+    out.writeInt(gaps);
+    out.flush();
+  }
+
+  static ServiceSettings read(DataInputStream in) throws IOException {
+    String address = in.readUTF();
+    TransportConfig config = MemberSettings.readConfig(in, address);
+    String name = in.readUTF();
+    Path journal = Path.of(in.readUTF());
+    List<Place> places = new ArrayList<>();
+    for (int left = in.readInt(); left > 0; left--) {
+      places.add(new Place(in.readUTF(), List.of(in.readUTF())));
+    }
+    Pace pace = new Pace(in.readInt(), Duration.ofNanos(in.readLong()), in.readInt(), in.readInt());
+    return new ServiceSettings(address, config, name, journal, places, pace, in.readInt());
+  }
+
+  /** Without the address, which may contain a password. */
+  @Override
+  public String toString() {
+    return "service " + name + " of " + places + " at " + config.address();
+  }
+}

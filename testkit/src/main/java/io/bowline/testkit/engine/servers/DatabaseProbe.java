@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.servers;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+
+/** Checks whether a database serves clients, without its driver. */
+public enum DatabaseProbe {
+  /**
+   * The start of a PostgreSQL connection: length, version 3.0, user and database postgres. The
+   * answer starts with R if the server is ready.
+   */
+  POSTGRES("\0\0\0\51\0\3\0\0user\0postgres\0database\0postgres\0\0", 0, 'R'),
+  /** MariaDB sends the first packet: a header of four bytes, then a 10. */
+  MARIADB("", 4, '\n'),
+  /** Redis answers with an error while it loads its data. */
+  REDIS("PING\r\n", 0, '+'),
+  /**
+   * ZooKeeper returns its version; before it is ready it answers "This ZooKeeper instance is not
+   * …".
+   */
+  ZOOKEEPER("srvr", 0, 'Z');
+
+  private static final int ANSWER_MILLIS = 1_000;
+
+  private final String question;
+  private final int skipped;
+  private final char answer;
+
+  DatabaseProbe(String question, int skipped, char answer) {
+    this.question = question;
+    this.skipped = skipped;
+    this.answer = answer;
+  }
+
+  /** Whether a server answers within a second that it is ready. */
+  public boolean answered(String host, int port) {
+    try (Socket socket = new Socket()) {
+      socket.setSoTimeout(ANSWER_MILLIS);
+      socket.connect(new InetSocketAddress(host, port), ANSWER_MILLIS);
+      socket.getOutputStream().write(question.getBytes(ISO_8859_1));
+      byte[] said = socket.getInputStream().readNBytes(skipped + 1);
+      return said.length > skipped && said[skipped] == answer;
+    } catch (IOException notYet) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.servers;
+
+import io.bowline.testkit.servers.BrokerServer;
+
+/** A broker that was started elsewhere: tests cannot stop it, and it keeps running at the end. */
+record GivenServer(String address) implements BrokerServer {
+
+  @Override
+  public String origin() {
+    return "given by address";
+  }
+
+  @Override
+  public boolean breakable() {
+    return false;
+  }
+
+  @Override
+  public void kill() {
+    throw notOurs();
+  }
+
+  @Override
+  public void start() {
+    throw notOurs();
+  }
+
+  @Override
+  public void pause() {
+    throw notOurs();
+  }
+
+  @Override
+  public void resume() {
+    throw notOurs();
+  }
+
+  @Override
+  public void close() {}
+
+  private UnsupportedOperationException notOurs() {
+    return new UnsupportedOperationException(
+        address + " was given by address, so it cannot be broken: ask breakable() first");
+  }
+}

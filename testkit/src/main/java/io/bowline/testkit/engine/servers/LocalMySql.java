@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.servers;
+
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.FreePorts;
+import io.bowline.testkit.servers.LocalMariaDb;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** MySQL in a Debian folder, started by {@link LocalMariaDb} instead of a MariaDB. */
+public final class LocalMySql {
+  private static final String SERVER = "/usr/sbin/mysqld";
+
+  /** The settings: data survives a kill but not a power failure. */
+  private static final String NO_WAIT_FOR_DISK = "--innodb-flush-method=nosync";
+
+  private LocalMySql() {}
+
+  /**
+   * The folder for tests, if configured.
+   *
+   * @throws IllegalStateException if it cannot be used
+   */
+  public static Optional<ServerRoot> chosen() {
+    String folder = System.getenv("BOWLINE_MYSQL");
+    if (folder == null || folder.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ServerRoot.inFolder(Path.of(folder).toAbsolutePath(), "mysql-version")
+            .orElseThrow(
+                () ->
+                    new IllegalStateException(
+                        "BOWLINE_MYSQL is "
+                            + folder
+                            + ", which is not a folder made by scripts/mysql, or the user is not"
+                            + " root")));
+  }
+
+  public static LocalDatabase startOwn(ServerRoot root, String... settings) {
+    ServerFolder folder = root.newFolder("mysql");
+    try {
+      int port = FreePorts.take(1).get(0);
+      String inside = root.seenInside(folder.path()).toString();
+      folder.run(
+          "install",
+          root.command(
+              List.of(
+                  SERVER,
+                  "--no-defaults",
+                  "--initialize-insecure",
+                  "--user=root",
+                  "--datadir=" + inside + "/data",
+                  "--tmpdir=" + inside,
+                  NO_WAIT_FOR_DISK)),
+          Patience.limit());
+      // Without a look-up of names root@localhost is not root of 127.0.0.1.
+      folder.write(
+          "init.sql",
+          """
+          CREATE DATABASE IF NOT EXISTS bowline;
+          CREATE USER IF NOT EXISTS root@'127.0.0.1';
+          GRANT ALL ON *.* TO root@'127.0.0.1' WITH GRANT OPTION;
+          """);
+      String said =
+          folder.run("version", root.command(List.of(SERVER, "--version")), Patience.limit());
+      LocalDatabase.Recipe recipe =
+          new LocalDatabase.Recipe(
+              "MySQL " + said.replaceFirst("(?s).*Ver\\s+([\\d.]+).*", "$1"),
+              "jdbc:mysql://127.0.0.1:%d/bowline?user=root&sslMode=DISABLED"
+                  + "&allowPublicKeyRetrieval=true",
+              root.command(server(inside, port, settings)),
+              DatabaseProbe.MARIADB);
+      return new LocalDatabase(folder, port, recipe).started();
+    } catch (RuntimeException e) {
+      folder.close();
+      throw e;
+    }
+  }
+
+  private static List<String> server(String folder, int port, String... settings) {
+    List<String> words = new ArrayList<>();
+    words.addAll(
+        List.of(
+            SERVER,
+            "--no-defaults",
+            "--user=root",
+            "--datadir=" + folder + "/data",
+            "--tmpdir=" + folder,
+            "--port=" + port,
+            "--bind-address=127.0.0.1",
+            "--socket=" + folder + "/s.sock",
+            "--pid-file=" + folder + "/pid",
+            "--init-file=" + folder + "/init.sql",
+            "--mysqlx=OFF",
+            "--secure-file-priv=NULL",
+            "--skip-name-resolve",
+            "--max-connections=200",
+            "--innodb-buffer-pool-size=64M",
+            "--sync-binlog=0",
+            NO_WAIT_FOR_DISK));
+    words.addAll(List.of(settings)); // of two for one name the last one counts
+    return words;
+  }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.servers;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * An installed RabbitMQ.
+ *
+ * @param version of the server, such as {@code 4.0.5}
+ */
+public record LocalRabbitInstallation(ServerRoot root, String version) {
+
+  private static final String SERVER = "usr/lib/rabbitmq/bin/rabbitmq-server";
+  private static final String VERSIONS = "usr/lib/rabbitmq/lib";
+  private static final String VERSION_PREFIX = "rabbitmq_server-";
+
+  /** The newest one: installed by {@code scripts/rabbitmq-4}, or by the package manager. */
+  public static Optional<LocalRabbitInstallation> newest() {
+    return inFolder(folder()).or(LocalRabbitInstallation::ofMachine);
+  }
+
+  /** The one installed on this machine by its package manager. */
+  public static Optional<LocalRabbitInstallation> ofMachine() {
+    return at(ServerRoot.MACHINE);
+  }
+
+  /** The one in a folder created by {@code scripts/rabbitmq-4}, if this user can run it. */
+  public static Optional<LocalRabbitInstallation> inFolder(Path folder) {
+    return ServerRoot.inFolder(folder, "rabbitmq-version").flatMap(LocalRabbitInstallation::at);
+  }
+
+  /** The folder that {@code scripts/rabbitmq-4} creates. */
+  public static Path folder() {
+    String chosen = System.getenv("BOWLINE_RABBITMQ4");
+    if (chosen != null && !chosen.isEmpty()) {
+      return Path.of(chosen).toAbsolutePath();
+    }
+    String cache = System.getenv("XDG_CACHE_HOME");
+    Path caches =
+        cache == null || cache.isEmpty()
+            ? Path.of(System.getProperty("user.home"), ".cache")
+            : Path.of(cache);
+    return caches.resolve("bowline/rabbitmq-4").toAbsolutePath();
+  }
+
+  private static Optional<LocalRabbitInstallation> at(ServerRoot root) {
+    Path versions = root.path().resolve(VERSIONS);
+    if (!Files.isExecutable(root.path().resolve(SERVER)) || !Files.isDirectory(versions)) {
+      return Optional.empty();
+    }
+    try (Stream<Path> folders = Files.list(versions)) {
+      return folders
+          .map(folder -> folder.getFileName().toString())
+          .filter(name -> name.startsWith(VERSION_PREFIX))
+          .map(name -> new LocalRabbitInstallation(root, name.substring(VERSION_PREFIX.length())))
+          .findFirst();
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot list " + versions, e);
+    }
+  }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.servers;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.JarURLConnection;
+import java.net.URI;
+import java.net.URL;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+
+/**
+ * The artifact {@code bowline-server-<module>}: a jar that contains a server's jars as files, so
+ * that tests can depend on it without having the server's classes. They are unpacked once into the
+ * user's cache.
+ */
+final class ServerArtifact {
+  private static final String FOLDER = "bowline-server/%s/";
+
+  private ServerArtifact() {}
+
+  /** The artifact itself and the jars in it; empty if it is not on the class path. */
+  static Optional<List<Path>> find(String module) {
+    String folder = FOLDER.formatted(module);
+    URL found = ServerArtifact.class.getClassLoader().getResource(folder);
+    if (found == null || !found.getProtocol().equals("jar")) {
+      return Optional.empty();
+    }
+    try {
+      Path artifact =
+          Path.of(
+              URI.create(((JarURLConnection) found.openConnection()).getJarFileURL().toString()));
+      return Optional.of(unpacked(artifact, folder, cache(module, artifact)));
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot unpack the " + module + " server from " + found, e);
+    }
+  }
+
+  /** The folder for the unpacked jars, different for each build of the artifact. */
+  private static Path cache(String module, Path artifact) throws IOException {
+    String caches = System.getenv("XDG_CACHE_HOME");
+    Path root =
+        caches == null || caches.isEmpty()
+            ? Path.of(System.getProperty("user.home"), ".cache")
+            : Path.of(caches);
+    String build =
+        Long.toHexString(Files.getLastModifiedTime(artifact).toMillis())
+            + "-"
+            + Long.toHexString(Files.size(artifact));
+    return root.resolve("bowline/servers").resolve(module + "-" + build);
+  }
+
+  private static List<Path> unpacked(Path artifact, String folder, Path target) throws IOException {
+    List<Path> jars = new ArrayList<>(List.of(artifact));
+    try (JarFile content = new JarFile(artifact.toFile())) {
+      List<JarEntry> inside =
+          content.stream()
+              .filter(entry -> entry.getName().startsWith(folder))
+              .filter(entry -> entry.getName().endsWith(".jar"))
+              .toList();
+      if (!Files.isDirectory(target)) {
+        unpack(content, inside, target);
+      }
+      inside.forEach(entry -> jars.add(target.resolve(name(entry))));
+    }
+    return jars;
+  }
+
+  /** Unpacks atomically, also if several processes do so at the same time. */
+  private static void unpack(JarFile content, List<JarEntry> inside, Path target)
+      throws IOException {
+    Files.createDirectories(target.getParent());
+    Path fresh = Files.createTempDirectory(target.getParent(), "new-");
+    for (JarEntry entry : inside) {
+      try (var bytes = content.getInputStream(entry)) {
+        Files.copy(bytes, fresh.resolve(name(entry)));
+      }
+    }
+    try {
+      Files.move(fresh, target);
+    } catch (FileAlreadyExistsException others) {
+      ServerFolder.delete(fresh);
+    }
+  }
+
+  private static String name(JarEntry entry) {
+    return entry.getName().substring(entry.getName().lastIndexOf('/') + 1);
+  }
+}

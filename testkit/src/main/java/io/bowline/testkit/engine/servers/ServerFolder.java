@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.servers;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * The data and processes of one local server, which {@link #close} or the end of the JVM removes
+ * together. Thread-safe.
+ */
+public final class ServerFolder implements AutoCloseable {
+
+  private static final Set<ServerFolder> OPEN = ConcurrentHashMap.newKeySet();
+
+  static {
+    Runtime.getRuntime()
+        .addShutdownHook(
+            new Thread(() -> List.copyOf(OPEN).forEach(ServerFolder::close), "bowline-servers"));
+  }
+
+  private final Path path;
+  private final Collection<ServerProcess> processes = new ConcurrentLinkedDeque<>();
+
+  private ServerFolder(Path path) {
+    this.path = path;
+  }
+
+  /** A new empty folder under the system's temporary folder. */
+  public static ServerFolder create(String server) {
+    return createIn(Path.of(System.getProperty("java.io.tmpdir")), server);
+  }
+
+  /**
+   * A new empty folder below the given one, for a server that only sees a part of the file system.
+   */
+  static ServerFolder createIn(Path parent, String server) {
+    try {
+      ServerFolder folder =
+          new ServerFolder(Files.createTempDirectory(parent, "bowline-" + server + "-"));
+      OPEN.add(folder);
+      return folder;
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot make a folder for the data of " + server, e);
+    }
+  }
+
+  public Path path() {
+    return path;
+  }
+
+  /** Writes a file, replacing an existing one, and returns its path. */
+  public Path write(String file, String content) {
+    Path target = path.resolve(file);
+    try {
+      return Files.writeString(target, content);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot write " + target, e);
+    }
+  }
+
+  /** Prepares a process in this folder with exactly this environment. */
+  public ServerProcess process(String name, List<String> command, Map<String, String> environment) {
+    return process(name, () -> command, environment);
+  }
+
+  /** Prepares a process whose command can differ from start to start. */
+  public ServerProcess process(
+      String name, Supplier<List<String>> command, Map<String, String> environment) {
+    ServerProcess process = new ServerProcess(name, path, command, environment);
+    processes.add(process);
+    return process;
+  }
+
+  /**
+   * Runs a command in this folder, waits for its end, and returns its output, which is also in
+   * {@code <name>.log}.
+   *
+   * @throws IllegalStateException if it fails or does not end in time, with its output
+   */
+  public String run(String name, List<String> command, Duration bound) {
+    ServerProcess process = process(name, command, LocalDatabase.ENVIRONMENT);
+    process.start();
+    return process.awaitEnd(bound);
+  }
+
+  /** Gives other users access to their own files in this folder. */
+  public void letPass() throws IOException {
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx--x--x"));
+  }
+
+  /** Kills the processes and deletes the folder. Further calls have no effect. */
+  @Override
+  public synchronized void close() {
+    processes.forEach(ServerProcess::close);
+    delete(path);
+    OPEN.remove(this);
+  }
+
+  /** Deletes a folder with its contents, if it exists. */
+  public static void delete(Path folder) {
+    try (Stream<Path> content = Files.walk(folder)) {
+      for (Path each : content.sorted(Comparator.reverseOrder()).toList()) {
+        Files.deleteIfExists(each);
+      }
+    } catch (NoSuchFileException alreadyGone) {
+      // As it should be.
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot remove the folder " + folder, e);
+    }
+  }
+}

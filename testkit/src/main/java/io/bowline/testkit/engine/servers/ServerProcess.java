@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.servers;
+
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.Signals;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A child process that never outlives this JVM, even if the JVM is killed. A small shell watches
+ * it: it reads from a pipe that only this JVM has open, and kills the child when the pipe ends.
+ * Signals of the terminal reach neither.
+ *
+ * <p>Both run {@linkplain #inOwnSession in a session of their own}. Otherwise clients that retry
+ * can slow the restart of their server from seconds to minutes.
+ *
+ * <p>Commands that replace themselves by {@code exec} keep their pid and are covered; commands that
+ * fork are not. Thread-safe.
+ */
+public final class ServerProcess implements AutoCloseable {
+
+  /** The interval of the checks in {@link #awaitReady}. */
+  private static final Duration POLL = Duration.ofMillis(25);
+
+  private static final int TAIL_LINES = 60;
+
+  private static final String SETSID = "/usr/bin/setsid";
+
+  /**
+   * The script of the watcher, which reads until the JVM has ended. It only kills a child that is
+   * still its own, so its pid is never outdated.
+   */
+  private static final String GUARD =
+      """
+      trap '' INT TERM HUP
+      log=$1
+      shift
+      exec 3<&0
+      "$@" </dev/null >"$log" 2>&1 3<&- &
+      server=$!
+      (while read -r ignored; do :; done <&3; kill -9 "$server") >/dev/null 2>&1 &
+      watcher=$!
+      exec 3<&-
+      echo "$server"
+      wait "$server"
+      status=$?
+      kill -9 "$watcher"
+      exit "$status"
+      """;
+
+  private final String name;
+  private final Path folder;
+  private final Supplier<List<String>> command;
+  private final Map<String, String> environment;
+  private @Nullable Process guard;
+  private @Nullable ProcessHandle server;
+  private boolean closed;
+
+  /**
+   * Prepares a process; {@link #start} runs it.
+   *
+   * @param folder its working folder, with its output in {@code <name>.log}
+   * @param command asked for each start
+   * @param environment the whole environment: nothing is inherited
+   */
+  ServerProcess(
+      String name, Path folder, Supplier<List<String>> command, Map<String, String> environment) {
+    this.name = name;
+    this.folder = folder;
+    this.command = command;
+    this.environment = Map.copyOf(environment);
+  }
+
+  /**
+   * The command that runs this one in a new session; unchanged without {@code setsid}. With
+   * autogroups, Linux divides processor time among sessions before threads, so a process with few
+   * threads is not starved by tests with many.
+   */
+  public static List<String> inOwnSession(List<String> command) {
+    List<String> words = new ArrayList<>(command);
+    if (Files.isExecutable(Path.of(SETSID))) {
+      words.add(0, SETSID);
+    }
+    return words;
+  }
+
+  /** Starts the command with an empty log file, without waiting until it is ready. */
+  public synchronized void start() {
+    if (closed || alive()) {
+      throw new IllegalStateException(name + (closed ? " is closed" : " runs already"));
+    }
+    List<String> guarded = new ArrayList<>(List.of("/bin/sh", "-c", GUARD, name, log().toString()));
+    guarded.addAll(command.get());
+    ProcessBuilder builder = new ProcessBuilder(inOwnSession(guarded)).directory(folder.toFile());
+    builder.environment().clear();
+    builder.environment().putAll(environment);
+    builder.redirectError(ProcessBuilder.Redirect.DISCARD);
+    try {
+      Files.write(log(), new byte[0]);
+      Process started = builder.start();
+      guard = started;
+      server = handle(started.inputReader(StandardCharsets.US_ASCII));
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot start " + name + " by " + command, e);
+    }
+  }
+
+  /** Empty if the process has ended already; {@link #awaitReady} then reports the reason. */
+  private static @Nullable ProcessHandle handle(BufferedReader guardOutput) throws IOException {
+    String pid = guardOutput.readLine();
+    return pid == null ? null : ProcessHandle.of(Long.parseLong(pid)).orElse(null);
+  }
+
+  /**
+   * Returns when the condition is true.
+   *
+   * @throws IllegalStateException with the end of the log, if the process ends or the time is over;
+   *     the process is killed then
+   */
+  public void awaitReady(BooleanSupplier ready, Duration bound) {
+    long end = System.nanoTime() + bound.toNanos();
+    while (!ready.getAsBoolean()) {
+      if (endedWithin(POLL)) {
+        throw new IllegalStateException(name + " ended before it was ready.\n" + logTail());
+      }
+      if (System.nanoTime() - end > 0) {
+        kill();
+        throw new IllegalStateException(
+            name + " was not ready within " + bound.toSeconds() + " s.\n" + logTail());
+      }
+    }
+  }
+
+  /**
+   * Waits for the end of a command that is not a server, and returns its output.
+   *
+   * @throws IllegalStateException if it fails, or does not end in time: it is killed then
+   */
+  public String awaitEnd(Duration bound) {
+    if (!endedWithin(bound)) {
+      kill();
+      throw new IllegalStateException(
+          name + " did not end within " + bound.toSeconds() + " s.\n" + logTail());
+    }
+    Process ended = current();
+    if (ended == null || ended.exitValue() != 0) {
+      throw new IllegalStateException(name + " failed.\n" + logTail());
+    }
+    return logText();
+  }
+
+  private boolean endedWithin(Duration time) {
+    Process current = current();
+    try {
+      return current == null || current.waitFor(time.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      kill();
+      throw new IllegalStateException("Interrupted while waiting for " + name, e);
+    }
+  }
+
+  private synchronized @Nullable Process current() {
+    return guard;
+  }
+
+  /**
+   * Kills the process and its descendants, and returns when they have ended; does nothing if it is
+   * not running.
+   */
+  public synchronized void kill() {
+    Process current = guard;
+    if (current == null) {
+      return;
+    }
+    if (server != null) {
+      List<ProcessHandle> family = family();
+      server.destroyForcibly();
+      family.forEach(ServerProcess::end);
+    }
+    if (!endsInTime(current)) {
+      throw new IllegalStateException(
+          "%s (pid %d) is still there %d s after SIGKILL"
+              .formatted(name, pid(), Patience.limit().toSeconds()));
+    }
+    guard = null;
+    server = null;
+  }
+
+  /** The descendants of the server: PostgreSQL has a process for each client. */
+  private List<ProcessHandle> family() {
+    return server == null ? List.of() : server.descendants().toList();
+  }
+
+  /** Waits, because a process that is still ending has the data folder and the port open. */
+  private static void end(ProcessHandle process) {
+    process.destroyForcibly();
+    process
+        .onExit()
+        .completeOnTimeout(process, Patience.limit().toSeconds(), TimeUnit.SECONDS)
+        .join();
+  }
+
+  private static boolean endsInTime(Process process) {
+    boolean interrupted = false;
+    try {
+      while (true) {
+        try {
+          return process.waitFor(Patience.limit().toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+          interrupted = true;
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** Pauses the process, then its descendants: SIGSTOP. */
+  public synchronized void pause() {
+    require(Signals.stop(runningPid()), "stopped");
+    family().forEach(child -> Signals.stop(child.pid()));
+  }
+
+  /** Resumes the descendants, then the process: SIGCONT. */
+  public synchronized void resume() {
+    family().forEach(child -> Signals.resume(child.pid()));
+    require(Signals.resume(runningPid()), "resumed");
+  }
+
+  private long runningPid() {
+    if (!alive()) {
+      throw new IllegalStateException(name + " does not run");
+    }
+    return pid();
+  }
+
+  private void require(boolean done, String what) {
+    if (!done) {
+      throw new IllegalStateException(name + " could not be " + what + ": it has ended");
+    }
+  }
+
+  public synchronized boolean alive() {
+    return guard != null && guard.isAlive();
+  }
+
+  /** The pid of the server, not of its watcher. */
+  public synchronized long pid() {
+    if (server == null) {
+      throw new IllegalStateException(name + " does not run");
+    }
+    return server.pid();
+  }
+
+  /** Standard output and error of the current run. */
+  Path log() {
+    return folder.resolve(name + ".log");
+  }
+
+  /** Whether the current run has printed this text. */
+  public boolean logged(String text) {
+    return logText().contains(text);
+  }
+
+  private String logTail() {
+    List<String> lines = logText().lines().toList();
+    List<String> tail = lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size());
+    return "The end of its log:\n" + String.join("\n", tail);
+  }
+
+  private String logText() {
+    try {
+      return new String(Files.readAllBytes(log()), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot read the log of " + name + ", " + log(), e);
+    }
+  }
+
+  /** Kills the process permanently: no {@link #start} after this. */
+  @Override
+  public synchronized void close() {
+    closed = true;
+    kill();
+  }
+}

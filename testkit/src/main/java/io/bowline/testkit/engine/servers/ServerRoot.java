@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.servers;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Where the programs of a server are: on this machine, or in a Debian folder created by {@code
+ * scripts/debian-folder}, which is entered by chroot.
+ *
+ * @param path the folder that the server sees as {@code /}
+ */
+public record ServerRoot(Path path) {
+  static final ServerRoot MACHINE = new ServerRoot(Path.of("/"));
+
+  /**
+   * A Debian folder, if this user can run its programs.
+   *
+   * @param marker the file that the script writes last
+   */
+  static Optional<ServerRoot> inFolder(Path folder, String marker) {
+    boolean usable =
+        "root".equals(System.getProperty("user.name"))
+            && Files.isRegularFile(folder.resolve(marker))
+            && procIsMounted(folder);
+    return usable ? Optional.of(new ServerRoot(folder)) : Optional.empty();
+  }
+
+  /** The command that runs the given program in the same process, by exec. */
+  public List<String> command(List<String> program) {
+    return isMachine()
+        ? program
+        : Stream.concat(Stream.of("chroot", path.toString()), program.stream()).toList();
+  }
+
+  /** A path as the server sees it. */
+  public Path seenInside(Path outside) {
+    return isMachine() ? outside : MACHINE.path.resolve(path.relativize(outside));
+  }
+
+  /** A new folder that the server can see, for its configuration and data. */
+  public ServerFolder newFolder(String server) {
+    return isMachine()
+        ? ServerFolder.create(server)
+        : ServerFolder.createIn(path.resolve("srv"), server);
+  }
+
+  private boolean isMachine() {
+    return equals(MACHINE);
+  }
+
+  /**
+   * Checks that /proc is mounted, without which servers fail to start; a reboot removes the
+   * script's mount.
+   */
+  private static boolean procIsMounted(Path folder) {
+    Path proc = folder.resolve("proc");
+    if (Files.exists(proc.resolve("self"))) {
+      return true;
+    }
+    try {
+      return new ProcessBuilder("mount", "-t", "proc", "proc", proc.toString())
+              .redirectErrorStream(true)
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .start()
+              .waitFor()
+          == 0;
+    } catch (IOException e) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+}
