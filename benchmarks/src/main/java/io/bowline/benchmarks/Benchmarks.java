@@ -55,10 +55,10 @@ public final class Benchmarks {
       }
     }
     if (options.sides().contains(Side.EFFECTS)) {
-      new Effects(options, out).run();
+      Effects.run(options, out);
     }
     if (options.sides().contains(Side.OUTBOX)) {
-      new OutboxScenarios(options, out).run();
+      OutboxScenarios.run(options, out);
     }
   }
 }

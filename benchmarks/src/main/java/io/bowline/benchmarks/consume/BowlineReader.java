@@ -7,35 +7,26 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
 
 /** Bowline's consumer with its default settings. */
-final class BowlineReader implements Reader {
+final class BowlineReader {
 
-  private final Bowline bowline;
-  private final ReliableConsumer consumer;
-
-  private BowlineReader(Bowline bowline, ReliableConsumer consumer) {
-    this.bowline = bowline;
-    this.consumer = consumer;
-  }
+  private BowlineReader() {}
 
   /** With this many concurrent handlers. */
-  static Opener opener(String address, int concurrency) {
+  static Reader.Opener opener(String address, int concurrency) {
     return task -> {
       Bowline bowline = Patience.connect(address);
-      return new BowlineReader(
-          bowline,
+      ReliableConsumer consumer =
           bowline
               .consumer(task.source.topic(), task.source.group())
               .concurrency(concurrency)
-              .start(message -> task.handle()));
+              .start(message -> task.handle());
+      return () -> {
+        DrainReport report = consumer.close(Patience.limit());
+        bowline.close();
+        if (report.returned() > 0) {
+          throw new IllegalStateException("Something was left in memory: " + report);
+        }
+      };
     };
-  }
-
-  @Override
-  public void close() {
-    DrainReport report = consumer.close(Patience.limit());
-    bowline.close();
-    if (report.returned() > 0) {
-      throw new IllegalStateException("Something was left in memory: " + report);
-    }
   }
 }

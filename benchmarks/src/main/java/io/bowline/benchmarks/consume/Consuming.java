@@ -2,20 +2,17 @@
 package io.bowline.benchmarks.consume;
 
 import io.bowline.benchmarks.consume.ReadFixture.Discipline;
-import io.bowline.benchmarks.consume.Reader.Entry;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.measure.Medians;
 import io.bowline.benchmarks.measure.Options;
+import io.bowline.benchmarks.measure.Rounds;
 import io.bowline.benchmarks.measure.Turn;
 import io.bowline.testkit.Patience;
 import java.io.PrintStream;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 
 /** Measures consumers, and prints their tables as Markdown. */
 public final class Consuming {
@@ -40,10 +37,7 @@ public final class Consuming {
     try (ReadFixture fixture = fixture(broker)) {
       out.printf("%n## Consuming: %s%n", fixture.title());
       for (Discipline discipline : fixture.disciplines()) {
-        List<Entry> chosen =
-            discipline.entries().stream()
-                .filter(entry -> options.wants(discipline.name(), entry.name()))
-                .toList();
+        List<Entry<Reader.Opener>> chosen = options.chosen(discipline.name(), discipline.entries());
         if (!chosen.isEmpty()) {
           play(fixture, discipline, chosen);
         }
@@ -60,41 +54,32 @@ public final class Consuming {
     };
   }
 
-  private void play(ReadFixture fixture, Discipline discipline, List<Entry> entries)
+  private void play(ReadFixture fixture, Discipline discipline, List<Entry<Reader.Opener>> entries)
       throws Exception {
     StringBuilder lines = new StringBuilder();
     for (int size : options.sizes()) {
       System.err.printf("%s, %,d bytes%n", discipline.name(), size);
-      Map<String, List<Turn>> turns = rounds(fixture, discipline, entries, size);
+      Map<String, List<Turn>> turns =
+          Rounds.of(
+              options,
+              entries,
+              one -> one.name(),
+              (entry, round) ->
+                  turn(fixture, discipline, entry, size).report(options, round, entry.name()));
       entries.forEach(entry -> lines.append(line(size, entry, turns)));
     }
     out.printf("%n### %s%n%n%s%s", discipline.name(), HEAD, lines);
     out.flush();
   }
 
-  /** The turns that count, of each by name; the order turns about each round. */
-  private Map<String, List<Turn>> rounds(
-      ReadFixture fixture, Discipline discipline, List<Entry> entries, int size) throws Exception {
-    Map<String, List<Turn>> turns = new LinkedHashMap<>();
-    List<Entry> order = new ArrayList<>(entries);
-    for (int number = -options.warmUps(); number < options.rounds(); number++) {
-      for (Entry entry : order) {
-        List<Turn> own = turns.computeIfAbsent(entry.name(), name -> new ArrayList<>());
-        Turn turn = turn(fixture, discipline, entry, size);
-        counted(turn, number, entry).ifPresent(own::add);
-      }
-      Collections.reverse(order);
-    }
-    return turns;
-  }
-
-  private Turn turn(ReadFixture fixture, Discipline discipline, Entry entry, int size)
+  private Turn turn(
+      ReadFixture fixture, Discipline discipline, Entry<Reader.Opener> entry, int size)
       throws Exception {
     Fill fill = Fill.of(discipline, size, options.time());
     Task.Source source = fixture.source(discipline, entry, fill);
     Task task = new Task(source, fill.messages(), discipline.work());
     System.gc();
-    Reader reader = entry.opener().open(task);
+    Reader reader = entry.subject().open(task);
     try {
       return task.measure(PATIENCE);
     } finally {
@@ -102,16 +87,7 @@ public final class Consuming {
     }
   }
 
-  /** Empty for a warm-up. */
-  private Optional<Turn> counted(Turn turn, int number, Entry entry) {
-    turn.progress(number, entry.name());
-    if (options.threads()) {
-      System.err.print(turn.dearest());
-    }
-    return number < 0 ? Optional.empty() : Optional.of(turn);
-  }
-
-  private static String line(int size, Entry entry, Map<String, List<Turn>> turns) {
+  private static String line(int size, Entry<Reader.Opener> entry, Map<String, List<Turn>> turns) {
     List<Turn> own = Objects.requireNonNull(turns.get(entry.name()));
     List<Turn> yardstick = turns.getOrDefault(entry.yardstick(), own);
     return "| %,d | %s | %,.0f | %s | %.2f | %,.0f |%n"

@@ -2,7 +2,7 @@
 package io.bowline.benchmarks.consume;
 
 import io.bowline.Bowline;
-import io.bowline.benchmarks.consume.Reader.Entry;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.measure.ParallelConsumer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
@@ -43,9 +43,9 @@ final class KafkaReadFixture implements ReadFixture {
             Duration.ZERO,
             List.of(
                 Entry.yardstick(bare, BareKafkaReader.opener(hosts)),
-                new Entry("Bowline, 1 handler", bare, BowlineReader.opener(address, 1)),
-                new Entry("Bowline, 64 handlers", bare, BowlineReader.opener(address, WORKERS)),
-                new Entry("Parallel Consumer, 64", bare, this::parallelConsumer))),
+                new Entry<>("Bowline, 1 handler", bare, BowlineReader.opener(address, 1)),
+                new Entry<>("Bowline, 64 handlers", bare, BowlineReader.opener(address, WORKERS)),
+                new Entry<>("Parallel Consumer, 64", bare, this::parallelConsumer))),
         new Discipline(
             "5 ms of work, 4 partitions, 1,000 keys",
             WORKERS * 1000 / WORK.toMillis(),
@@ -53,8 +53,9 @@ final class KafkaReadFixture implements ReadFixture {
             WORK,
             List.of(
                 Entry.yardstick(ceiling, Ceiling.opener(WORKERS)),
-                new Entry("Bowline, 64 handlers", ceiling, BowlineReader.opener(address, WORKERS)),
-                new Entry("Parallel Consumer, 64", ceiling, this::parallelConsumer))));
+                new Entry<>(
+                    "Bowline, 64 handlers", ceiling, BowlineReader.opener(address, WORKERS)),
+                new Entry<>("Parallel Consumer, 64", ceiling, this::parallelConsumer))));
   }
 
   private Reader parallelConsumer(Task task) throws Exception {
@@ -65,7 +66,7 @@ final class KafkaReadFixture implements ReadFixture {
   }
 
   @Override
-  public Task.Source source(Discipline discipline, Entry reader, Fill fill) {
+  public Task.Source source(Discipline discipline, Entry<Reader.Opener> reader, Fill fill) {
     String topic =
         topics.computeIfAbsent(discipline.name() + fill.size(), fresh -> filled(discipline, fill));
     return new Task.Source(topic, "readers-" + turn++);

@@ -5,7 +5,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.bowline.Bowline;
-import io.bowline.benchmarks.consume.Reader.Entry;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
@@ -52,13 +52,14 @@ final class RabbitReadFixture implements ReadFixture {
             Duration.ZERO,
             List.of(
                 Entry.yardstick(bare, BareRabbitReader.opener(uri, QUEUES, 100)),
-                new Entry("bare, ack each", bare, BareRabbitReader.opener(uri, QUEUES, 1)),
-                new Entry("Bowline, 1 handler", bare, BowlineReader.opener(address, 1)),
-                new Entry("Bowline, 64 handlers", bare, BowlineReader.opener(address, 64)))));
+                new Entry<>("bare, ack each", bare, BareRabbitReader.opener(uri, QUEUES, 1)),
+                new Entry<>("Bowline, 1 handler", bare, BowlineReader.opener(address, 1)),
+                new Entry<>("Bowline, 64 handlers", bare, BowlineReader.opener(address, 64)))));
   }
 
   @Override
-  public Task.Source source(Discipline discipline, Entry reader, Fill fill) throws Exception {
+  public Task.Source source(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
+      throws Exception {
     try (Channel channel = connection.createChannel()) {
       for (String queue : QUEUES) {
         channel.queuePurge(queue);

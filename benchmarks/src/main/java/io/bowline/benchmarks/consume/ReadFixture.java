@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.consume;
 
-import io.bowline.benchmarks.consume.Reader.Entry;
+import io.bowline.benchmarks.measure.Entry;
 import java.time.Duration;
 import java.util.List;
 
@@ -15,7 +15,8 @@ interface ReadFixture extends AutoCloseable {
   List<Discipline> disciplines();
 
   /** Provides the messages for the next turn of this reader. */
-  Task.Source source(Discipline discipline, Entry reader, Fill fill) throws Exception;
+  Task.Source source(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
+      throws Exception;
 
   @Override
   void close();
@@ -28,5 +29,6 @@ interface ReadFixture extends AutoCloseable {
    * @param keys the number of keys
    * @param work how long a handler waits
    */
-  record Discipline(String name, long perSecond, int keys, Duration work, List<Entry> entries) {}
+  record Discipline(
+      String name, long perSecond, int keys, Duration work, List<Entry<Reader.Opener>> entries) {}
 }

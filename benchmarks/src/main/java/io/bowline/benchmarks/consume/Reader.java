@@ -19,18 +19,4 @@ interface Reader extends AutoCloseable {
   interface Opener {
     Reader open(Task task) throws Exception;
   }
-
-  /**
-   * A named reader.
-   *
-   * @param name its name in the table
-   * @param yardstick the name of the reader to which it is compared; its own if it is a yardstick
-   */
-  record Entry(String name, String yardstick, Opener opener) {
-
-    /** A yardstick for others. */
-    static Entry yardstick(String name, Opener opener) {
-      return new Entry(name, name, opener);
-    }
-  }
 }

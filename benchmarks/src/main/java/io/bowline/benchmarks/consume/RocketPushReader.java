@@ -2,7 +2,6 @@
 package io.bowline.benchmarks.consume;
 
 import io.bowline.benchmarks.rocket.BareClients;
-import java.io.IOException;
 import java.util.Map;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
@@ -11,19 +10,15 @@ import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.apis.consumer.PushConsumer;
 
 /** RocketMQ's own PushConsumer with default settings. */
-final class RocketPushReader implements Reader {
+final class RocketPushReader {
   private static final ClientServiceProvider CLIENT = ClientServiceProvider.loadService();
 
-  private final PushConsumer consumer;
+  private RocketPushReader() {}
 
-  private RocketPushReader(PushConsumer consumer) {
-    this.consumer = consumer;
-  }
-
-  static Opener opener(String endpoints) {
+  static Reader.Opener opener(String endpoints) {
     return task -> {
       ClientConfiguration configuration = BareClients.configuration(endpoints);
-      return new RocketPushReader(
+      PushConsumer consumer =
           CLIENT
               .newPushConsumerBuilder()
               .setClientConfiguration(configuration)
@@ -34,12 +29,8 @@ final class RocketPushReader implements Reader {
                     task.handle();
                     return ConsumeResult.SUCCESS;
                   })
-              .build());
+              .build();
+      return consumer::close;
     };
-  }
-
-  @Override
-  public void close() throws IOException {
-    consumer.close();
   }
 }

@@ -2,7 +2,7 @@
 package io.bowline.benchmarks.consume;
 
 import io.bowline.Bowline;
-import io.bowline.benchmarks.consume.Reader.Entry;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.rocket.BareClients;
 import io.bowline.benchmarks.rocket.WithoutOrder;
 import io.bowline.testkit.Patience;
@@ -57,18 +57,19 @@ final class RocketReadFixture implements ReadFixture {
             Duration.ZERO,
             List.of(
                 Entry.yardstick(PUSH_WITHOUT_ORDER, RocketPushReader.opener(endpoints)),
-                new Entry(
+                new Entry<>(
                     "PushConsumer, in order",
                     PUSH_WITHOUT_ORDER,
                     RocketPushReader.opener(endpoints)),
-                new Entry(
+                new Entry<>(
                     "Bowline, 64 handlers",
                     PUSH_WITHOUT_ORDER,
                     BowlineReader.opener(address, 64)))));
   }
 
   @Override
-  public Task.Source source(Discipline discipline, Entry reader, Fill fill) throws Exception {
+  public Task.Source source(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
+      throws Exception {
     if (reader.name().equals(PUSH_WITHOUT_ORDER)) {
       fillWithoutOrder(fill);
       return new Task.Source(NORMAL, NORMAL_GROUP);

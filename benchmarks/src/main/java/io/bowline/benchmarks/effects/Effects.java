@@ -14,17 +14,10 @@ public final class Effects {
    */
   private static final int FEW_READS = 3;
 
-  private final Options options;
-  private final PrintStream out;
-
-  /** Prints to this. */
-  public Effects(Options options, PrintStream out) {
-    this.options = options;
-    this.out = out;
-  }
+  private Effects() {}
 
   /** Measures on all stores. */
-  public void run() throws Exception {
+  public static void run(Options options, PrintStream out) throws Exception {
     out.printf("%n## Effects once%n");
     List<ScenarioRunner.Opener> openers =
         List.of(
@@ -33,7 +26,7 @@ public final class Effects {
             () -> InboxScenario.onMariaDb(0),
             () -> InboxScenario.onMariaDb(FEW_READS),
             RedisScenario::new,
-            () -> new PurgeScenario(oldRows()));
+            () -> new PurgeScenario(oldRows(options)));
     ScenarioRunner runner = new ScenarioRunner(options, out, "effects/s");
     for (ScenarioRunner.Opener opener : openers) {
       runner.play(opener);
@@ -41,7 +34,7 @@ public final class Effects {
   }
 
   /** The number of old rows of a busy service, reduced for short runs. */
-  private int oldRows() {
+  private static int oldRows(Options options) {
     return options.time().compareTo(Duration.ofSeconds(1)) < 0 ? 10_000 : 1_000_000;
   }
 }

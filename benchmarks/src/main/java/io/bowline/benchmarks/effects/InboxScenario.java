@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.effects;
 
-import io.bowline.benchmarks.harness.Entry;
 import io.bowline.benchmarks.harness.Operation;
 import io.bowline.benchmarks.harness.Scenario;
 import io.bowline.benchmarks.harness.Workers;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.jdbc.JdbcInbox;
@@ -43,7 +43,7 @@ final class InboxScenario implements Scenario {
     return new InboxScenario("PostgreSQL", LocalPostgres.startNew("fsync=on"), reads);
   }
 
-  /** The same. */
+  /** Uses a server that waits for its disk at each commit. */
   static InboxScenario onMariaDb(int reads) throws SQLException {
     String durably = "--innodb-flush-log-at-trx-commit=1";
     return new InboxScenario("MariaDB", LocalMariaDb.startNew(durably), reads);
@@ -56,11 +56,11 @@ final class InboxScenario implements Scenario {
   }
 
   @Override
-  public List<Entry> entries() {
+  public List<Entry<Scenario.Turner>> entries() {
     return List.of(
         Entry.yardstick(ALONE, workers.turner(() -> database::transact)),
-        new Entry("Bowline's inbox", ALONE, workers.turner(() -> through(inbox))),
-        new Entry(
+        new Entry<>("Bowline's inbox", ALONE, workers.turner(() -> through(inbox))),
+        new Entry<>(
             "Bowline's inbox, %d messages in a transaction".formatted(BATCH),
             ALONE,
             workers.turner(() -> inBatches(inbox))));

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.effects;
 
-import io.bowline.benchmarks.harness.Entry;
 import io.bowline.benchmarks.harness.Operation;
 import io.bowline.benchmarks.harness.Scenario;
 import io.bowline.benchmarks.harness.Workers;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.consumer.Handler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcInboxBuilder;
@@ -84,10 +84,10 @@ final class PurgeScenario implements Scenario {
   }
 
   @Override
-  public List<Entry> entries() {
+  public List<Entry<Scenario.Turner>> entries() {
     return List.of(
         Entry.yardstick(IN_PEACE, workers.turner(() -> opened(inbox().purgeByHand()))),
-        new Entry(
+        new Entry<>(
             "while purged", IN_PEACE, workers.turner(() -> opened(inbox().purgeEvery(AT_ONCE)))));
   }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.effects;
 
-import io.bowline.benchmarks.harness.Entry;
 import io.bowline.benchmarks.harness.Scenario;
 import io.bowline.benchmarks.harness.Workers;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.redis.RedisAccess;
@@ -39,10 +39,10 @@ final class RedisScenario implements Scenario {
   }
 
   @Override
-  public List<Entry> entries() {
+  public List<Entry<Scenario.Turner>> entries() {
     return List.of(
         Entry.yardstick(BARE, workers.turner(() -> this::bare)),
-        new Entry("Bowline's claim and done", BARE, workers.turner(() -> this::claimed)));
+        new Entry<>("Bowline's claim and done", BARE, workers.turner(() -> this::claimed)));
   }
 
   private void bare(long number) {

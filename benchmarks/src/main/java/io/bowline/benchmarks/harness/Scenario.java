@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.harness;
 
+import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.measure.Turn;
+import java.time.Duration;
 import java.util.List;
 
 /** An environment and the contestants that are measured in it. */
@@ -10,7 +13,7 @@ public interface Scenario extends AutoCloseable {
   String title();
 
   /** The contestants; yardsticks first. */
-  List<Entry> entries();
+  List<Entry<Scenario.Turner>> entries();
 
   /** A note below the table, created after all turns. */
   default String remark() throws Exception {
@@ -19,4 +22,11 @@ public interface Scenario extends AutoCloseable {
 
   @Override
   void close();
+
+  /** Runs the turns of a contestant. */
+  @FunctionalInterface
+  interface Turner {
+    /** Runs a turn of about this length; throws if anything failed, so that there is no result. */
+    Turn turn(Duration time) throws Exception;
+  }
 }

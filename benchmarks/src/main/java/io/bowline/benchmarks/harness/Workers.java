@@ -24,8 +24,8 @@ public final class Workers implements AutoCloseable {
     this.threads = Executors.newFixedThreadPool(count);
   }
 
-  /** Creates turns that use this way of working. */
-  public Entry.Turner turner(Operation.Opener opener) {
+  /** Creates turns that use this operation. */
+  public Scenario.Turner turner(Operation.Opener opener) {
     return time -> {
       try (Operation operation = opener.open()) {
         return measure(operation, time);

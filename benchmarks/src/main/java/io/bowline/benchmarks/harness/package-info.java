@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Plays scenarios: turns of several contestants at one place, and a table of what they brought. */
+/** Runs scenarios: turns of several contestants in one environment, and a table of results. */
 @NullMarked
 package io.bowline.benchmarks.harness;
 

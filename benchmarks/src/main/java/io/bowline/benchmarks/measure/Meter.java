@@ -28,7 +28,7 @@ public final class Meter {
   /**
    * The resources used since a meter was created.
    *
-   * @param costs the same by thread, still running
+   * @param costs the resources by thread, which are still being counted
    */
   public record Usage(long nanos, long cpuNanos, long bytes, ThreadCosts costs) {}
 

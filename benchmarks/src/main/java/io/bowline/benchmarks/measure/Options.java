@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -57,60 +58,42 @@ public record Options(
       benchmarks/run jmh [what JMH takes]\
       """;
 
-  private static final Options STANDARD =
-      new Options(
-          ALL,
-          List.of(100, 1024, 10_240),
-          Duration.ofSeconds(4),
-          7,
-          3,
-          Optional.empty(),
-          false,
-          EnumSet.of(Side.SEND, Side.CONSUME));
-
-  private static final Options QUICK =
-      new Options(
-          ALL,
-          List.of(100, 1024),
-          Duration.ofSeconds(1),
-          3,
-          2,
-          Optional.empty(),
-          false,
-          EnumSet.of(Side.SEND, Side.CONSUME));
-
   /**
    * Reads a command line.
    *
    * @throws IllegalArgumentException if a part of it is not understood
    */
   public static Options parse(String... args) {
-    Options options = Arrays.asList(args).contains("--quick") ? QUICK : STANDARD;
+    boolean quick = Arrays.asList(args).contains("--quick");
+    List<String> brokers = ALL;
+    List<Integer> sizes = quick ? List.of(100, 1024) : List.of(100, 1024, 10_240);
+    double seconds = quick ? 1 : 4;
+    int rounds = quick ? 3 : 7;
+    int warmUps = quick ? 2 : 3;
+    Optional<Pattern> only = Optional.empty();
+    boolean threads = false;
+    Set<Side> sides = EnumSet.of(Side.SEND, Side.CONSUME);
     Deque<String> rest = new ArrayDeque<>(Arrays.asList(args));
     while (!rest.isEmpty()) {
-      options = options.with(rest.pop(), rest);
+      String option = rest.pop();
+      switch (option) {
+        case "--quick" -> {}
+        case "--threads" -> threads = true;
+        case "send", "consume", "uneven", "effects", "outbox" ->
+            sides = Set.of(Side.valueOf(option.toUpperCase(Locale.ROOT)));
+        case "all" -> brokers = ALL;
+        case "kafka", "rabbitmq", "rocketmq", "none" -> brokers = List.of(option);
+        case "--sizes" ->
+            sizes = Arrays.stream(value(option, rest).split(",")).map(Integer::valueOf).toList();
+        case "--seconds" -> seconds = Double.parseDouble(value(option, rest));
+        case "--rounds" -> rounds = Integer.parseInt(value(option, rest));
+        case "--warm-ups" -> warmUps = Integer.parseInt(value(option, rest));
+        case "--only" -> only = Optional.of(Pattern.compile(value(option, rest)));
+        default -> throw new IllegalArgumentException("Not known: " + option + "\n" + USAGE);
+      }
     }
-    return options;
-  }
-
-  private Options with(String option, Deque<String> rest) {
-    return switch (option) {
-      case "--quick" -> this;
-      case "--threads" -> new Options(brokers, sizes, time, rounds, warmUps, only, true, sides);
-      case "send" -> side(Side.SEND);
-      case "consume" -> side(Side.CONSUME);
-      case "uneven" -> side(Side.UNEVEN);
-      case "effects" -> side(Side.EFFECTS);
-      case "outbox" -> side(Side.OUTBOX);
-      case "all" -> brokers(ALL);
-      case "kafka", "rabbitmq", "rocketmq", "none" -> brokers(List.of(option));
-      case "--sizes" -> sizes(value(option, rest));
-      case "--seconds" -> time(Double.parseDouble(value(option, rest)));
-      case "--rounds" -> rounds(Integer.parseInt(value(option, rest)));
-      case "--warm-ups" -> warmUps(Integer.parseInt(value(option, rest)));
-      case "--only" -> only(value(option, rest));
-      default -> throw new IllegalArgumentException("Not known: " + option + "\n" + USAGE);
-    };
+    Duration time = Duration.ofMillis((long) (seconds * 1000));
+    return new Options(brokers, sizes, time, rounds, warmUps, only, threads, sides);
   }
 
   private static String value(String option, Deque<String> rest) {
@@ -120,42 +103,9 @@ public record Options(
     return rest.pop();
   }
 
-  private Options brokers(List<String> chosen) {
-    return new Options(chosen, sizes, time, rounds, warmUps, only, threads, sides);
-  }
-
-  private Options side(Side chosen) {
-    return new Options(brokers, sizes, time, rounds, warmUps, only, threads, Set.of(chosen));
-  }
-
-  private Options sizes(String list) {
-    List<Integer> chosen = Arrays.stream(list.split(",")).map(Integer::valueOf).toList();
-    return new Options(brokers, chosen, time, rounds, warmUps, only, threads, sides);
-  }
-
-  private Options time(double seconds) {
-    Duration chosen = Duration.ofMillis((long) (seconds * 1000));
-    return new Options(brokers, sizes, chosen, rounds, warmUps, only, threads, sides);
-  }
-
-  private Options rounds(int chosen) {
-    return new Options(brokers, sizes, time, chosen, warmUps, only, threads, sides);
-  }
-
-  private Options warmUps(int chosen) {
-    return new Options(brokers, sizes, time, rounds, chosen, only, threads, sides);
-  }
-
-  private Options only(String pattern) {
-    return new Options(
-        brokers,
-        sizes,
-        time,
-        rounds,
-        warmUps,
-        Optional.of(Pattern.compile(pattern)),
-        threads,
-        sides);
+  /** The contestants that take part in a discipline. */
+  public <T> List<Entry<T>> chosen(String discipline, List<Entry<T>> entries) {
+    return entries.stream().filter(entry -> wants(discipline, entry.name())).toList();
   }
 
   /** Whether a contestant takes part in a discipline. */

@@ -38,7 +38,7 @@ public final class ThreadCosts {
   }
 
   /** The threads with the highest cost per message since this was created. */
-  public String dearest(long messages) {
+  public String costliest(long messages) {
     StringBuilder lines = new StringBuilder();
     since().stream()
         .sorted(Comparator.comparingLong(costs -> -costs.nanos))

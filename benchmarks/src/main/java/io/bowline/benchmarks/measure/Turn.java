@@ -23,15 +23,14 @@ public record Turn(long messages, Meter.Usage usage) {
     return (double) usage.bytes() / messages;
   }
 
-  /** Prints a line during the run. */
-  public void progress(int number, String name) {
+  /** Prints a line during the run, and the costliest threads if the options ask for them. */
+  public Turn report(Options options, int round, String name) {
     System.err.printf(
         "  %-9s %-28s %,11.0f msg/s %8.3f us %,8.0f B%n",
-        number < 0 ? "warm-up" : "round " + (number + 1), name, perSecond(), cpu(), bytes());
-  }
-
-  /** The threads with the highest cost. */
-  public String dearest() {
-    return usage.costs().dearest(messages);
+        round < 0 ? "warm-up" : "round " + (round + 1), name, perSecond(), cpu(), bytes());
+    if (options.threads()) {
+      System.err.print(usage.costs().costliest(messages));
+    }
+    return this;
   }
 }

@@ -2,11 +2,10 @@
 package io.bowline.benchmarks.outbox;
 
 import io.bowline.benchmarks.effects.BeanDatabase;
-import io.bowline.benchmarks.harness.Entry;
 import io.bowline.benchmarks.harness.Operation;
 import io.bowline.benchmarks.harness.Scenario;
 import io.bowline.benchmarks.harness.Workers;
-import io.bowline.benchmarks.measure.Turn;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPostgres;
@@ -14,7 +13,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.List;
 
 /** A business transaction without and with a message; no relay is running. */
@@ -46,26 +44,23 @@ final class AppendScenario implements Scenario {
   }
 
   @Override
-  public List<Entry> entries() {
+  public List<Entry<Scenario.Turner>> entries() {
     JdbcOutbox outbox = JdbcOutbox.in(database.source(), database.group());
     JdbcOutbox numbered = outbox.keySequences("trade-service");
     return List.of(
         Entry.yardstick(ALONE, cleared(() -> database::transact)),
-        new Entry("with a bare insert of it", ALONE, cleared(() -> this::bare)),
-        new Entry("with Bowline's outbox", ALONE, cleared(() -> appending(outbox))),
-        new Entry("with key sequences too", ALONE, cleared(() -> appending(numbered))));
+        new Entry<>("with a bare insert of it", ALONE, cleared(() -> this::bare)),
+        new Entry<>("with Bowline's outbox", ALONE, cleared(() -> appending(outbox))),
+        new Entry<>("with key sequences too", ALONE, cleared(() -> appending(numbered))));
   }
 
   /** Turns that begin with empty outboxes. */
-  private Entry.Turner cleared(Operation.Opener opener) {
-    return new Entry.Turner() {
-      @Override
-      public Turn turn(Duration time) throws Exception {
-        execute("truncate bowline_outbox, bench_bare_outbox");
-        execute("vacuum analyze");
-        execute("checkpoint");
-        return workers.turner(opener).turn(time);
-      }
+  private Scenario.Turner cleared(Operation.Opener opener) {
+    return time -> {
+      execute("truncate bowline_outbox, bench_bare_outbox");
+      execute("vacuum analyze");
+      execute("checkpoint");
+      return workers.turner(opener).turn(time);
     };
   }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.outbox;
 
-import io.bowline.benchmarks.harness.Entry;
 import io.bowline.benchmarks.harness.Scenario;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.measure.Meter;
 import io.bowline.benchmarks.measure.Turn;
 import java.time.Duration;
@@ -28,16 +28,16 @@ final class DrainScenario implements Scenario {
   }
 
   @Override
-  public List<Entry> entries() {
+  public List<Entry<Scenario.Turner>> entries() {
     return List.of(
         Entry.yardstick(NAIVE, turner(NaivePoller::new, FAST)),
-        new Entry("Bowline", NAIVE, turner(BowlineDrain.numbered(false), FAST)),
-        new Entry("Bowline, key sequences", NAIVE, turner(BowlineDrain.numbered(true), FAST)),
-        new Entry("gruelbox, no order", NAIVE, turner(OtherDrain.of("GruelboxOutbox"), SLOW)),
-        new Entry("Namastack", NAIVE, turner(OtherDrain.of("NamastackOutbox"), SLOW)));
+        new Entry<>("Bowline", NAIVE, turner(BowlineDrain.numbered(false), FAST)),
+        new Entry<>("Bowline, key sequences", NAIVE, turner(BowlineDrain.numbered(true), FAST)),
+        new Entry<>("gruelbox, no order", NAIVE, turner(OtherDrain.of("GruelboxOutbox"), SLOW)),
+        new Entry<>("Namastack", NAIVE, turner(OtherDrain.of("NamastackOutbox"), SLOW)));
   }
 
-  private Entry.Turner turner(Drain.Opener opener, int perSecond) {
+  private Scenario.Turner turner(Drain.Opener opener, int perSecond) {
     return time -> turn(opener, messages(time, perSecond));
   }
 

@@ -12,17 +12,10 @@ public final class OutboxScenarios {
    */
   private static final int FEW_READS = 3;
 
-  private final Options options;
-  private final PrintStream out;
-
-  /** Prints to this. */
-  public OutboxScenarios(Options options, PrintStream out) {
-    this.options = options;
-    this.out = out;
-  }
+  private OutboxScenarios() {}
 
   /** Measures the cost of appending, the throughput of one relay, and its delay. */
-  public void run() throws Exception {
+  public static void run(Options options, PrintStream out) throws Exception {
     out.printf("%n## The outbox%n");
     ScenarioRunner appends = new ScenarioRunner(options, out, "transactions/s");
     appends.play(() -> new AppendScenario(0));

@@ -18,19 +18,4 @@ interface Contestant extends AutoCloseable {
   interface Opener {
     Contestant open(Tally tally) throws Exception;
   }
-
-  /**
-   * A named contestant.
-   *
-   * @param name its name in the table
-   * @param yardstick the name of the contestant to which it is compared; its own if it is a
-   *     yardstick
-   */
-  record Entry(String name, String yardstick, Opener opener) {
-
-    /** A yardstick for others. */
-    static Entry yardstick(String name, Opener opener) {
-      return new Entry(name, name, opener);
-    }
-  }
 }

@@ -2,8 +2,8 @@
 package io.bowline.benchmarks.send;
 
 import io.bowline.Bowline;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.send.BareKafka.With;
-import io.bowline.benchmarks.send.Contestant.Entry;
 import io.bowline.producer.Order;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
@@ -59,27 +59,27 @@ final class KafkaSendFixture implements SendFixture {
             entries(0).stream().filter(entry -> !entry.name().startsWith("bare, ")).toList()));
   }
 
-  private List<Entry> entries(int linger) {
+  private List<Entry<Contestant.Opener>> entries(int linger) {
     String bare = "bare";
     String lingering = address + lingering(linger);
     return List.of(
         Entry.yardstick(bare, BareKafka.opener(hosts, linger, WINDOW, With.NOTHING)),
-        new Entry("bare, header", bare, BareKafka.opener(hosts, linger, WINDOW, With.HEADER)),
-        new Entry("bare, future", bare, BareKafka.opener(hosts, linger, WINDOW, With.FUTURE)),
-        new Entry(
+        new Entry<>("bare, header", bare, BareKafka.opener(hosts, linger, WINDOW, With.HEADER)),
+        new Entry<>("bare, future", bare, BareKafka.opener(hosts, linger, WINDOW, With.FUTURE)),
+        new Entry<>(
             "bare, header and future",
             bare,
             BareKafka.opener(hosts, linger, WINDOW, With.HEADER_AND_FUTURE)),
-        new Entry(
+        new Entry<>(
             "bare, short header and future",
             bare,
             BareKafka.opener(hosts, linger, WINDOW, With.SHORT_HEADER_AND_FUTURE)),
-        new Entry("Bowline", bare, BowlineContestant.opener(lingering, WINDOW)),
-        new Entry(
+        new Entry<>("Bowline", bare, BowlineContestant.opener(lingering, WINDOW)),
+        new Entry<>(
             "Bowline, pipelined order",
             bare,
             BowlineContestant.opener(lingering, WINDOW, Order.PIPELINED)),
-        new Entry("Spring", bare, SpringKafka.opener(hosts, linger, WINDOW)));
+        new Entry<>("Spring", bare, SpringKafka.opener(hosts, linger, WINDOW)));
   }
 
   private String lingering(int millis) {

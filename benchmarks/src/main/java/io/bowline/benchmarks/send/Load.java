@@ -43,8 +43,4 @@ record Load(int size, int window, Duration time) {
     new Random(7).nextBytes(body);
     return body;
   }
-
-  Load time(Duration other) {
-    return new Load(size, window, other);
-  }
 }

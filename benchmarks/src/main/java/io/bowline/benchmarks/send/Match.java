@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.measure.Options;
-import io.bowline.benchmarks.send.Contestant.Entry;
+import io.bowline.benchmarks.measure.Rounds;
 import io.bowline.benchmarks.send.Round.Result;
 import io.bowline.benchmarks.send.SendFixture.Discipline;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -22,7 +21,6 @@ final class Match {
   private final SendFixture fixture;
   private final Discipline discipline;
   private final Options options;
-  private final Map<String, List<Result>> results = new LinkedHashMap<>();
 
   Match(SendFixture fixture, Discipline discipline, Options options) {
     this.fixture = fixture;
@@ -36,43 +34,29 @@ final class Match {
   Map<String, List<Result>> play(int size) throws Exception {
     List<Player> players = new ArrayList<>();
     try {
-      for (Entry entry : discipline.entries()) {
+      for (Entry<Contestant.Opener> entry : discipline.entries()) {
         players.add(player(entry, size));
       }
-      for (int number = -options.warmUps(); number < options.rounds(); number++) {
-        round(players, number);
-        Collections.reverse(players);
-      }
+      return Rounds.of(options, players, Player::name, this::turn);
     } finally {
       for (Player player : players) {
         player.contestant.close();
       }
     }
-    return results;
   }
 
-  private void round(List<Player> players, int number) throws Exception {
-    for (Player player : players) {
-      Result result = turn(player);
-      result.turn().progress(number, player.name);
-      if (options.threads()) {
-        System.err.print(result.turn().dearest());
-      }
-      if (number >= 0) {
-        results.computeIfAbsent(player.name, name -> new ArrayList<>()).add(result);
-      }
-    }
-  }
-
-  private Player player(Entry entry, int size) throws Exception {
+  private Player player(Entry<Contestant.Opener> entry, int size) throws Exception {
     Tally tally = new Tally();
-    Contestant contestant = entry.opener().open(tally);
+    Contestant contestant = entry.subject().open(tally);
     Load load = new Load(size, discipline.window(), options.time());
     return new Player(entry.name(), contestant, new Round(contestant, tally, load));
   }
 
-  private Result turn(Player player) throws Exception {
+  private Result turn(Player player, int round) throws Exception {
     String topic = fixture.freshTopic(discipline);
-    return discipline.oneByOne() ? player.round.oneByOne(topic) : player.round.pipelined(topic);
+    Result result =
+        discipline.oneByOne() ? player.round.oneByOne(topic) : player.round.pipelined(topic);
+    result.turn().report(options, round, player.name);
+    return result;
   }
 }

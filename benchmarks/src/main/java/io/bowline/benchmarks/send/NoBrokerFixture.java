@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
-import io.bowline.benchmarks.send.Contestant.Entry;
+import io.bowline.benchmarks.measure.Entry;
 import java.util.List;
 
 /** No broker: measures the cost of Bowline's own code. */
@@ -15,7 +15,7 @@ final class NoBrokerFixture implements SendFixture {
 
   @Override
   public List<Discipline> disciplines() {
-    List<Entry> entries =
+    List<Entry<Contestant.Opener>> entries =
         List.of(
             Entry.yardstick(
                 "Bowline, confirmed at once", BowlineContestant.opener("none://at-once", WINDOW)),

@@ -5,7 +5,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.bowline.Bowline;
-import io.bowline.benchmarks.send.Contestant.Entry;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.producer.Order;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
@@ -49,15 +49,15 @@ final class RabbitSendFixture implements SendFixture {
         new Discipline("one by one", true, 1_000, entries(1_000)));
   }
 
-  private List<Entry> entries(int window) {
+  private List<Entry<Contestant.Opener>> entries(int window) {
     return List.of(
         Entry.yardstick("bare", BareRabbit.opener(source, window)),
-        new Entry("Bowline", "bare", BowlineContestant.opener(address, window)),
-        new Entry(
+        new Entry<>("Bowline", "bare", BowlineContestant.opener(address, window)),
+        new Entry<>(
             "Bowline, pipelined order",
             "bare",
             BowlineContestant.opener(address, window, Order.PIPELINED)),
-        new Entry("Spring", "bare", SpringRabbit.opener(source, window)));
+        new Entry<>("Spring", "bare", SpringRabbit.opener(source, window)));
   }
 
   @Override

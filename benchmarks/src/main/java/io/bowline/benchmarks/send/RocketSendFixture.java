@@ -2,8 +2,8 @@
 package io.bowline.benchmarks.send;
 
 import io.bowline.Bowline;
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.rocket.WithoutOrder;
-import io.bowline.benchmarks.send.Contestant.Entry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
@@ -48,18 +48,18 @@ final class RocketSendFixture implements SendFixture {
         new Discipline("one by one, 64 message groups", true, WINDOW, oneByOne()));
   }
 
-  private List<Entry> entries(int lanes) {
+  private List<Entry<Contestant.Opener>> entries(int lanes) {
     String name = "bare, in order";
     return List.of(
         Entry.yardstick(name, BareRocket.opener(endpoints, lanes, WINDOW)),
-        new Entry("Bowline", name, BowlineContestant.opener(address, WINDOW)),
-        new Entry("bare, without order", name, BareRocket.opener(endpoints, 0, WINDOW)));
+        new Entry<>("Bowline", name, BowlineContestant.opener(address, WINDOW)),
+        new Entry<>("bare, without order", name, BareRocket.opener(endpoints, 0, WINDOW)));
   }
 
-  private List<Entry> oneByOne() {
+  private List<Entry<Contestant.Opener>> oneByOne() {
     return List.of(
         Entry.yardstick("bare", BareRocket.opener(endpoints, 64, WINDOW)),
-        new Entry("Bowline", "bare", BowlineContestant.opener(address, WINDOW)));
+        new Entry<>("Bowline", "bare", BowlineContestant.opener(address, WINDOW)));
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
+import io.bowline.benchmarks.measure.Entry;
 import java.util.List;
 
 /** A broker and its contestants. */
@@ -25,5 +26,6 @@ interface SendFixture extends AutoCloseable {
    * @param oneByOne whether the sender waits for each confirm
    * @param window the most messages in flight
    */
-  record Discipline(String name, boolean oneByOne, int window, List<Contestant.Entry> entries) {}
+  record Discipline(
+      String name, boolean oneByOne, int window, List<Entry<Contestant.Opener>> entries) {}
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.measure.Options;
-import io.bowline.benchmarks.send.Contestant.Entry;
 import io.bowline.benchmarks.send.SendFixture.Discipline;
 import java.io.PrintStream;
 import java.util.List;
@@ -39,10 +39,8 @@ public final class Sending {
   }
 
   private Discipline chosen(Discipline discipline) {
-    List<Entry> entries =
-        discipline.entries().stream()
-            .filter(entry -> options.wants(discipline.name(), entry.name()))
-            .toList();
+    List<Entry<Contestant.Opener>> entries =
+        options.chosen(discipline.name(), discipline.entries());
     return new Discipline(discipline.name(), discipline.oneByOne(), discipline.window(), entries);
   }
 

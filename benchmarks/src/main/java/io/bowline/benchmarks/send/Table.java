@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
+import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.measure.Medians;
 import io.bowline.benchmarks.measure.Turn;
-import io.bowline.benchmarks.send.Contestant.Entry;
 import io.bowline.benchmarks.send.Round.Result;
 import io.bowline.benchmarks.send.SendFixture.Discipline;
 import java.util.List;
@@ -36,7 +36,7 @@ final class Table {
   /** One line for each contestant. */
   String lines(int size, Map<String, List<Result>> results) {
     StringBuilder lines = new StringBuilder();
-    for (Entry entry : discipline.entries()) {
+    for (Entry<Contestant.Opener> entry : discipline.entries()) {
       List<Result> own = Objects.requireNonNull(results.get(entry.name()));
       List<Result> yardstick = results.getOrDefault(entry.yardstick(), own);
       lines.append(
@@ -47,7 +47,8 @@ final class Table {
     return lines.toString();
   }
 
-  private static String pipelined(int size, Entry entry, List<Result> own, List<Result> yardstick) {
+  private static String pipelined(
+      int size, Entry<Contestant.Opener> entry, List<Result> own, List<Result> yardstick) {
     List<Turn> turns = turns(own);
     List<Turn> others = turns(yardstick);
     return line(
@@ -61,7 +62,8 @@ final class Table {
         "%+,.0f".formatted(Medians.of(turns, Turn::bytes) - Medians.of(others, Turn::bytes)));
   }
 
-  private static String oneByOne(int size, Entry entry, List<Result> own, List<Result> yardstick) {
+  private static String oneByOne(
+      int size, Entry<Contestant.Opener> entry, List<Result> own, List<Result> yardstick) {
     List<Turn> turns = turns(own);
     return line(
         size,

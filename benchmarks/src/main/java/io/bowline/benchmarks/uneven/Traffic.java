@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
  * The keys of a turn, in the order in which they are sent. A body says what a handler must know:
  * which kind of key it has, and its number.
  *
- * @param name the same for the same keys
+ * @param name equal for equal keys
  * @param size bytes of a body
  */
 record Traffic(String name, List<String> keys, int size) {
@@ -78,7 +78,7 @@ record Traffic(String name, List<String> keys, int size) {
     return new Traffic(failing ? "failing" : "even", keys, size);
   }
 
-  /** The same behind this many messages of the failing key. */
+  /** This traffic behind this many messages of the failing key. */
   Traffic behindFailing(int messages) {
     List<String> all =
         IntStream.range(-messages, keys.size())

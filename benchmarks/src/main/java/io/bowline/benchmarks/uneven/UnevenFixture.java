@@ -27,7 +27,7 @@ interface UnevenFixture extends AutoCloseable {
   List<Peer> peers();
 
   /**
-   * A place whose group has these messages to read, and no others.
+   * A topic whose group has these messages to read, and no others.
    *
    * @param written whether the turn will send more to it
    */

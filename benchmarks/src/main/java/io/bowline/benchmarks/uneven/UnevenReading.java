@@ -3,6 +3,7 @@ package io.bowline.benchmarks.uneven;
 
 import io.bowline.benchmarks.measure.Medians;
 import io.bowline.benchmarks.measure.Options;
+import io.bowline.benchmarks.measure.Rounds;
 import io.bowline.benchmarks.measure.Turn;
 import io.bowline.benchmarks.uneven.Traffic.Kind;
 import io.bowline.benchmarks.uneven.UnevenFixture.Peer;
@@ -35,7 +36,7 @@ final class UnevenReading {
     }
   }
 
-  /** A figure without the failing key, and with it. */
+  /** A measurement without the failing key, and with it. */
   private record Pair(double without, double with) {}
 
   UnevenReading(Options options, PrintStream out, UnevenFixture fixture, int size) {
@@ -97,8 +98,27 @@ final class UnevenReading {
     }
   }
 
-  private void rates(String scenario, Rounds.Play<Rate> play) throws Exception {
-    Map<String, List<Rate>> rates = Rounds.of(options, fixture, scenario, play);
+  private interface Play<T> {
+    T turn(Peer peer) throws Exception;
+  }
+
+  private <T> Map<String, List<T>> rounds(String scenario, Play<T> play) throws Exception {
+    List<Peer> peers =
+        fixture.peers().stream().filter(peer -> options.wants(scenario, peer.name())).toList();
+    return Rounds.of(
+        options,
+        peers,
+        Peer::name,
+        (peer, round) -> {
+          T result = play.turn(peer);
+          String label = round < 0 ? "warm-up" : "round " + (round + 1);
+          System.err.printf("  %s, %-8s %-33s %s%n", scenario, label, peer.name(), result);
+          return result;
+        });
+  }
+
+  private void rates(String scenario, Play<Rate> play) throws Exception {
+    Map<String, List<Rate>> rates = rounds(scenario, play);
     head(rates, scenario, "handled/s | ratio (least to most) | CPU us");
     rates.forEach(
         (name, own) ->
@@ -114,8 +134,8 @@ final class UnevenReading {
     return rates.stream().map(Rate::turn).toList();
   }
 
-  private void pairs(String scenario, String format, Rounds.Play<Pair> play) throws Exception {
-    Map<String, List<Pair>> pairs = Rounds.of(options, fixture, scenario, play);
+  private void pairs(String scenario, String format, Play<Pair> play) throws Exception {
+    Map<String, List<Pair>> pairs = rounds(scenario, play);
     head(pairs, scenario, "without the key | with it | ratio");
     pairs.forEach(
         (name, own) ->

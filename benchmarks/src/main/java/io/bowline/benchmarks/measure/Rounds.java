@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.measure;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/** Lets contestants take turns, in an order that is reversed each round. */
+public final class Rounds {
+  private Rounds() {}
+
+  /** Runs one turn of a contestant; warm-up rounds have negative numbers. */
+  @FunctionalInterface
+  public interface Play<C, T> {
+    T turn(C contestant, int round) throws Exception;
+  }
+
+  /** The results after the warm-ups, by the name of the contestant. */
+  public static <C, T> Map<String, List<T>> of(
+      Options options, List<C> contestants, Function<C, String> name, Play<C, T> play)
+      throws Exception {
+    List<C> order = new ArrayList<>(contestants);
+    Map<String, List<T>> results = new LinkedHashMap<>();
+    for (int round = -options.warmUps(); round < options.rounds(); round++) {
+      for (C contestant : order) {
+        List<T> own = results.computeIfAbsent(name.apply(contestant), any -> new ArrayList<>());
+        T result = play.turn(contestant, round);
+        if (round >= 0) {
+          own.add(result);
+        }
+      }
+      Collections.reverse(order);
+    }
+    return results;
+  }
+}
