@@ -67,7 +67,7 @@ final class ClusterFindingsTest {
   }
 
   @Test
-  void aTimeoutOfConsumersThatIsUnknownIsGoodToKnowAndAShortOneIsFound() {
+  void anUnknownConsumerTimeoutIsNotedAndAShortOneIsFound() {
     assertEquals(Status.UNVERIFIABLE, timeout(Map.of()).status());
     assertEquals(Severity.NOTICE, timeout(Map.of()).check().severity());
     assertEquals(Status.PASS, timeout(Map.of("consumer-timeout", 300_000)).status());

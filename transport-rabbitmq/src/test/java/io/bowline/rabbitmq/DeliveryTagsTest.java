@@ -56,14 +56,14 @@ final class DeliveryTagsTest {
   }
 
   @Test
-  void flushingNothingSaysNothing() throws IOException {
+  void anEmptyFlushSendsNoAcknowledgement() throws IOException {
     handOutUpTo(2);
     flush();
     assertEquals(List.of(), acks);
   }
 
   @Test
-  void whateverIsAcceptedIsAcknowledgedAndNothingElse() throws IOException {
+  void exactlyTheAcceptedTagsAreAcknowledged() throws IOException {
     long seed = Seed.value();
     Random random = new Random(seed);
     Broker broker = new Broker();

@@ -28,7 +28,7 @@ final class HeldReleasesTest {
   }
 
   @Test
-  void thoseOfOneTimeComeInTheirOrder() {
+  void releasesDueAtOneTimeKeepTheirOrder() {
     for (long tag : new long[] {3, 1, 2}) {
       held.hold(Deliveries.of(new Sample(tag, "m" + tag, 1)), 5);
     }

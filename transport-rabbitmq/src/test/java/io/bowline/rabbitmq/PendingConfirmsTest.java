@@ -17,7 +17,7 @@ final class PendingConfirmsTest {
   private final PendingConfirms pending = new PendingConfirms(200);
 
   @Test
-  void oneAnswerAnswersOne() {
+  void aSingleConfirmEndsOneSend() {
     addUpTo(3);
     assertEquals(List.of("m2"), ids(pending.answered(2, false)));
     assertEquals(List.of(), ids(pending.answered(2, false)));
@@ -25,7 +25,7 @@ final class PendingConfirmsTest {
   }
 
   @Test
-  void aMultipleAnswerAnswersAllUpToIt() {
+  void aMultipleConfirmEndsAllSendsUpToIt() {
     addUpTo(5);
     assertEquals(List.of("m2"), ids(pending.answered(2, false)));
     assertEquals(List.of("m1", "m3", "m4"), ids(pending.answered(4, true)));
@@ -33,7 +33,7 @@ final class PendingConfirmsTest {
   }
 
   @Test
-  void anAnswerForWhatIsUnknownAnswersNothing() {
+  void aConfirmOfAnUnknownNumberEndsNoSend() {
     addUpTo(1);
     assertEquals(List.of(), ids(pending.answered(9, false)));
     assertEquals(List.of(), ids(pending.answered(0, false)));
@@ -54,7 +54,7 @@ final class PendingConfirmsTest {
   }
 
   @Test
-  void whatTimedOutFillsTheWindowUntilItsLateAnswer() {
+  void aTimedOutSendFillsTheWindowUntilItsLateAnswer() {
     addAll(false);
     assertEquals(200, pending.removeLate(each -> true).size());
     assertNull(pending.oldest());
@@ -64,7 +64,7 @@ final class PendingConfirmsTest {
   }
 
   @Test
-  void theReturnOfWhatTimedOutDoesNotMarkItsNextAttempt() {
+  void theReturnOfATimedOutSendDoesNotMarkItsNextAttempt() {
     assertTrue(add(Messages.publication("same", 0)));
     pending.removeLate(each -> true);
     assertTrue(add(Messages.publication("same", 0)));
@@ -101,7 +101,7 @@ final class PendingConfirmsTest {
   }
 
   @Test
-  void theNumberOfWhatWasNotPublishedIsUsedAgain() {
+  void theNumberOfAnUnpublishedMessageIsReused() {
     addUpTo(1);
     Publication unpublished = Messages.publication("m2", 0);
     assertTrue(add(unpublished));

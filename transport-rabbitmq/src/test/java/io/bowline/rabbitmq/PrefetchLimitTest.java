@@ -34,7 +34,7 @@ final class PrefetchLimitTest {
   }
 
   @Test
-  void whatWaitsIsBounded() {
+  void waitingBytesAreBounded() {
     large.stoppedBy(stopLarge);
     for (int i = 0; i < 8; i++) {
       assertNull(large.arrived(4 * MIB));

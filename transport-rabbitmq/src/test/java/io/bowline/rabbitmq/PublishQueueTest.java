@@ -44,7 +44,7 @@ final class PublishQueueTest implements PublishLane.Timeouts {
   }
 
   @Test
-  void whatWaitsBehindALateOneOfItsLaneFailsWithIt() {
+  void sendsBehindALateOneOfTheirLaneFailWithIt() {
     Publication late = added(3, 0);
     Publication behind = added(3, 50);
     Publication elsewhere = added(4, 50);
@@ -75,7 +75,7 @@ final class PublishQueueTest implements PublishLane.Timeouts {
 
   /** Otherwise it is published before the next attempt of the earlier one. */
   @Test
-  void whatComesWhileOthersFailFailsTooAndOvertakesNone() {
+  void aSendAddedWhileOthersFailFailsToo() {
     List<Publication> second = new ArrayList<>();
     var unused = added(3, 0).outcome().whenComplete((receipt, e) -> second.add(added(3, PATIENCE)));
     check(PATIENCE, WriteProgress.NONE);
@@ -86,7 +86,7 @@ final class PublishQueueTest implements PublishLane.Timeouts {
   }
 
   @Test
-  void aMissingTopicRefusesOnlyWhatCameBeforeTheQuestion() {
+  void aMissingTopicRefusesOnlySendsFromBeforeTheLookup() {
     Publication before = added(3, 1);
     Publication after = added(3, 3);
     nextLane().refuseUpTo(2, new TransportException(Verdict.REFUSED, "missing"));

@@ -98,7 +98,7 @@ final class RabbitAlarmIT {
 
   @Test
   @Tag("long")
-  void noneOvertakesOneWhoseTimeWasOver() {
+  void noSendOvertakesOneThatTimedOut() {
     try (Transport transport = open(Duration.ofSeconds(4))) {
       SentLedger ledger = new SentLedger(transport);
       watermark("1");
@@ -135,7 +135,7 @@ final class RabbitAlarmIT {
 
   @Test
   @Tag("long")
-  void theAuditFindsItForAsLongAsItHolds() {
+  void theAuditReportsAnAlarmWhileItLasts() {
     try (Transport transport = open(Duration.ofSeconds(4))) {
       watermark("1");
       Patience.until("the audit finds the alarm", () -> alarms(transport) == Status.FAIL);

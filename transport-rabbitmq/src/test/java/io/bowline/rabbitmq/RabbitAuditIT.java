@@ -101,7 +101,7 @@ final class RabbitAuditIT {
         .toList();
   }
 
-  /** An exchange and a queue that somebody else made. */
+  /** An exchange and a queue that Bowline did not create. */
   private String queue(boolean durable, Map<String, Object> arguments) throws Exception {
     String name = name();
     try (Channel channel = plain.createChannel()) {
@@ -113,7 +113,7 @@ final class RabbitAuditIT {
   }
 
   @Test
-  void whatEnsureMadeLacksMembersOnOneNodeAndNothingElse() {
+  void anEnsuredTopicOnOneNodeLacksOnlyMembers() {
     TopicAudit audit =
         auditOnce(
             topic, one -> has(one, "groups", Status.PASS) && has(one, "queue-type", Status.PASS));
@@ -198,7 +198,7 @@ final class RabbitAuditIT {
   }
 
   @Test
-  void aPolicyIsLookedAtToo() throws Exception {
+  void policiesAreAudited() throws Exception {
     String name =
         queue(
             true, Map.of("x-queue-type", "quorum", "x-delivery-limit", GroupQueues.DELIVERY_LIMIT));
@@ -276,7 +276,7 @@ final class RabbitAuditIT {
   }
 
   @Test
-  void whoMayNotAskIsNoPass() {
+  void anAuditWithoutPermissionDoesNotPass() {
     management.addUser("mute", "mute", ".*");
     String address = server.address().replace("guest:guest", "mute:mute");
     try (Bowline mute = Patience.connect(address)) {

@@ -256,7 +256,7 @@ class RabbitDeliveriesIT {
   }
 
   @Test
-  void whatAPolicyDropsAtACloseIsReportedWithoutTheManagementApi() {
+  void dropsByAPolicyAtACloseAreReportedWithoutTheManagementApi() {
     limitByPolicy(1);
     env.ensure(1);
     send(0, 3, i -> "k");
@@ -274,7 +274,7 @@ class RabbitDeliveriesIT {
   }
 
   @Test
-  void whatADeclaredLimitDropsIsReported() throws IOException {
+  void dropsByADeclaredLimitAreReported() throws IOException {
     declare(Map.of("x-queue-type", "quorum", "x-delivery-limit", 2));
     send(0, 1, i -> "k");
     assertEquals(List.of("DELIVERY_LIMIT 0 1"), lossesAtLastOf(3));
@@ -282,7 +282,7 @@ class RabbitDeliveriesIT {
 
   @Test
   @Tag("long")
-  void whatTheDefaultLimitOfRabbitMq4DropsIsReported() throws IOException {
+  void dropsByTheDefaultLimitOfRabbitMq4AreReported() throws IOException {
     Object version = env.plain().getConnection().getServerProperties().get("version");
     Assumptions.assumeFalse(String.valueOf(version).startsWith("3."));
     declare(Map.of("x-queue-type", "quorum"));
@@ -292,7 +292,7 @@ class RabbitDeliveriesIT {
 
   @Test
   @Tag("long")
-  void whatAPolicyDropsFromASharedQueueIsReportedByTheManagementApi() throws IOException {
+  void dropsByAPolicyOnASharedQueueAreReportedByTheManagementApi() throws IOException {
     limitByPolicy(1);
     declare(Map.of("x-queue-type", "quorum"));
     Patience.until("the API shows it", () -> env.management().showsDeliveryLimit(queue(0)));

@@ -121,7 +121,7 @@ final class RabbitFailuresIT {
   }
 
   @Test
-  void whatWasWrittenBeforeACutIsUnknownAtOnceAndStored() throws IOException {
+  void aSendWrittenBeforeACutIsUnknownAtOnceAndStored() throws IOException {
     env.ensure(1);
     SentLedger ledger = new SentLedger(throughProxy(Map.of()));
     RabbitEnvironment.result(ledger.send(env.message(0, "before")));

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 final class RabbitMessagesTest {
 
   @Test
-  void whatIsWrittenIsReadAgain() {
+  void aMessageSurvivesARoundTrip() {
     Map<String, String> headers = Map.of("empty", "", "letters", "ü 你好 😀", "x-own", "1");
     BasicProperties properties = RabbitMessages.properties(outgoing("käse", headers));
     assertEquals("käse", RabbitMessages.key(properties));
@@ -71,7 +71,7 @@ final class RabbitMessagesTest {
   }
 
   @Test
-  void whatTheBrokerAddsIsNoHeaderOfTheProducer() {
+  void headersOfTheBrokerAreHidden() {
     assertEquals(Map.of(), RabbitMessages.headers(with(Map.of("x-delivery-count", 3L))));
     assertEquals(Map.of(), RabbitMessages.headers(new BasicProperties()));
     assertThrows(
@@ -149,7 +149,7 @@ final class RabbitMessagesTest {
   }
 
   @Test
-  void whatCannotBeWrittenIsObjectedTo() {
+  void reservedHeadersAreRefused() {
     assertNull(RabbitMessages.objection(outgoing("k", Map.of("cc", "a"))));
     for (String name : List.of("bowline-key", "x-delivery-count")) {
       assertNotNull(RabbitMessages.objection(outgoing(null, Map.of(name, "a"))), name);

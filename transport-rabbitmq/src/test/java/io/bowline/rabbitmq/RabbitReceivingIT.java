@@ -40,7 +40,7 @@ final class RabbitReceivingIT {
   }
 
   @Test
-  void oursReadsWhatAPlainClientWrote() throws IOException {
+  void aPlainClientsMessageIsRead() throws IOException {
     env.ensure(1);
     BasicProperties named =
         new BasicProperties.Builder().messageId("theirs").headers(Map.of("n", 7)).build();
@@ -161,7 +161,7 @@ final class RabbitReceivingIT {
   }
 
   @Test
-  void aMemberGivesBackWhatIsTooMuchAndGetsItBackWhenTheOtherLeaves() {
+  void aMemberReleasesExcessLanesAndRegainsThemWhenTheOtherLeaves() {
     env.ensure(4);
     Diary first = new Diary();
     Diary second = new Diary();
@@ -280,7 +280,7 @@ final class RabbitReceivingIT {
   }
 
   @Test
-  void aDeletedQueueOfSomebodyElseIsNotMadeAgainWithBindingsThatItNeverHad() throws IOException {
+  void aDeletedForeignQueueIsNotRecreatedWithOtherBindings() throws IOException {
     String queue = RabbitNames.queue(env.topic(), "g", 0);
     env.plain().exchangeDeclare(env.topic(), BuiltinExchangeType.TOPIC, true);
     declareForEurope(queue);
@@ -316,7 +316,7 @@ final class RabbitReceivingIT {
   }
 
   @Test
-  void aQueueOfSomebodyElseIsUsedAsItIs() throws IOException {
+  void aForeignQueueIsUsedAsItIs() throws IOException {
     String queue = RabbitNames.queue(env.topic(), "g", 0);
     env.plain().exchangeDeclare(env.topic(), BuiltinExchangeType.TOPIC, true);
     env.plain().queueDeclare(queue, true, false, false, Map.of());
@@ -330,7 +330,7 @@ final class RabbitReceivingIT {
   }
 
   @Test
-  void aGroupOnAnExchangeOfSomebodyElseGetsAllOfIt() throws IOException {
+  void aGroupOnAForeignExchangeGetsAllItsMessages() throws IOException {
     env.plain().exchangeDeclare(env.topic(), BuiltinExchangeType.TOPIC, true);
     try (Subscription subscription = env.subscribe(new Diary())) {
       env.plain().basicPublish(env.topic(), "eu.1", null, "plain".getBytes(UTF_8));

@@ -112,7 +112,7 @@ final class RabbitSecurityIT {
   }
 
   @Test
-  void aCertificateForAnotherHostIsRefusedAtOnceUnlessAskedNotToLook() {
+  void aCertificateForAnotherHostIsRefusedAtOnceUnlessVerificationIsOff() {
     String elsewhere = address(USER, SECRET).replace("127.0.0.1", "127.0.0.2");
     TransportException refused = refused(elsewhere, Map.of());
     assertTrue(reported(refused).contains("127.0.0.2"), reported(refused));

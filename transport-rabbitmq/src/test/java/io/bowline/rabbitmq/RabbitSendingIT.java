@@ -108,7 +108,7 @@ final class RabbitSendingIT {
   }
 
   @Test
-  void whatTheBrokerFindsTooLargeIsRefusedAndLearnt() {
+  void theBrokersSizeLimitIsLearntFromARefusal() {
     Assumptions.assumeFalse(
         env.server().origin().contains("RabbitMQ 3"), "RabbitMQ 3 takes 128 MiB");
     env.ensure(1);
@@ -185,7 +185,7 @@ final class RabbitSendingIT {
   }
 
   @Test
-  void anExchangeOfSomebodyElseHasOneLane() throws IOException {
+  void aForeignExchangeHasOneLane() throws IOException {
     env.plain().exchangeDeclare(env.topic(), BuiltinExchangeType.TOPIC, true);
     assertEquals(1, env.transport().lanes(env.topic()));
     TransportException refused = assertThrows(TransportException.class, () -> env.ensure(4));
@@ -197,7 +197,7 @@ final class RabbitSendingIT {
   }
 
   @Test
-  void ofTwoWhoWantDifferentLanesOneIsRefused() {
+  void oneOfTwoEnsuresWithDifferentLanesIsRefused() {
     for (int round = 0; round < 5; round++) {
       String topic = env.topic() + "-" + round;
       List<Transport> transports = List.of(env.transport(), env.open(Map.of()));
@@ -255,7 +255,7 @@ final class RabbitSendingIT {
 
   @Test
   @Tag("long")
-  void whileNobodyAnswersSendsAreNotStoredAndLaterOnesGoOn() {
+  void sendsAreNotStoredDuringAnOutageAndResumeAfterIt() {
     Assumptions.assumeTrue(env.server().breakable(), "needs to end the broker");
     env.ensure(1);
     Transport hasty = env.open(env.config().confirmTimeout(Duration.ofSeconds(2)));

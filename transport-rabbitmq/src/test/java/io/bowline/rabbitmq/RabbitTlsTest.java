@@ -64,7 +64,7 @@ final class RabbitTlsTest {
   }
 
   @Test
-  void whatIsNoStoreIsRefusedByName() throws IOException {
+  void anInvalidStoreIsRefusedByName() throws IOException {
     refusal(store(folder.resolve("missing.p12"), "PKCS12", ""));
     Path text = Files.writeString(folder.resolve("text.pem"), "nothing");
     assertTrue(refusal(store(text, "PEM", "")).contains("No certificate"));

@@ -54,7 +54,7 @@ final class RabbitUseAuditIT {
   }
 
   @Test
-  void whatEnsureMadeIsThereAndAsSafe() {
+  void ensuredDeadLetterQueuesExistAndAreAsSafe() {
     bowline
         .admin()
         .ensure(TopicSpec.of(topic).lanes(1).groups("billing").deadLetters(topic + "-dead"));

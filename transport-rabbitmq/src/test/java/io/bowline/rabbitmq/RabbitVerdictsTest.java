@@ -44,7 +44,7 @@ final class RabbitVerdictsTest {
   }
 
   @Test
-  void aQuestionIsRefusedByTheBrokersWordOnly() {
+  void aRequestIsRefusedOnlyIfTheBrokerRefusedIt() {
     for (int code : new int[] {403, 404, 405, 406}) {
       holds(
           Verdict.REFUSED, RabbitVerdicts.asking("x", new IOException(Signals.channel(code, "t"))));

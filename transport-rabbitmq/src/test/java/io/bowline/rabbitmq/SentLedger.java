@@ -82,7 +82,7 @@ final class SentLedger {
     for (Map.Entry<String, CompletableFuture<Receipt>> each : sends.entrySet()) {
       check(each.getKey(), each.getValue(), stored);
     }
-    assertEquals(Set.of(), minus(stored, sends.keySet()), "nobody sent these");
+    assertEquals(Set.of(), minus(stored, sends.keySet()), "these were never sent");
     return stored;
   }
 

@@ -42,7 +42,7 @@ final class VerdictRuleTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "ACKED")
-  void whatIsSeenProvesWhatTheRowSays(VerdictRule row) {
+  void eachFailureHasTheVerdictOfItsRule(VerdictRule row) {
     List<TransportException> failures = failures(row).toList();
     assertTrue(!failures.isEmpty() || row == VerdictRule.ACKED);
     for (TransportException failure : failures) {

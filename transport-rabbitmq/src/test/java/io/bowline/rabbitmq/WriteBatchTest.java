@@ -78,7 +78,7 @@ final class WriteBatchTest {
   }
 
   @Test
-  void whatIsLargerThanTheBufferKeepsItsPlace() throws IOException {
+  void aWriteLargerThanTheBufferKeepsItsOrder() throws IOException {
     byte[] large = new byte[200_000];
     large[0] = 2;
     large[large.length - 1] = 3;

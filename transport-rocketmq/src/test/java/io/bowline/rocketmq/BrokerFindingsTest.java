@@ -52,7 +52,7 @@ final class BrokerFindingsTest {
   }
 
   @Test
-  void aSyncMasterByDefaultWaitsForNobody() {
+  void aSyncMasterByDefaultWaitsForNoReplica() {
     assertEquals(
         Status.FAIL,
         status("replication", broker(2, "brokerRole=SYNC_MASTER", "inSyncReplicas=1")));
@@ -73,7 +73,7 @@ final class BrokerFindingsTest {
   }
 
   @Test
-  void oneThatElectsWhoLagsIsWorseThanOneThatCannotBeAsked() {
+  void uncleanElectionIsWorseThanAnUnreachableController() {
     BrokerFacts unclean = broker(Fact.of(true), 3);
     BrokerFacts unknown = broker(Fact.unknown("it is away", "wait"), 3);
     assertEquals(Status.PASS, status("unclean-election", BY_ROLE, BY_CONTROLLER));

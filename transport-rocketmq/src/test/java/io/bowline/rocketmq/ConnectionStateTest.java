@@ -69,7 +69,7 @@ final class ConnectionStateTest {
   }
 
   @Test
-  void nothingStaysBlockedByWhatIsClosed() {
+  void closingEndsABlock() {
     connection.ended(new TooManyRequestsException(42900, "r", "flow limit"));
     connection.close();
     connection.ended(new TooManyRequestsException(42900, "r", "flow limit"));

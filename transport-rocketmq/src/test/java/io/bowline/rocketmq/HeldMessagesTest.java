@@ -85,20 +85,20 @@ final class HeldMessagesTest {
   }
 
   @Test
-  void whatIsHeldGoesOnUnderItsNewHandle() {
+  void aHeldMessageContinuesUnderItsNewHandle() {
     handOut(2);
     RocketDelivery first = at(0).delivery;
     assertEquals(Arrival.KNOWN, arrive(0, 2));
     assertEquals(Arrival.KNOWN, arrive(1, 2));
     assertEquals(List.of(), heldMessages.leftOut());
     assertNotNull(heldMessages.out(first), "the same delivery settles it");
-    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 0), "nobody sees it twice");
+    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 0), "it is not delivered twice");
     heldMessages.accept(at(0));
     assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
   }
 
   @Test
-  void acceptedAndHandedOutAgainIsSeenByNobody() {
+  void aRedeliveryOfAnAcceptedMessageIsSuppressed() {
     handOut(2);
     heldMessages.accept(at(1));
     assertEquals(List.of(1L), offsets(heldMessages.lose(at(0))), "it would keep the queue closed");
@@ -135,7 +135,7 @@ final class HeldMessagesTest {
   }
 
   @Test
-  void whatANewHandingOutLeavesOutIsLost() {
+  void aMessageMissingFromARedeliveryIsLost() {
     handOut(3);
     assertEquals(Arrival.KNOWN, arrive(0, 2));
     assertEquals(List.of(), heldMessages.leftOut());
@@ -147,7 +147,7 @@ final class HeldMessagesTest {
   }
 
   @Test
-  void aLostOneThatNobodySawIsForgotten() {
+  void aLostMessageThatWasNeverPolledIsForgotten() {
     assertEquals(Arrival.NEW, arrive(0, 1));
     assertEquals(List.of(0L), offsets(heldMessages.lose(at(0))));
     assertEquals(List.of(), heldMessages.next(10, lane -> 99, 0));

@@ -52,7 +52,7 @@ final class InvisibleLeasesTest {
   }
 
   @Test
-  void afterAFailedRenewalItIsNeverOursAgain() {
+  void aLeaseIsLostAfterAFailedRenewal() {
     leases.granted("a", at(0));
     assertEquals(List.of("a"), leases.due(at(10)));
     leases.failed("a");
@@ -74,7 +74,7 @@ final class InvisibleLeasesTest {
   }
 
   @Test
-  void whatNobodyTendedIsLostAndNotRenewed() {
+  void anExpiredLeaseIsLostAndNotRenewed() {
     leases.granted("a", at(0));
     assertEquals(List.of(), leases.due(at(31)));
     assertEquals(List.of("a"), leases.lost(at(31)));
@@ -90,7 +90,7 @@ final class InvisibleLeasesTest {
   }
 
   @Test
-  void theSettledIsForgotten() {
+  void aSettledMessageIsForgotten() {
     leases.granted("a", at(0));
     leases.granted("b", at(1));
     leases.ended("a");

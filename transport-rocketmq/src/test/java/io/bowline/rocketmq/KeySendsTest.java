@@ -74,7 +74,7 @@ final class KeySendsTest {
   }
 
   @Test
-  void nothingIsKeptOfWhatIsOver() {
+  void endedSendsLeaveNoState() {
     for (int i = 0; i < 100; i++) {
       add(0, "k" + i, "m" + i);
     }

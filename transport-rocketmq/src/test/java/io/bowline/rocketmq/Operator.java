@@ -43,7 +43,7 @@ final class Operator implements AutoCloseable {
     tools.updateBrokerConfig(master, changed);
   }
 
-  /** Takes seconds, for which nobody waits. */
+  /** Takes seconds, and is not awaited. */
   @Override
   public void close() {
     Thread closing = new Thread(tools::shutdown, "closing-the-tools");

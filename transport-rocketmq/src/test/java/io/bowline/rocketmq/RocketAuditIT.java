@@ -126,7 +126,7 @@ final class RocketAuditIT {
   }
 
   @Test
-  void whatAServiceMakesOfItIsLookedAt() {
+  void theTopicsAndGroupsOfAServiceAreAudited() {
     String mine = name();
     bowline.admin().ensure(TopicSpec.of(mine).lanes(1).groups("mine").deadLetters(mine + "-dead"));
     Audited use = Audited.topic(mine).groups("mine").deadLetters(mine + "-dead");

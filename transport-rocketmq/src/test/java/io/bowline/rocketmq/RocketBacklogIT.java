@@ -66,7 +66,7 @@ final class RocketBacklogIT {
   }
 
   @Test
-  void theBrokersTellTheAgeOfTheOldest() {
+  void theBrokersReportTheAgeOfTheOldestMessage() {
     transport.admin().ensure(TopicSpec.of(topic).groups(group));
     assertTrue(transport.admin().backlog(topic, group).age().isEmpty());
     long start = System.nanoTime();
@@ -111,7 +111,7 @@ final class RocketBacklogIT {
   }
 
   @Test
-  void aClosedTransportAsksNobodyAnyMore() {
+  void aClosedTransportSendsNoRequest() {
     transport.admin().ensure(TopicSpec.of(topic).groups(group));
     transport.close();
     String said = String.valueOf(refused(transport.admin(), topic, group).getMessage());

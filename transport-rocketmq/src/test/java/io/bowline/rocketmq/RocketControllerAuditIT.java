@@ -62,7 +62,7 @@ final class RocketControllerAuditIT {
   }
 
   @Test
-  void whoWouldElectAReplicaThatLagsIsFound() throws Exception {
+  void uncleanElectionIsFound() throws Exception {
     assertEquals(Status.PASS, uncleanElection().status());
     electUnclean(true);
     Finding unclean = uncleanElection();

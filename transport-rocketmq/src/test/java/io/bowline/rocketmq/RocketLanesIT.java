@@ -200,7 +200,7 @@ final class RocketLanesIT {
 
   @Test
   @Tag("long")
-  void whatWaitsForALaneIsBoundedInBytes() throws Exception {
+  void messagesWaitingForALaneAreBoundedInBytes() throws Exception {
     create(false);
     try (Subscription member = subscribe(transport, 32_000)) {
       send(40, i -> 0, 1 << 20);

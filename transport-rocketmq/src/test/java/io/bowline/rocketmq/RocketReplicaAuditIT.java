@@ -36,7 +36,7 @@ final class RocketReplicaAuditIT {
   }
 
   @Test
-  void whatIsKeptInTheBrokersOwnMemoryIsFound() {
+  void aTransientStorePoolIsFound() {
     LocalRocketSetup buffered =
         LocalRocketSetup.plain()
             .broker("transientStorePoolEnable", "true")

@@ -88,7 +88,7 @@ final class RocketSecurityIT {
 
   @Test
   @Order(1)
-  void whoIsKnownSendsAndReceivesByTls() {
+  void aKnownUserSendsAndReceivesOverTls() {
     try (Transport transport = secured.open()) {
       transport.admin().ensure(TopicSpec.of(topic).groups("g"));
       transport.send(message(topic, "hello")).join();
@@ -125,7 +125,7 @@ final class RocketSecurityIT {
 
   @Test
   @Order(1)
-  void aCertificateOfAStrangerIsRefusedAtOnce() {
+  void anUntrustedCertificateIsRefusedAtOnce() {
     String credentials = BOSS + ":" + PASSWORD + "@";
     assertSays(
         secured.refusal(credentials, trusting(CERTIFICATES.otherTrustStore())),
@@ -175,7 +175,7 @@ final class RocketSecurityIT {
 
   @Test
   @Order(1)
-  void whoMayNotWriteIsRefusedAtTheSend() throws Exception {
+  void aSendWithoutPermissionIsRefused() throws Exception {
     String other = topic + ".other";
     try (Transport boss = secured.open()) {
       boss.admin().ensure(TopicSpec.of(topic));
@@ -248,7 +248,7 @@ final class RocketSecurityIT {
 
   @Test
   @Order(1)
-  void whoMayNotReadSettingsHasNoPass() throws Exception {
+  void anAuditWithoutPermissionDoesNotPass() throws Exception {
     try (Transport boss = secured.open()) {
       boss.admin().ensure(TopicSpec.of(topic));
       assertEquals(Durability.LOCAL_SYNC, boss.admin().audit(topic).durability());
@@ -273,7 +273,7 @@ final class RocketSecurityIT {
 
   @Test
   @Order(1)
-  void whoMaySendAndReceiveAloneSubscribesWithANameServer() throws Exception {
+  void theRightsToSendAndReceiveSufficeToSubscribeWithANameServer() throws Exception {
     try (Transport boss = secured.open()) {
       boss.admin().ensure(TopicSpec.of(topic).groups("g"));
     }
@@ -421,7 +421,7 @@ final class RocketSecurityIT {
     }
   }
 
-  /** At first the client knows only that nobody listened; it asks again within some seconds. */
+  /** At first the client knows only of a refused connection; it asks again within some seconds. */
   private void awaitDistrust(Transport transport) {
     Patience.until(
         "a send fails for lack of trust",

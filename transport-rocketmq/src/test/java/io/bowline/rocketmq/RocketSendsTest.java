@@ -145,7 +145,7 @@ final class RocketSendsTest {
   }
 
   @Test
-  void whatIsCutIsUnknownAtOnceAndTheNextGoesThrough() {
+  void aCutSendIsUnknownAtOnceAndTheNextIsConfirmed() {
     try (Transport transport = open(PATIENCE.multipliedBy(3))) {
       transport.send(message("k", "before")).join();
       fake.answers(request -> Optional.empty());
@@ -237,7 +237,7 @@ final class RocketSendsTest {
   }
 
   @Test
-  void nobodyListensIsNotStored() {
+  void aRefusedConnectionIsNotStored() {
     try (Transport transport = open(PATIENCE)) {
       transport.send(message("k", "before")).join();
       way.close();

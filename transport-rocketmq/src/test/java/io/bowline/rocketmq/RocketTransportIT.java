@@ -184,13 +184,13 @@ final class RocketTransportIT {
   }
 
   @Test
-  void lanesAreReadFromTheNameServerByAnybody() {
+  void everyClientReadsTheLanesFromTheNameServer() {
     ensure(5);
     try (Transport other = open(Map.of());
         Transport without = openWithoutNameServer()) {
       other.send(new Outgoing("id", topic, 4, "k", Map.of(), new byte[] {1})).join();
       assertEquals(5, other.lanes(topic));
-      assertEquals(64, without.lanes(topic), "the documented default, where nobody can ask");
+      assertEquals(64, without.lanes(topic), "the documented default, without a name server");
     }
   }
 
@@ -314,7 +314,7 @@ final class RocketTransportIT {
 
   @Test
   @Tag("long")
-  void whatWasHandedOutAgainIsNotSeenAgainByThisMember() {
+  void aRedeliveryOfAHeldMessageIsNotDeliveredTwice() {
     ensure(1);
     List.of("held", "a", "b").forEach(this::sendToLane0);
     try (Subscription subscription = subscribe(transport)) {
@@ -342,7 +342,7 @@ final class RocketTransportIT {
     }
   }
 
-  /** Time itself is what is tested here: nobody polls. */
+  /** Time itself is what is tested here: there is no poll. */
   private static void awaitNanos(Duration span) {
     CompletableFuture.runAsync(
             () -> {}, CompletableFuture.delayedExecutor(span.toMillis(), TimeUnit.MILLISECONDS))

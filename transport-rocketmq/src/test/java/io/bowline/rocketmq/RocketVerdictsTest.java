@@ -209,7 +209,8 @@ final class RocketVerdictsTest {
 
   static Stream<Arguments> endsOfTheWay() {
     return Stream.of(
-        Arguments.of("nobody listens", unavailable(new ConnectException("refused")), NOT_STORED),
+        Arguments.of(
+            "refused connection", unavailable(new ConnectException("refused")), NOT_STORED),
         Arguments.of("no route", unavailable(new NoRouteToHostException("no")), NOT_STORED),
         Arguments.of(
             "no such host",
@@ -256,7 +257,7 @@ final class RocketVerdictsTest {
   }
 
   @Test
-  void aTopicThatWasThereIsOnlyAway() {
+  void aKnownTopicThatIsNotFoundIsOnlyUnavailable() {
     Throwable notFound = new NotFoundException(40402, "r", "No topic route info");
     assertEquals(NOT_STORED, RocketVerdicts.of(notFound, true));
     assertEquals(REFUSED, RocketVerdicts.of(notFound, false));
