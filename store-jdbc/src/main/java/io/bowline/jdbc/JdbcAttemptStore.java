@@ -4,21 +4,16 @@ package io.bowline.jdbc;
 import io.bowline.attempt.AttemptKey;
 import io.bowline.attempt.AttemptStore;
 import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import javax.sql.DataSource;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Counts attempts in the table {@code bowline_attempt} ({@link JdbcSchema}). Counts that were not
@@ -40,7 +35,6 @@ public final class JdbcAttemptStore implements AttemptStore {
   /** One in this many calls deletes old counts. */
   private static final int CALLS_PER_DROP = 256;
 
-  private static final Logger log = LoggerFactory.getLogger(JdbcAttemptStore.class);
   private static final String TABLE = "bowline_attempt";
 
   private static final String COUNT =
@@ -96,38 +90,23 @@ public final class JdbcAttemptStore implements AttemptStore {
               }
               return List.of(counted);
             });
-    if (ThreadLocalRandom.current().nextInt(CALLS_PER_DROP) == 0) {
-      dropOnTheWay();
-    }
+    OldRows.deleteSometimes(CALLS_PER_DROP, () -> dropOnce(KEPT));
     return counts;
   }
 
   /** If another transaction inserts it at the same time, this one is repeated. */
   private static int count(Transaction transaction, AttemptKey message, byte[] key)
       throws SQLException {
-    try (PreparedStatement update = transaction.prepare(COUNT)) {
-      update.setBytes(1, key);
-      if (update.executeUpdate() > 0) {
-        return counted(transaction, key);
-      }
+    if (transaction.update(COUNT, key) > 0) {
+      return transaction.first(COUNTED, row -> row.getInt(1), key).orElse(1);
     }
-    try (PreparedStatement insert = transaction.prepare(FIRST)) {
-      insert.setBytes(1, key);
-      insert.setString(2, RowKey.shown(message.topic()));
-      insert.setString(3, RowKey.shown(message.group()));
-      insert.setString(4, RowKey.shown(message.messageId()));
-      insert.executeUpdate();
-      return 1;
-    }
-  }
-
-  private static int counted(Transaction transaction, byte[] key) throws SQLException {
-    try (PreparedStatement select = transaction.prepare(COUNTED)) {
-      select.setBytes(1, key);
-      try (ResultSet row = select.executeQuery()) {
-        return row.next() ? row.getInt(1) : 1;
-      }
-    }
+    transaction.update(
+        FIRST,
+        key,
+        RowKey.shown(message.topic()),
+        RowKey.shown(message.group()),
+        RowKey.shown(message.messageId()));
+    return 1;
   }
 
   @Override
@@ -145,22 +124,9 @@ public final class JdbcAttemptStore implements AttemptStore {
     transactions.run(
         what + messages.size() + " messages",
         transaction -> {
-          try (PreparedStatement change = transaction.prepare(sql)) {
-            for (int at : RowKey.ascending(keys)) {
-              change.setBytes(1, keys.get(at));
-              change.addBatch();
-            }
-            return change.executeBatch().length;
-          }
+          transaction.batch(sql, RowKey.ascending(keys), at -> List.of(keys.get(at)));
+          return true;
         });
-  }
-
-  private void dropOnTheWay() {
-    try {
-      dropOnce(KEPT);
-    } catch (JdbcStoreException later) {
-      log.debug("Old counts of attempts could not be deleted; they are deleted later", later);
-    }
   }
 
   /**
@@ -171,53 +137,19 @@ public final class JdbcAttemptStore implements AttemptStore {
    * @param untouched longer than a message may wait for its next delivery
    */
   public int drop(Duration untouched) {
-    int all = 0;
-    while (true) {
-      int dropped = dropOnce(untouched);
-      all += dropped;
-      if (dropped < DROPPED_AT_ONCE) {
-        return all;
-      }
-    }
+    return (int) OldRows.deleteAll(DROPPED_AT_ONCE, () -> dropOnce(untouched));
   }
 
   private int dropOnce(Duration untouched) {
     return transactions.run(
         "Deleting old counts of attempts",
         transaction -> {
-          Timestamp before = Timestamp.from(now(transaction).toInstant().minus(untouched));
-          List<byte[]> old = old(transaction, before);
-          try (PreparedStatement drop = transaction.prepare(DROP)) {
-            for (byte[] key : old) {
-              drop.setBytes(1, key);
-              drop.setTimestamp(2, before);
-              drop.addBatch();
-            }
-            drop.executeBatch();
-          }
+          Timestamp now = transaction.first(CLOCK, row -> row.getTimestamp(1)).orElseThrow();
+          Timestamp before = Timestamp.from(now.toInstant().minus(untouched));
+          List<byte[]> old =
+              transaction.limit(OLD, row -> row.getBytes(1), before, DROPPED_AT_ONCE);
+          transaction.batch(DROP, old, key -> List.of(key, before));
           return old.size();
         });
-  }
-
-  private static Timestamp now(Transaction transaction) throws SQLException {
-    try (PreparedStatement select = transaction.prepare(CLOCK);
-        ResultSet row = select.executeQuery()) {
-      row.next();
-      return row.getTimestamp(1);
-    }
-  }
-
-  private static List<byte[]> old(Transaction transaction, Timestamp before) throws SQLException {
-    List<byte[]> old = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OLD))) {
-      select.setTimestamp(1, before);
-      select.setInt(2, DROPPED_AT_ONCE);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          old.add(row.getBytes(1));
-        }
-      }
-    }
-    return old;
   }
 }

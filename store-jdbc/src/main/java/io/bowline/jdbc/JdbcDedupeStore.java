@@ -7,6 +7,7 @@ import io.bowline.dedupe.DedupeStore;
 import io.bowline.jdbc.engine.lease.DedupeRows;
 import io.bowline.jdbc.engine.lease.DedupeRows.Found;
 import io.bowline.jdbc.engine.lease.LeaseOwner;
+import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.DerivedId;
@@ -17,10 +18,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
 import javax.sql.DataSource;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Records processed messages in the table {@code bowline_dedupe} ({@link JdbcSchema}). Leases are
@@ -47,8 +45,6 @@ public final class JdbcDedupeStore implements DedupeStore {
 
   /** Begins the tokens of versions that know derived ids. */
   private static final String TOKEN = "v2-";
-
-  private static final Logger log = LoggerFactory.getLogger(JdbcDedupeStore.class);
 
   private final Transactions transactions;
   private final Duration lease;
@@ -178,21 +174,8 @@ public final class JdbcDedupeStore implements DedupeStore {
         transactions.run(
             "Recording as processed " + claim.message(),
             transaction -> new DedupeRows(transaction).done(claim));
-    if (ThreadLocalRandom.current().nextInt(DONE_PER_DROP) == 0) {
-      dropOnTheWay();
-    }
+    OldRows.deleteSometimes(DONE_PER_DROP, () -> dropOnce(remembers));
     return ours;
-  }
-
-  private void dropOnTheWay() {
-    try {
-      dropOnce(remembers);
-    } catch (JdbcStoreException later) {
-      log.debug(
-          "Old messages could not be deleted from {}; they are deleted later",
-          DedupeRows.TABLE,
-          later);
-    }
   }
 
   @Override
@@ -216,14 +199,7 @@ public final class JdbcDedupeStore implements DedupeStore {
 
   /** The same for messages that are older than this. */
   int drop(Duration past) {
-    int all = 0;
-    while (true) {
-      int dropped = dropOnce(past);
-      all += dropped;
-      if (dropped < DROPPED_AT_ONCE) {
-        return all;
-      }
-    }
+    return (int) OldRows.deleteAll(DROPPED_AT_ONCE, () -> dropOnce(past));
   }
 
   private int dropOnce(Duration past) {

@@ -10,8 +10,6 @@ import io.bowline.lock.FencedOff;
 import io.bowline.lock.HeldLock;
 import io.bowline.message.Names;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -108,47 +106,18 @@ public final class JdbcFence {
 
   private boolean passed(Transaction business, byte[] key, HeldLock lock) throws SQLException {
     Optional<String> raise = business.dialect().raiseFence();
+    long token = lock.token();
+    String shown = RowKey.shown(realm + ": " + lock.name());
     if (raise.isPresent()) {
-      insert(business, raise.get(), key, lock);
+      business.update(raise.get(), key, shown, token);
       // At REPEATABLE READ only a locking read returns the newest token.
-      return seen(business, SEEN + " for update", key).equals(Long.toString(lock.token()));
+      return seen(business, SEEN + " for update", key).equals(Long.toString(token));
     }
-    if (raised(business, key, lock.token())) {
+    if (business.update(PASS, token, key, token) > 0) {
       return true;
     }
-    begin(business, key, lock);
-    return raised(business, key, lock.token());
-  }
-
-  private boolean raised(Transaction business, byte[] key, long token) throws SQLException {
-    try (PreparedStatement pass = business.prepare(PASS)) {
-      pass.setLong(1, token);
-      pass.setBytes(2, key);
-      pass.setLong(3, token);
-      return pass.executeUpdate() > 0;
-    }
-  }
-
-  /** Inserts the row if it is missing. */
-  private void begin(Transaction business, byte[] key, HeldLock lock) throws SQLException {
-    Dialect known = business.dialect();
-    try {
-      insert(business, known.unlessThere(FIRST), key, lock);
-    } catch (SQLException failure) {
-      if (!known.isDuplicate(failure)) {
-        throw failure;
-      }
-    }
-  }
-
-  private void insert(Transaction business, String sql, byte[] key, HeldLock lock)
-      throws SQLException {
-    try (PreparedStatement insert = business.prepare(sql)) {
-      insert.setBytes(1, key);
-      insert.setString(2, RowKey.shown(realm + ": " + lock.name()));
-      insert.setLong(3, lock.token());
-      insert.executeUpdate();
-    }
+    business.insertIfAbsent(FIRST, key, shown, token);
+    return business.update(PASS, token, key, token) > 0;
   }
 
   private Dialect dialect(Connection business) throws SQLException {
@@ -161,11 +130,8 @@ public final class JdbcFence {
   }
 
   private String seen(Transaction business, String question, byte[] key) throws SQLException {
-    try (PreparedStatement select = business.prepare(question)) {
-      select.setBytes(1, key);
-      try (ResultSet row = select.executeQuery()) {
-        return row.next() ? Long.toString(row.getLong(1)) : "a higher one";
-      }
-    }
+    return business
+        .first(question, row -> Long.toString(row.getLong(1)), key)
+        .orElse("a higher one");
   }
 }

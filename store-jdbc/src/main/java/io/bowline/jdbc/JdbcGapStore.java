@@ -82,11 +82,17 @@ public final class JdbcGapStore implements GapStore {
     return transactions.run(
         "Claiming " + lane,
         transaction -> {
-          long number = lock(transaction, key) + 1;
+          long number = transaction.number(LOCK, key) + 1;
           if (number == 1) {
-            insert(transaction, lane, key);
+            // If another transaction inserts it at the same time, this one is repeated.
+            transaction.update(
+                FIRST_CLAIM,
+                key,
+                RowKey.shown(lane.topic()),
+                RowKey.shown(lane.group()),
+                lane.lane());
           } else {
-            raise(transaction, key, number);
+            transaction.update(NEXT_CLAIM, number, key);
           }
           return new Claim(lane, number, chains(transaction, key));
         });
@@ -96,64 +102,15 @@ public final class JdbcGapStore implements GapStore {
     return RowKey.of(lane.topic(), lane.group(), lane.lane());
   }
 
-  /** Locks the lane, and returns the number of its last claim, or 0. */
-  private static long lock(Transaction transaction, byte[] key) throws SQLException {
-    try (PreparedStatement lock = transaction.prepare(LOCK)) {
-      lock.setBytes(1, key);
-      try (ResultSet row = lock.executeQuery()) {
-        return row.next() ? row.getLong(1) : 0;
-      }
-    }
-  }
-
-  /** If another transaction inserts it at the same time, this one is repeated. */
-  private static void insert(Transaction transaction, GroupLane lane, byte[] key)
-      throws SQLException {
-    try (PreparedStatement insert = transaction.prepare(FIRST_CLAIM)) {
-      insert.setBytes(1, key);
-      insert.setString(2, RowKey.shown(lane.topic()));
-      insert.setString(3, RowKey.shown(lane.group()));
-      insert.setInt(4, lane.lane());
-      insert.executeUpdate();
-    }
-  }
-
-  private static void raise(Transaction transaction, byte[] key, long number) throws SQLException {
-    try (PreparedStatement update = transaction.prepare(NEXT_CLAIM)) {
-      update.setLong(1, number);
-      update.setBytes(2, key);
-      update.executeUpdate();
-    }
-  }
-
   /** The most recently saved chains; older ones are deleted. */
   private static List<ChainState> chains(Transaction transaction, byte[] key) throws SQLException {
-    List<ChainState> chains = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(OF_LANE)) {
-      select.setMaxRows(MAX_CHAINS_OF_LANE);
-      select.setBytes(1, key);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          chains.add(ChainStateCodec.read(row.getBytes(1)));
-        }
-      }
-    }
+    List<ChainState> chains =
+        transaction.limit(
+            OF_LANE, row -> ChainStateCodec.read(row.getBytes(1)), key, MAX_CHAINS_OF_LANE);
     if (chains.size() == MAX_CHAINS_OF_LANE) {
       forgetOldest(transaction, key);
     }
     return chains;
-  }
-
-  private static void forget(Transaction transaction, byte[] key, List<byte[]> chains)
-      throws SQLException {
-    try (PreparedStatement delete = transaction.prepare(FORGET)) {
-      for (byte[] chain : chains) {
-        delete.setBytes(1, key);
-        delete.setBytes(2, chain);
-        delete.addBatch();
-      }
-      delete.executeBatch();
-    }
   }
 
   @Override
@@ -162,12 +119,10 @@ public final class JdbcGapStore implements GapStore {
     return transactions.run(
         "Saving " + claim.lane(),
         transaction -> {
-          if (lock(transaction, key) != claim.number()) {
+          if (transaction.number(LOCK, key) != claim.number()) {
             return false;
           }
-          if (!changed.isEmpty()) {
-            write(transaction, key, changed);
-          }
+          write(transaction, key, changed);
           if (ThreadLocalRandom.current().nextInt(SAVES_PER_CHECK) == 0) {
             forgetOldest(transaction, key);
           }
@@ -177,33 +132,22 @@ public final class JdbcGapStore implements GapStore {
 
   private static void write(Transaction transaction, byte[] key, List<ChainState> changed)
       throws SQLException {
-    String upsert = transaction.dialect().upsert(CHAINS, KEYS, OTHERS);
-    try (PreparedStatement write = transaction.prepare(upsert)) {
-      for (ChainState chain : changed) {
-        write.setBytes(1, key);
-        write.setBytes(2, RowKey.of(chain.source(), chain.epoch()));
-        write.setString(3, RowKey.shown(chain.source()));
-        write.setLong(4, chain.epoch());
-        write.setBytes(5, ChainStateCodec.write(chain));
-        write.addBatch();
-      }
-      write.executeBatch();
-    }
+    transaction.batch(
+        transaction.dialect().upsert(CHAINS, KEYS, OTHERS),
+        changed,
+        chain ->
+            List.of(
+                key,
+                RowKey.of(chain.source(), chain.epoch()),
+                RowKey.shown(chain.source()),
+                chain.epoch(),
+                ChainStateCodec.write(chain)));
   }
 
   private static void forgetOldest(Transaction transaction, byte[] key) throws SQLException {
-    List<byte[]> newestFirst = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(KEYS_OF_LANE)) {
-      select.setBytes(1, key);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          newestFirst.add(row.getBytes(1));
-        }
-      }
-    }
-    if (newestFirst.size() > MAX_CHAINS_OF_LANE) {
-      forget(transaction, key, newestFirst.subList(MAX_CHAINS_OF_LANE, newestFirst.size()));
-    }
+    List<byte[]> newestFirst = transaction.list(KEYS_OF_LANE, row -> row.getBytes(1), key);
+    List<byte[]> oldest = newestFirst.stream().skip(MAX_CHAINS_OF_LANE).toList();
+    transaction.batch(FORGET, oldest, chain -> List.of(key, chain));
   }
 
   @Override
@@ -211,9 +155,8 @@ public final class JdbcGapStore implements GapStore {
     return transactions.run(
         "Reading what group " + group + " has completed of " + topic,
         transaction -> {
-          try (PreparedStatement select = transaction.prepare(OF_GROUP)) {
-            select.setString(1, RowKey.shown(topic));
-            select.setString(2, RowKey.shown(group));
+          try (PreparedStatement select =
+              transaction.prepare(OF_GROUP, RowKey.shown(topic), RowKey.shown(group))) {
             return lanes(select, topic, group);
           }
         });

@@ -89,32 +89,15 @@ public final class JdbcIdBlocks implements IdBlocks {
 
   private static IdBlock ofCounter(Transaction transaction, String name, int most)
       throws SQLException {
-    try (PreparedStatement add = transaction.prepare(ADD)) {
-      add.setLong(1, most);
-      add.setString(2, name);
-      if (add.executeUpdate() == 0) {
-        begin(transaction, name, most);
-      }
+    if (transaction.update(ADD, (long) most, name) == 0) {
+      // If another transaction inserts it at the same time, this one is repeated.
+      transaction.update(BEGIN, name, (long) most);
     }
     // The row is locked, so no other transaction has changed it.
-    try (PreparedStatement read = transaction.prepare(LAST)) {
-      read.setString(1, name);
-      try (ResultSet row = read.executeQuery()) {
-        if (!row.next()) {
-          throw new IllegalStateException("The counter " + name + " was removed meanwhile");
-        }
-        return new IdBlock(row.getLong(1) - most + 1, most);
-      }
-    }
-  }
-
-  /** If another transaction inserts it at the same time, this one is repeated. */
-  private static void begin(Transaction transaction, String name, int most) throws SQLException {
-    try (PreparedStatement begin = transaction.prepare(BEGIN)) {
-      begin.setString(1, name);
-      begin.setLong(2, most);
-      begin.executeUpdate();
-    }
+    return transaction
+        .first(LAST, row -> new IdBlock(row.getLong(1) - most + 1, most), name)
+        .orElseThrow(
+            () -> new IllegalStateException("The counter " + name + " was removed meanwhile"));
   }
 
   private static IdBlock ofRow(Transaction transaction, int most) throws SQLException {
@@ -129,16 +112,9 @@ public final class JdbcIdBlocks implements IdBlocks {
       }
     }
     if (high % ROWS_KEPT == 0) {
-      removeBefore(transaction, high);
+      // The newest row stays, since some databases continue from the greatest number that exists.
+      transaction.update(OLD_ROWS, high);
     }
     return new IdBlock((high - 1) * NUMBERS_OF_A_ROW + 1, Math.min(most, NUMBERS_OF_A_ROW));
-  }
-
-  /** Keeps the newest row, since some databases continue from the greatest number that exists. */
-  private static void removeBefore(Transaction transaction, long high) throws SQLException {
-    try (PreparedStatement delete = transaction.prepare(OLD_ROWS)) {
-      delete.setLong(1, high);
-      delete.executeUpdate();
-    }
   }
 }

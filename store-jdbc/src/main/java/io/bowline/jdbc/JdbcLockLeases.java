@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.jdbc.engine.lease.LeaseOwner;
+import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -10,17 +11,11 @@ import io.bowline.lock.LeasedLocks;
 import io.bowline.lock.LockLease;
 import io.bowline.lock.LockLeases;
 import io.bowline.message.Names;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import javax.sql.DataSource;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Leases of locks in the table {@code bowline_lock}, for {@link LeasedLocks}: one row for each
@@ -43,7 +38,6 @@ public final class JdbcLockLeases implements LockLeases {
   /** One in this many calls of {@link #take} deletes old rows. */
   private static final int TAKEN_PER_DROP = 256;
 
-  private static final Logger log = LoggerFactory.getLogger(JdbcLockLeases.class);
   private static final Table LOCKS =
       new Table("bowline_lock", "lock_key, name, owner, token, free_at");
   private static final String READ =
@@ -87,9 +81,7 @@ public final class JdbcLockLeases implements LockLeases {
 
   @Override
   public Optional<LockLease> take(String name, String owner, Duration length) {
-    if (ThreadLocalRandom.current().nextInt(TAKEN_PER_DROP) == 0) {
-      dropOnTheWay();
-    }
+    OldRows.deleteSometimes(TAKEN_PER_DROP, this::drop);
     LockLease asked = new LockLease(name, owner, 0);
     return transactions.run(
         "Taking the lock of " + name,
@@ -103,14 +95,8 @@ public final class JdbcLockLeases implements LockLeases {
 
   private static Optional<Row> read(Transaction transaction, String question, byte[] key)
       throws SQLException {
-    try (PreparedStatement read = transaction.prepare(question)) {
-      read.setBytes(1, key);
-      try (ResultSet row = read.executeQuery()) {
-        return row.next()
-            ? Optional.of(new Row(row.getString(1), row.getLong(2), row.getLong(3)))
-            : Optional.empty();
-      }
-    }
+    return transaction.first(
+        question, row -> new Row(row.getString(1), row.getLong(2), row.getLong(3)), key);
   }
 
   /** If it is repeated after a commit without an answer, it finds its own owner. */
@@ -177,15 +163,6 @@ public final class JdbcLockLeases implements LockLeases {
     return ours;
   }
 
-  private void dropOnTheWay() {
-    try {
-      int dropped = drop();
-      log.debug("Deleted {} locks that were free for {}", dropped, KEPT);
-    } catch (JdbcStoreException later) {
-      log.debug("Old locks could not be deleted; they are deleted later", later);
-    }
-  }
-
   /**
    * Deletes some rows of locks that have been free for long. Their tokens are lower than all new
    * ones.
@@ -195,30 +172,10 @@ public final class JdbcLockLeases implements LockLeases {
         "Deleting old locks",
         transaction -> {
           long before = transaction.now() - KEPT.toMillis();
-          List<byte[]> old = old(transaction, before);
-          try (PreparedStatement drop = transaction.prepare(DROP)) {
-            for (byte[] key : old) {
-              drop.setBytes(1, key);
-              drop.setLong(2, before);
-              drop.addBatch();
-            }
-            drop.executeBatch();
-          }
+          List<byte[]> old =
+              transaction.limit(OLD, row -> row.getBytes(1), before, DROPPED_AT_ONCE);
+          transaction.batch(DROP, old, key -> List.of(key, before));
           return old.size();
         });
-  }
-
-  private static List<byte[]> old(Transaction transaction, long before) throws SQLException {
-    List<byte[]> old = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OLD))) {
-      select.setLong(1, before);
-      select.setInt(2, DROPPED_AT_ONCE);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          old.add(row.getBytes(1));
-        }
-      }
-    }
-    return old;
   }
 }

@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.jdbc.engine.sent.SentMarkRows;
+import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -11,7 +12,6 @@ import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.report.SentLog;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -22,10 +22,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import javax.sql.DataSource;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Records how much each source had sent at which time, in the tables {@code bowline_sent_chain} and
@@ -50,7 +47,6 @@ public final class JdbcSentLog implements SentLog {
   /** One in this many calls deletes old marks. */
   private static final int CALLS_PER_DROP = 64;
 
-  private static final Logger log = LoggerFactory.getLogger(JdbcSentLog.class);
   private static final String CHAINS = "bowline_sent_chain";
   private static final String MARKS = "bowline_sent_mark";
   private static final List<String> CHAIN = List.of("chain_key");
@@ -94,9 +90,7 @@ public final class JdbcSentLog implements SentLog {
           write(transaction, byChain);
           return true;
         });
-    if (ThreadLocalRandom.current().nextInt(CALLS_PER_DROP) == 0) {
-      dropOnTheWay();
-    }
+    OldRows.deleteSometimes(CALLS_PER_DROP, () -> dropOnce(KEPT));
   }
 
   /**
@@ -108,18 +102,17 @@ public final class JdbcSentLog implements SentLog {
     List<SentChain> sorted = new ArrayList<>(byChain.keySet());
     sorted.sort((one, other) -> Arrays.compare(key(one), key(other)));
     String upsert = transaction.dialect().upsert(CHAINS, CHAIN, OF_CHAIN);
-    try (PreparedStatement write = transaction.prepare(upsert)) {
-      for (SentChain chain : sorted) {
-        write.setBytes(1, key(chain));
-        write.setBytes(2, RowKey.of(chain.topic()));
-        write.setString(3, RowKey.shown(chain.topic()));
-        write.setInt(4, chain.lane());
-        write.setBytes(5, chain.source().getBytes(UTF_8));
-        write.setLong(6, chain.epoch());
-        write.addBatch();
-      }
-      write.executeBatch();
-    }
+    transaction.batch(
+        upsert,
+        sorted,
+        chain ->
+            List.of(
+                key(chain),
+                RowKey.of(chain.topic()),
+                RowKey.shown(chain.topic()),
+                chain.lane(),
+                chain.source().getBytes(UTF_8),
+                chain.epoch()));
     for (SentChain chain : sorted) {
       rows.raise(transaction, key(chain), byChain.getOrDefault(chain, List.of()));
     }
@@ -136,30 +129,20 @@ public final class JdbcSentLog implements SentLog {
    */
   @Override
   public List<SentMark> read(String topic, Instant from, Instant to) {
-    return transactions.run(
-        "Reading what was sent to " + topic,
-        transaction -> {
-          try (PreparedStatement select = transaction.prepare(READ)) {
-            select.setMaxRows(MOST_READ + 1);
-            select.setBytes(1, RowKey.of(topic));
-            select.setLong(2, SentMarkRows.micros(to));
-            select.setLong(3, SentMarkRows.micros(from));
-            select.setLong(4, SentMarkRows.micros(from));
-            return marks(select, topic);
-          }
-        });
-  }
-
-  private static List<SentMark> marks(PreparedStatement select, String topic) throws SQLException {
-    List<SentMark> marks = new ArrayList<>();
-    try (ResultSet row = select.executeQuery()) {
-      while (row.next()) {
-        String source = new String(row.getBytes(2), UTF_8);
-        SentChain chain = new SentChain(topic, row.getInt(1), source, row.getLong(3));
-        Instant at = Instant.EPOCH.plus(row.getLong(4), ChronoUnit.MICROS);
-        marks.add(new SentMark(chain, row.getLong(5), at));
-      }
-    }
+    long first = SentMarkRows.micros(from);
+    long last = SentMarkRows.micros(to);
+    List<SentMark> marks =
+        transactions.run(
+            "Reading what was sent to " + topic,
+            t ->
+                t.limit(
+                    READ,
+                    row -> mark(row, topic),
+                    RowKey.of(topic),
+                    last,
+                    first,
+                    first,
+                    MOST_READ + 1));
     if (marks.size() > MOST_READ) {
       throw new IllegalStateException(
           "More than %,d marks of topic %s are in that time: ask for a shorter one"
@@ -168,12 +151,11 @@ public final class JdbcSentLog implements SentLog {
     return marks;
   }
 
-  private void dropOnTheWay() {
-    try {
-      dropOnce(KEPT);
-    } catch (JdbcStoreException later) {
-      log.debug("Old marks could not be deleted; they are deleted later", later);
-    }
+  private static SentMark mark(ResultSet row, String topic) throws SQLException {
+    String source = new String(row.getBytes(2), UTF_8);
+    SentChain chain = new SentChain(topic, row.getInt(1), source, row.getLong(3));
+    return new SentMark(
+        chain, row.getLong(5), Instant.EPOCH.plus(row.getLong(4), ChronoUnit.MICROS));
   }
 
   /**
@@ -182,14 +164,7 @@ public final class JdbcSentLog implements SentLog {
    * too; use it to do so at a quiet time.
    */
   public int drop(Duration older) {
-    int all = 0;
-    while (true) {
-      int dropped = dropOnce(older);
-      all += dropped;
-      if (dropped < DROPPED_AT_ONCE) {
-        return all;
-      }
-    }
+    return (int) OldRows.deleteAll(DROPPED_AT_ONCE, () -> dropOnce(older));
   }
 
   private int dropOnce(Duration older) {

@@ -5,6 +5,7 @@ import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.jdbc.engine.outbox.SentRows;
 import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.PurgeThread;
 import io.bowline.jdbc.engine.sql.Transactions;
 import java.time.Duration;
@@ -188,7 +189,7 @@ public final class OutboxLedger {
     if (older.isNegative()) {
       throw new IllegalArgumentException("How old is not negative, but it was " + older);
     }
-    return PurgeThread.all(() -> some(older));
+    return OldRows.deleteAll(PurgeThread.ROWS_AT_ONCE, () -> some(older));
   }
 
   private int some(Duration older) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
+import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.PurgeThread;
 import io.bowline.jdbc.engine.sql.Transactions;
 import java.time.Duration;
@@ -47,7 +48,7 @@ public final class InboxPurge implements AutoCloseable {
 
   /** Deletes all old rows without pauses, and returns their number. */
   public long all() {
-    return PurgeThread.all(this::some);
+    return OldRows.deleteAll(PurgeThread.ROWS_AT_ONCE, this::some);
   }
 
   @Override

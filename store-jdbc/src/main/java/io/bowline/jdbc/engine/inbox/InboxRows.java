@@ -10,7 +10,6 @@ import io.bowline.message.DerivedId;
 import io.bowline.message.Received;
 import io.bowline.transport.OncePerMinute;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.time.Duration;
@@ -111,18 +110,12 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   private Optional<Row> read(Transaction transaction, byte[] key) throws SQLException {
-    try (PreparedStatement select = transaction.prepare(ONE)) {
-      select.setBytes(1, key);
-      try (ResultSet row = select.executeQuery()) {
-        return row.next()
-            ? Optional.of(
-                new Row(
-                    row.getString(1),
-                    row.getLong(2),
-                    Arrays.equals(row.getBytes(3), releasedGroupKey)))
-            : Optional.empty();
-      }
-    }
+    return transaction.first(
+        ONE,
+        row ->
+            new Row(
+                row.getString(1), row.getLong(2), Arrays.equals(row.getBytes(3), releasedGroupKey)),
+        key);
   }
 
   @Override
@@ -195,29 +188,12 @@ public final class InboxRows implements InboxRun.Claim {
     if (old.size() < most) {
       old.addAll(old(transaction, groupKey, before, most - old.size()));
     }
-    try (PreparedStatement delete = transaction.prepare(DELETE)) {
-      for (byte[] key : old) {
-        delete.setBytes(1, key);
-        delete.addBatch();
-      }
-      delete.executeBatch();
-    }
+    transaction.batch(DELETE, old, key -> List.of(key));
     return old.size();
   }
 
   private static List<byte[]> old(Transaction transaction, byte[] groupKey, long before, int most)
       throws SQLException {
-    List<byte[]> old = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OLD))) {
-      select.setBytes(1, groupKey);
-      select.setLong(2, before);
-      select.setInt(3, most);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          old.add(row.getBytes(1));
-        }
-      }
-    }
-    return old;
+    return transaction.limit(OLD, row -> row.getBytes(1), groupKey, before, most);
   }
 }

@@ -3,14 +3,10 @@ package io.bowline.jdbc.engine.lease;
 
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
-import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -58,25 +54,19 @@ public final class DedupeRows {
 
   /** Returns whether there was no row. An existing row does not end the transaction. */
   private boolean inserted(Claim claim, int done, long millis) throws SQLException {
-    Dialect dialect = transaction.dialect();
+
     String insert =
         "insert into %s (%s) values (?, ?, ?, ?, ?, ?, %s + ?)".formatted(TABLE, COLUMNS, now);
     DedupeKey message = claim.message();
-    try (PreparedStatement row = transaction.prepare(dialect.unlessThere(insert))) {
-      row.setBytes(1, key(message));
-      row.setString(2, RowKey.shown(message.topic()));
-      row.setString(3, RowKey.shown(message.group()));
-      row.setString(4, RowKey.shown(message.messageId()));
-      row.setString(5, claim.token());
-      row.setInt(6, done);
-      row.setLong(7, millis);
-      return row.executeUpdate() == 1;
-    } catch (SQLException failure) {
-      if (dialect.isDuplicate(failure)) {
-        return false;
-      }
-      throw failure;
-    }
+    return transaction.insertIfAbsent(
+        insert,
+        key(message),
+        RowKey.shown(message.topic()),
+        RowKey.shown(message.group()),
+        RowKey.shown(message.messageId()),
+        claim.token(),
+        done,
+        millis);
   }
 
   /**
@@ -88,40 +78,24 @@ public final class DedupeRows {
     String update =
         "update %s set token = ?, until_at = %s + ? where message_key = ? and done = 0 and until_at <= %s"
             .formatted(TABLE, now, now);
-    try (PreparedStatement row = transaction.prepare(update)) {
-      row.setString(1, claim.token());
-      row.setLong(2, lease.toMillis());
-      row.setBytes(3, key(claim.message()));
-      return row.executeUpdate() == 1;
-    }
+    return transaction.update(update, claim.token(), lease.toMillis(), key(claim.message())) == 1;
   }
 
   public Optional<Found> found(DedupeKey message) throws SQLException {
     String select =
         "select done, until_at - %s, token, until_at from %s where message_key = ?"
             .formatted(now, TABLE);
-    try (PreparedStatement asked = transaction.prepare(select)) {
-      asked.setBytes(1, key(message));
-      try (ResultSet row = asked.executeQuery()) {
-        return row.next()
-            ? Optional.of(
-                new Found(row.getInt(1) == DONE, row.getLong(2), row.getString(3), row.getLong(4)))
-            : Optional.empty();
-      }
-    }
+    return transaction.first(
+        select,
+        row -> new Found(row.getInt(1) == DONE, row.getLong(2), row.getString(3), row.getLong(4)),
+        key(message));
   }
 
   /** Shortens a lease that ends later than its length from now, as {@link LeaseOwner} describes. */
   public void shorten(DedupeKey message, Found found) throws SQLException {
     long longest = LeaseOwner.end(found.token, found.left, 0);
-    if (found.done || longest >= found.left) {
-      return;
-    }
-    try (PreparedStatement row = transaction.prepare(lasts())) {
-      row.setLong(1, longest);
-      row.setBytes(2, key(message));
-      row.setString(3, found.token);
-      row.executeUpdate();
+    if (!found.done && longest < found.left) {
+      transaction.update(lasts(), longest, key(message), found.token);
     }
   }
 
@@ -132,27 +106,15 @@ public final class DedupeRows {
   }
 
   public void extend(List<Claim> claims, Duration lease) throws SQLException {
-    try (PreparedStatement row = transaction.prepare(lasts())) {
-      for (Claim claim : claims) {
-        row.setLong(1, lease.toMillis());
-        row.setBytes(2, key(claim.message()));
-        row.setString(3, claim.token());
-        row.addBatch();
-      }
-      row.executeBatch();
-    }
+    transaction.batch(
+        lasts(), claims, claim -> List.of(lease.toMillis(), key(claim.message()), claim.token()));
   }
 
   public boolean done(Claim claim) throws SQLException {
     String update =
         "update %s set done = 1, until_at = %s where message_key = ? and token = ?"
             .formatted(TABLE, now);
-    boolean ours;
-    try (PreparedStatement row = transaction.prepare(update)) {
-      row.setBytes(1, key(claim.message()));
-      row.setString(2, claim.token());
-      ours = row.executeUpdate() == 1;
-    }
+    boolean ours = transaction.update(update, key(claim.message()), claim.token()) == 1;
     if (!ours) {
       inserted(claim, DONE, 0);
     }
@@ -162,45 +124,20 @@ public final class DedupeRows {
   public void release(Claim claim) throws SQLException {
     String delete =
         "delete from %s where message_key = ? and token = ? and done = 0".formatted(TABLE);
-    try (PreparedStatement row = transaction.prepare(delete)) {
-      row.setBytes(1, key(claim.message()));
-      row.setString(2, claim.token());
-      row.executeUpdate();
-    }
+    transaction.update(delete, key(claim.message()), claim.token());
   }
 
   /**
    * Deletes rows that expired, or were processed, longer ago than this, and returns their number.
    */
   public int drop(Duration past, int most) throws SQLException {
-    List<byte[]> old = old(past, most);
-    String delete =
-        "delete from %s where message_key = ? and until_at < %s - ?".formatted(TABLE, now);
-    try (PreparedStatement row = transaction.prepare(delete)) {
-      for (byte[] key : old) {
-        row.setBytes(1, key);
-        row.setLong(2, past.toMillis());
-        row.addBatch();
-      }
-      row.executeBatch();
-    }
-    return old.size();
-  }
-
-  private List<byte[]> old(Duration past, int most) throws SQLException {
     String select =
         "select message_key from %s where until_at < %s - ? order by until_at"
             .formatted(TABLE, now);
-    List<byte[]> old = new ArrayList<>();
-    try (PreparedStatement asked = transaction.prepare(transaction.dialect().limit(select))) {
-      asked.setLong(1, past.toMillis());
-      asked.setInt(2, most);
-      try (ResultSet row = asked.executeQuery()) {
-        while (row.next()) {
-          old.add(row.getBytes(1));
-        }
-      }
-    }
-    return old;
+    String delete =
+        "delete from %s where message_key = ? and until_at < %s - ?".formatted(TABLE, now);
+    List<byte[]> old = transaction.limit(select, row -> row.getBytes(1), past.toMillis(), most);
+    transaction.batch(delete, old, key -> List.of(key, past.toMillis()));
+    return old.size();
   }
 }

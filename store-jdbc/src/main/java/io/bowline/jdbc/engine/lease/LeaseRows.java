@@ -5,10 +5,7 @@ import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
 import io.bowline.jdbc.engine.sql.Transaction;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -95,13 +92,7 @@ public final class LeaseRows {
 
   /** Locks the row of a worker id until the commit, and returns its owner. */
   private Optional<String> held(int worker) throws SQLException {
-    try (PreparedStatement hold = transaction.prepare(HOLD)) {
-      hold.setString(1, name);
-      hold.setInt(2, worker);
-      try (ResultSet row = hold.executeQuery()) {
-        return row.next() ? Optional.of(row.getString(1)) : Optional.empty();
-      }
-    }
+    return transaction.first(HOLD, row -> row.getString(1), name, worker);
   }
 
   private boolean isHeld(WorkerLease lease) throws SQLException {
@@ -116,71 +107,41 @@ public final class LeaseRows {
   }
 
   private void insert(int worker, String owner, long freeAt, long usedUpTo) throws SQLException {
-    try (PreparedStatement insert = transaction.prepare(INSERT)) {
-      insert.setString(1, name);
-      insert.setInt(2, worker);
-      insert.setString(3, owner);
-      insert.setLong(4, freeAt);
-      insert.setLong(5, usedUpTo);
-      insert.executeUpdate();
-    }
+    transaction.update(INSERT, name, worker, owner, freeAt, usedUpTo);
   }
 
   private List<Row> read(WorkerRange range) throws SQLException {
-    List<Row> rows = new ArrayList<>();
-    try (PreparedStatement read = transaction.prepare(READ)) {
-      read.setString(1, name);
-      read.setInt(2, range.first());
-      read.setInt(3, range.last());
-      try (ResultSet row = read.executeQuery()) {
-        while (row.next()) {
-          rows.add(new Row(row.getInt(1), row.getString(2), row.getLong(3), row.getLong(4)));
-        }
-      }
-    }
-    return rows;
+    return transaction.list(
+        READ,
+        row -> new Row(row.getInt(1), row.getString(2), row.getLong(3), row.getLong(4)),
+        name,
+        range.first(),
+        range.last());
   }
 
   private boolean take(Row row, String owner, long now, LeaseTerms terms) throws SQLException {
-    try (PreparedStatement take = transaction.prepare(TAKE)) {
-      take.setString(1, stored(owner, terms));
-      take.setLong(2, freeAt(now, terms));
-      take.setLong(3, Math.max(row.usedUpTo, terms.upTo()));
-      take.setString(4, name);
-      take.setInt(5, row.worker);
-      take.setLong(6, row.freeAt);
-      return take.executeUpdate() == 1;
-    }
+    long usedUpTo = Math.max(row.usedUpTo, terms.upTo());
+    long freeAt = freeAt(now, terms);
+    return transaction.update(
+            TAKE, stored(owner, terms), freeAt, usedUpTo, name, row.worker, row.freeAt)
+        == 1;
   }
 
   public boolean renew(WorkerLease lease, LeaseTerms terms) throws SQLException {
     if (!isHeld(lease)) {
       return false;
     }
-    long now = transaction.now();
-    try (PreparedStatement renew = transaction.prepare(RENEW)) {
-      renew.setLong(1, freeAt(now, terms));
-      renew.setLong(2, terms.upTo());
-      renew.setLong(3, terms.upTo());
-      renew.setString(4, name);
-      renew.setInt(5, lease.worker());
-      renew.executeUpdate();
-      return true;
-    }
+    long freeAt = freeAt(transaction.now(), terms);
+    transaction.update(RENEW, freeAt, terms.upTo(), terms.upTo(), name, lease.worker());
+    return true;
   }
 
   public void giveBack(WorkerLease lease, LeaseTerms terms) throws SQLException {
     if (!isHeld(lease)) {
       return;
     }
-    long now = transaction.now();
-    try (PreparedStatement end = transaction.prepare(GIVE_BACK)) {
-      end.setString(1, LeaseOwner.stored("", terms.coolDown()));
-      end.setLong(2, now + terms.coolDown().toMillis());
-      end.setLong(3, terms.upTo());
-      end.setString(4, name);
-      end.setInt(5, lease.worker());
-      end.executeUpdate();
-    }
+    long freeAt = transaction.now() + terms.coolDown().toMillis();
+    String none = LeaseOwner.stored("", terms.coolDown());
+    transaction.update(GIVE_BACK, none, freeAt, terms.upTo(), name, lease.worker());
   }
 }

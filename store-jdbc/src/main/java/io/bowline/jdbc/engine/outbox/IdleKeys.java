@@ -116,16 +116,7 @@ public final class IdleKeys {
 
   /** In the order of the primary key, as appends lock them. */
   private boolean delete(Transaction transaction, List<Row> idle) throws SQLException {
-    try (PreparedStatement delete = transaction.prepare(DELETE)) {
-      for (Row row : idle) {
-        delete.setBytes(1, row.key);
-        delete.setLong(2, row.last);
-        delete.setString(3, outbox);
-        delete.setBytes(4, row.line);
-        delete.addBatch();
-      }
-      delete.executeBatch();
-    }
+    transaction.batch(DELETE, idle, row -> List.of(row.key, row.last, outbox, row.line));
     return true;
   }
 }

@@ -11,7 +11,6 @@ import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.sequence.SequenceKey;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -84,14 +83,9 @@ public final class OutboxAppend {
 
   /** Whether this message, which has an id, is in the outbox. */
   boolean exists(Message message) throws SQLException {
-    try (PreparedStatement find = transaction.prepare(transaction.dialect().limit(FIND, "1"))) {
-      find.setString(1, outbox);
-      find.setInt(2, lane(message));
-      find.setString(3, RowKey.shown(message.id().orElseThrow()));
-      try (ResultSet row = find.executeQuery()) {
-        return row.next();
-      }
-    }
+    String id = RowKey.shown(message.id().orElseThrow());
+    String find = transaction.dialect().limit(FIND, "1");
+    return transaction.first(find, row -> true, outbox, lane(message), id).isPresent();
   }
 
   private static int lane(Message message) {

@@ -6,7 +6,6 @@ import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelayBuilder;
 import io.bowline.outbox.Standing;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -80,11 +79,11 @@ public final class OutboxLanes {
     long latest = Math.max(until, now + OutboxRelayBuilder.LONGEST_LEASE.toMillis());
     // Some drivers do not count rows whose values did not change.
     if (transaction.update(RENEW_RELAY, until, outbox, relay) == 0
-        && number(KNOWN_RELAY, outbox, relay) == 0) {
+        && transaction.number(KNOWN_RELAY, outbox, relay) == 0) {
       transaction.update(FIRST_RELAY, until, outbox, relay);
       transaction.update(OLD_RELAYS, outbox, now - FORGOTTEN_AFTER);
     }
-    lockInOrder(relay);
+    transaction.execute(LOCK_MINE, outbox, relay); // in the order of lanes, against deadlocks
     transaction.update(RENEW, until, outbox, relay);
     List<LaneLease> mine = new ArrayList<>();
     int free = 0;
@@ -101,15 +100,7 @@ public final class OutboxLanes {
       // A running relay renews its leases in time; those of a crashed one would last for hours.
       transaction.update(SHORTEN, latest, outbox, latest);
     }
-    return new Standing(mine, (int) number(COUNT_RELAYS, outbox, now, latest), free);
-  }
-
-  /** Locks lanes always in their order, so that transactions do not deadlock. */
-  private void lockInOrder(String relay) throws SQLException {
-    try (PreparedStatement select = set(LOCK_MINE, outbox, relay);
-        ResultSet row = select.executeQuery()) {
-      row.next();
-    }
+    return new Standing(mine, (int) transaction.number(COUNT_RELAYS, outbox, now, latest), free);
   }
 
   private List<Lane> lanes() throws SQLException {
@@ -129,14 +120,10 @@ public final class OutboxLanes {
   }
 
   private List<Lane> read() throws SQLException {
-    List<Lane> lanes = new ArrayList<>();
-    try (PreparedStatement select = set(ALL, outbox);
-        ResultSet row = select.executeQuery()) {
-      while (row.next()) {
-        lanes.add(new Lane(row.getInt(1), row.getString(2), row.getLong(3), row.getLong(4)));
-      }
-    }
-    return lanes;
+    return transaction.list(
+        ALL,
+        row -> new Lane(row.getInt(1), row.getString(2), row.getLong(3), row.getLong(4)),
+        outbox);
   }
 
   /** Commits to disk, since a crash must not undo an epoch that is in use. */
@@ -177,58 +164,30 @@ public final class OutboxLanes {
 
   /** Whether the lease is still valid; if so, no relay can take the lane before the commit. */
   boolean isHeld(LaneLease lease) throws SQLException {
-    try (PreparedStatement select = set(HOLDER, outbox, lease.lane());
-        ResultSet row = select.executeQuery()) {
-      return row.next()
-          && row.getString(1).equals(lease.relay())
-          && row.getLong(2) == lease.epoch();
-    }
+    return transaction
+        .first(
+            HOLDER,
+            row -> row.getString(1).equals(lease.relay()) && row.getLong(2) == lease.epoch(),
+            outbox,
+            lease.lane())
+        .orElse(false);
   }
 
   /** Returns the leases that are still valid; no relay can take their lanes before the commit. */
   Set<LaneLease> held(Set<LaneLease> leases) throws SQLException {
-    Set<LaneLease> held = new HashSet<>();
-    if (leases.isEmpty()) {
-      return held;
-    }
     List<Integer> lanes = leases.stream().map(LaneLease::lane).toList();
-    try (PreparedStatement select = holders(lanes);
-        ResultSet row = select.executeQuery()) {
-      while (row.next()) {
-        held.add(new LaneLease(row.getInt(1), row.getString(2), row.getLong(3)));
-      }
-    }
+    Set<LaneLease> held =
+        new HashSet<>(IdList.list(transaction, HOLDERS, OutboxLanes::lease, lanes, outbox));
     held.retainAll(leases);
     return held;
   }
 
-  private PreparedStatement holders(List<Integer> lanes) throws SQLException {
-    PreparedStatement select = transaction.prepare(HOLDERS.formatted(IdList.marks(lanes)));
-    select.setString(1, outbox);
-    IdList.set(select, 1, lanes);
-    return select;
+  private static LaneLease lease(ResultSet row) throws SQLException {
+    return new LaneLease(row.getInt(1), row.getString(2), row.getLong(3));
   }
 
   /** Locks the rows of a lane until the transaction ends. */
   void lock(int lane) throws SQLException {
-    try (PreparedStatement select = set(HOLDER, outbox, lane);
-        ResultSet row = select.executeQuery()) {
-      row.next();
-    }
-  }
-
-  private long number(String sql, Object... values) throws SQLException {
-    try (PreparedStatement select = set(sql, values);
-        ResultSet row = select.executeQuery()) {
-      return row.next() ? row.getLong(1) : 0;
-    }
-  }
-
-  private PreparedStatement set(String sql, Object... values) throws SQLException {
-    PreparedStatement statement = transaction.prepare(sql);
-    for (int i = 0; i < values.length; i++) {
-      statement.setObject(i + 1, values[i]);
-    }
-    return statement;
+    transaction.execute(HOLDER, outbox, lane);
   }
 }

@@ -163,17 +163,9 @@ public final class OutboxParking {
   }
 
   private void insert(byte[] line, int lane, Shown message, String reason) throws SQLException {
-    try (PreparedStatement insert = transaction.prepare(PARK)) {
-      insert.setString(1, outbox);
-      insert.setBytes(2, line);
-      insert.setInt(3, lane);
-      insert.setString(4, message.topic);
-      insert.setString(5, message.key);
-      insert.setString(6, message.id);
-      insert.setString(7, cut(reason));
-      insert.setLong(8, transaction.now());
-      insert.executeUpdate();
-    }
+    long now = transaction.now();
+    transaction.update(
+        PARK, outbox, line, lane, message.topic, message.key, message.id, cut(reason), now);
   }
 
   private static String cut(String reason) {
@@ -201,37 +193,28 @@ public final class OutboxParking {
   }
 
   private @Nullable State state(byte[] line) throws SQLException {
-    try (PreparedStatement select = transaction.prepare(STATE)) {
-      select.setString(1, outbox);
-      select.setBytes(2, line);
-      try (ResultSet row = select.executeQuery()) {
-        return row.next()
-            ? new State(row.getInt(1), ParkedKeys.returned(row.getLong(2), row.getString(3)))
-            : null;
-      }
-    }
+    return transaction
+        .first(
+            STATE,
+            row -> new State(row.getInt(1), ParkedKeys.returned(row.getLong(2), row.getString(3))),
+            outbox,
+            line)
+        .orElse(null);
   }
 
   public List<Parked> parked(int most) throws SQLException {
-    List<Parked> all = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(ALL))) {
-      select.setString(1, outbox);
-      select.setInt(2, most);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          long parkedAt = row.getLong(6);
-          all.add(
-              new Parked(
-                  HexFormat.of().formatHex(row.getBytes(1)),
-                  row.getString(2),
-                  row.getString(3),
-                  parkedAt < 0 ? "" : row.getString(4),
-                  row.getString(5),
-                  Instant.ofEpochMilli(Math.abs(parkedAt))));
-        }
-      }
-    }
-    return all;
+    return transaction.limit(ALL, OutboxParking::parkedKey, outbox, most);
+  }
+
+  private static Parked parkedKey(ResultSet row) throws SQLException {
+    long parkedAt = row.getLong(6);
+    return new Parked(
+        HexFormat.of().formatHex(row.getBytes(1)),
+        row.getString(2),
+        row.getString(3),
+        parkedAt < 0 ? "" : row.getString(4),
+        row.getString(5),
+        Instant.ofEpochMilli(Math.abs(parkedAt)));
   }
 
   /** The result of one transaction of an unparking. */
@@ -358,28 +341,11 @@ public final class OutboxParking {
   }
 
   private @Nullable Message message(long id) throws SQLException {
-    try (PreparedStatement select = transaction.prepare(MESSAGE)) {
-      select.setLong(1, id);
-      try (ResultSet row = select.executeQuery()) {
-        return row.next() ? OutboxCodec.decode(row.getBytes(1)) : null;
-      }
-    }
+    return transaction.first(MESSAGE, row -> OutboxCodec.decode(row.getBytes(1)), id).orElse(null);
   }
 
   private List<Row> ofKey(int lane, byte[] line, long after, int most) throws SQLException {
-    List<Row> rows = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OF_KEY))) {
-      select.setString(1, outbox);
-      select.setInt(2, lane);
-      select.setBytes(3, line);
-      select.setLong(4, after);
-      select.setInt(5, most);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          rows.add(new Row(row.getLong(1), row.getLong(2)));
-        }
-      }
-    }
-    return rows;
+    return transaction.limit(
+        OF_KEY, row -> new Row(row.getLong(1), row.getLong(2)), outbox, lane, line, after, most);
   }
 }

@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -138,7 +139,10 @@ public final class OutboxRows {
     List<Found> found = leases.isEmpty() ? List.of() : found(leases, after, most);
     ParkedKeys parked = ParkedKeys.NONE;
     if (!found.isEmpty() && found.get(0).anyParked) {
-      parked = leases.size() == 1 ? parked(leases.get(0).lane()) : parkedAnywhere();
+      parked =
+          leases.size() == 1
+              ? parked(leases.get(0).lane())
+              : ParkedKeys.read(transaction, PARKED_ANYWHERE, outbox);
       found = found(leases, after, most);
     }
     Map<Integer, List<Found>> byLane = new HashMap<>();
@@ -165,15 +169,15 @@ public final class OutboxRows {
 
   /** The sum of the ids of a lane up to this one, modulo 2^64. */
   public long sumOfIds(int lane, long last) throws SQLException {
-    try (PreparedStatement select = transaction.prepare(SUM)) {
-      select.setString(1, outbox);
-      select.setInt(2, lane);
-      select.setLong(3, last);
-      try (ResultSet row = select.executeQuery()) {
-        BigDecimal sum = row.next() ? row.getBigDecimal(1) : null;
-        return sum == null ? 0 : sum.longValue();
-      }
-    }
+    return transaction
+        .first(
+            SUM,
+            row -> Objects.requireNonNullElse(row.getBigDecimal(1), BigDecimal.ZERO),
+            outbox,
+            lane,
+            last)
+        .orElse(BigDecimal.ZERO)
+        .longValue();
   }
 
   private static List<LaneLease> inOrder(List<LaneLease> leases) {
@@ -274,33 +278,18 @@ public final class OutboxRows {
 
   private Map<Long, Decoded> large(List<Long> all) throws SQLException {
     Map<Long, Decoded> large = new HashMap<>();
-    for (List<Long> ids : IdList.parts(all)) {
-      try (PreparedStatement select = transaction.prepare(LARGE.formatted(IdList.marks(ids)))) {
-        IdList.set(select, 0, ids);
-        try (ResultSet row = select.executeQuery()) {
-          while (row.next()) {
-            long id = row.getLong(1);
-            large.put(id, Decoded.of(id, row.getLong(2), row.getBytes(3)));
-          }
-        }
-      }
-    }
+    IdList.list(transaction, LARGE, OutboxRows::decoded, all)
+        .forEach(row -> large.put(row.getKey(), row.getValue()));
     return large;
   }
 
-  private ParkedKeys parked(int lane) throws SQLException {
-    try (PreparedStatement select = transaction.prepare(PARKED)) {
-      select.setString(1, outbox);
-      select.setInt(2, lane);
-      return ParkedKeys.read(select);
-    }
+  private static Map.Entry<Long, Decoded> decoded(ResultSet row) throws SQLException {
+    long id = row.getLong(1);
+    return Map.entry(id, Decoded.of(id, row.getLong(2), row.getBytes(3)));
   }
 
-  private ParkedKeys parkedAnywhere() throws SQLException {
-    try (PreparedStatement select = transaction.prepare(PARKED_ANYWHERE)) {
-      select.setString(1, outbox);
-      return ParkedKeys.read(select);
-    }
+  private ParkedKeys parked(int lane) throws SQLException {
+    return ParkedKeys.read(transaction, PARKED, outbox, lane);
   }
 
   /**
@@ -342,13 +331,7 @@ public final class OutboxRows {
 
   /** Moves rows to another lane. */
   void move(List<Long> ids, int lane) throws SQLException {
-    for (List<Long> some : IdList.parts(ids)) {
-      try (PreparedStatement update = transaction.prepare(MOVE.formatted(IdList.marks(some)))) {
-        update.setInt(1, lane);
-        IdList.set(update, 1, some);
-        update.executeUpdate();
-      }
-    }
+    IdList.update(transaction, MOVE, ids, lane);
   }
 
   /**
@@ -386,19 +369,18 @@ public final class OutboxRows {
   /** Compares the name here, so that the database has no other index to choose. */
   private Map<Long, String> messageIds(List<Long> all) throws SQLException {
     Map<Long, String> messages = new HashMap<>();
-    for (List<Long> ids : IdList.parts(all)) {
-      try (PreparedStatement select = transaction.prepare(HELD.formatted(IdList.marks(ids)))) {
-        IdList.set(select, 0, ids);
-        try (ResultSet row = select.executeQuery()) {
-          while (row.next()) {
-            if (row.getString(2).equals(outbox)) {
-              messages.put(row.getLong(1), row.getString(3));
-            }
-          }
-        }
+    for (Held row : IdList.list(transaction, HELD, Held::of, all)) {
+      if (row.outbox.equals(outbox)) {
+        messages.put(row.id, row.messageId);
       }
     }
     return messages;
+  }
+
+  private record Held(long id, String outbox, String messageId) {
+    static Held of(ResultSet row) throws SQLException {
+      return new Held(row.getLong(1), row.getString(2), row.getString(3));
+    }
   }
 
   /**
@@ -423,62 +405,29 @@ public final class OutboxRows {
     if (kept && !ids.isEmpty()) {
       new SentRows(transaction, outbox).file(ids);
     }
-    delete(ids);
+    IdList.update(transaction, DELETE, ids);
     return lost;
   }
 
-  private void delete(List<Long> ids) throws SQLException {
-    for (List<Long> some : IdList.parts(ids)) {
-      try (PreparedStatement delete = transaction.prepare(DELETE.formatted(IdList.marks(some)))) {
-        IdList.set(delete, 0, some);
-        delete.executeUpdate();
-      }
-    }
-  }
-
   public List<Integer> ready(String relay) throws SQLException {
-    List<Integer> lanes = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(READY)) {
-      select.setString(1, outbox);
-      select.setString(2, relay);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          lanes.add(row.getInt(1));
-        }
-      }
-    }
-    return lanes;
+    return transaction.list(READY, row -> row.getInt(1), outbox, relay);
   }
 
   public Pending pending() throws SQLException {
     long now = transaction.now();
     Dialect dialect = transaction.dialect();
-    long oldest = number(OLDEST.formatted(dialect.limit(OF_LANE, "1")));
+    long oldest = transaction.number(OLDEST.formatted(dialect.limit(OF_LANE, "1")), outbox);
     if (oldest == 0 && !new OutboxLanes(transaction, outbox).known()) {
-      oldest = number(dialect.limit(OLDEST_WITHOUT_LANES, "1"));
+      oldest = transaction.number(dialect.limit(OLDEST_WITHOUT_LANES, "1"), outbox);
     }
     Duration age = oldest == 0 ? Duration.ZERO : Duration.ofMillis(Math.max(0, now - oldest));
-    return new Pending(count(Pending.MOST_COUNTED), age, (int) number(COUNT_PARKED));
-  }
-
-  private long number(String question) throws SQLException {
-    try (PreparedStatement select = transaction.prepare(question)) {
-      select.setString(1, outbox);
-      try (ResultSet row = select.executeQuery()) {
-        return row.next() ? row.getLong(1) : 0;
-      }
-    }
+    return new Pending(
+        count(Pending.MOST_COUNTED), age, (int) transaction.number(COUNT_PARKED, outbox));
   }
 
   /** How many messages wait, counted up to a limit. */
   public long count(long most) throws SQLException {
     String count = "select count(*) from (" + transaction.dialect().limit(ROWS) + ") x";
-    try (PreparedStatement select = transaction.prepare(count)) {
-      select.setString(1, outbox);
-      select.setLong(2, most);
-      try (ResultSet row = select.executeQuery()) {
-        return row.next() ? row.getLong(1) : 0;
-      }
-    }
+    return transaction.number(count, outbox, most);
   }
 }

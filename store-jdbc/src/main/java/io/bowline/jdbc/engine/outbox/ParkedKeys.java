@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.jdbc.engine.sql.Transaction;
 import java.nio.ByteBuffer;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -24,9 +25,11 @@ final class ParkedKeys {
   private ParkedKeys() {}
 
   /** Reads the rows of a query for {@link #COLUMNS}. */
-  static ParkedKeys read(PreparedStatement select) throws SQLException {
+  static ParkedKeys read(Transaction transaction, String query, Object... values)
+      throws SQLException {
     ParkedKeys keys = new ParkedKeys();
-    try (ResultSet row = select.executeQuery()) {
+    try (PreparedStatement select = transaction.prepare(query, values);
+        ResultSet row = select.executeQuery()) {
       while (row.next()) {
         long last = returned(row.getLong(2), row.getString(3));
         keys.returned.put(ByteBuffer.wrap(row.getBytes(1)), last);

@@ -70,14 +70,8 @@ public final class SentRows {
    * resent in that order. The same transaction deletes the originals.
    */
   void file(List<Long> ids) throws SQLException {
-    String now = transaction.dialect().millis();
-    for (List<Long> some : IdList.parts(ids.stream().sorted().toList())) {
-      String copy = FILE.formatted(now, IdList.marks(some));
-      try (PreparedStatement insert = transaction.prepare(copy)) {
-        IdList.set(insert, 0, some);
-        insert.executeUpdate();
-      }
-    }
+    String copy = FILE.formatted(transaction.dialect().millis(), "%s");
+    IdList.update(transaction, copy, ids.stream().sorted().toList());
   }
 
   public Resent<Long> resend(String topic, KeyNumbers numbers) throws SQLException {
@@ -140,41 +134,22 @@ public final class SentRows {
 
   private List<Row> ofKey(String sql, byte[] line, KeyNumbers numbers) throws SQLException {
     int lane = Lanes.of(numbers.key(), OutboxTables.LANES);
-    try (PreparedStatement select = transaction.prepare(sql)) {
-      select.setString(1, outbox);
-      select.setBytes(2, line);
-      select.setInt(3, lane);
-      select.setInt(4, OutboxTables.aside(lane));
-      select.setLong(5, numbers.from());
-      select.setLong(6, numbers.to());
-      return rows(select);
-    }
+    int aside = OutboxTables.aside(lane);
+    return transaction.list(
+        sql, SentRows::row, outbox, line, lane, aside, numbers.from(), numbers.to());
   }
 
   /** Compares ids exactly, since some collations treat different letters as equal. */
   private List<Row> ofIds(String sql, List<String> messageIds) throws SQLException {
     Set<String> shown = new LinkedHashSet<>();
     messageIds.forEach(id -> shown.add(RowKey.shown(id)));
-    List<Row> all = new ArrayList<>();
-    for (List<String> some : IdList.parts(List.copyOf(shown))) {
-      try (PreparedStatement select = transaction.prepare(sql.formatted(IdList.marks(some)))) {
-        select.setString(1, outbox);
-        IdList.set(select, 1, some);
-        all.addAll(rows(select));
-      }
-    }
+    List<Row> all = IdList.list(transaction, sql, SentRows::row, List.copyOf(shown), outbox);
     all.removeIf(row -> !shown.contains(row.messageId));
     return all;
   }
 
-  private static List<Row> rows(PreparedStatement select) throws SQLException {
-    List<Row> rows = new ArrayList<>();
-    try (ResultSet row = select.executeQuery()) {
-      while (row.next()) {
-        rows.add(new Row(row.getLong(1), row.getLong(2), row.getString(3)));
-      }
-    }
-    return rows;
+  private static Row row(ResultSet row) throws SQLException {
+    return new Row(row.getLong(1), row.getLong(2), row.getString(3));
   }
 
   /** Inserts one by one, so that the new ids follow the order of the list. */
@@ -189,32 +164,14 @@ public final class SentRows {
         insert.executeUpdate(); // MariaDB's driver cannot batch such inserts
       }
     }
-    remove(rows.stream().map(Row::id).toList());
-  }
-
-  private void remove(List<Long> ids) throws SQLException {
-    for (List<Long> some : IdList.parts(ids)) {
-      try (PreparedStatement delete = transaction.prepare(REMOVE.formatted(IdList.marks(some)))) {
-        IdList.set(delete, 0, some);
-        delete.executeUpdate();
-      }
-    }
+    IdList.update(transaction, REMOVE, rows.stream().map(Row::id).toList());
   }
 
   /** Deletes messages that were sent longer ago, the oldest first, and returns their number. */
   public int delete(Duration older, int most) throws SQLException {
-    List<Long> old = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OLD))) {
-      select.setString(1, outbox);
-      select.setLong(2, transaction.now() - older.toMillis());
-      select.setInt(3, most);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          old.add(row.getLong(1));
-        }
-      }
-    }
-    remove(old);
+    long before = transaction.now() - older.toMillis();
+    List<Long> old = transaction.limit(OLD, row -> row.getLong(1), outbox, before, most);
+    IdList.update(transaction, REMOVE, old);
     return old.size();
   }
 }

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sent;
 
-import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.report.SentMark;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,37 +53,10 @@ public final class SentMarkRows {
     Map<Long, Long> greatest = new TreeMap<>();
     marks.forEach(mark -> greatest.merge(micros(mark.at()), mark.number(), Math::max));
     for (Map.Entry<Long, Long> mark : greatest.entrySet()) {
-      if (!inserted(transaction, chain, mark.getKey(), mark.getValue())) {
-        raise(transaction, chain, mark.getKey(), mark.getValue());
+      long number = mark.getValue();
+      if (!transaction.insertIfAbsent(INSERT, chain, mark.getKey(), number)) {
+        transaction.update(RAISE, number, number, chain, mark.getKey());
       }
-    }
-  }
-
-  private static void raise(Transaction transaction, byte[] chain, long at, long number)
-      throws SQLException {
-    try (PreparedStatement update = transaction.prepare(RAISE)) {
-      update.setLong(1, number);
-      update.setLong(2, number);
-      update.setBytes(3, chain);
-      update.setLong(4, at);
-      update.executeUpdate();
-    }
-  }
-
-  /** Returns false if the mark exists already. */
-  private static boolean inserted(Transaction transaction, byte[] chain, long at, long number)
-      throws SQLException {
-    Dialect dialect = transaction.dialect();
-    try (PreparedStatement insert = transaction.prepare(dialect.unlessThere(INSERT))) {
-      insert.setBytes(1, chain);
-      insert.setLong(2, at);
-      insert.setLong(3, number);
-      return insert.executeUpdate() > 0;
-    } catch (SQLException failure) {
-      if (dialect.isDuplicate(failure)) {
-        return false;
-      }
-      throw failure;
     }
   }
 
@@ -96,16 +66,10 @@ public final class SentMarkRows {
     Map<byte[], List<Long>> old = old(transaction, before, most);
     int dropped = 0;
     for (Map.Entry<byte[], List<Long>> chain : old.entrySet()) {
-      hold(transaction, chain.getKey());
-      try (PreparedStatement drop = transaction.prepare(DROP)) {
-        for (long at : chain.getValue()) {
-          drop.setBytes(1, chain.getKey());
-          drop.setLong(2, at);
-          drop.addBatch();
-        }
-        drop.executeBatch();
-      }
-      dropChain(transaction, chain.getKey());
+      byte[] key = chain.getKey();
+      transaction.execute(HOLD, key); // no marks are added until the transaction ends
+      transaction.batch(DROP, chain.getValue(), at -> List.of(key, at));
+      transaction.update(DROP_CHAIN, key, key);
       dropped += chain.getValue().size();
     }
     return dropped;
@@ -114,33 +78,16 @@ public final class SentMarkRows {
   private static Map<byte[], List<Long>> old(Transaction transaction, long before, int most)
       throws SQLException {
     Map<byte[], List<Long>> old = new TreeMap<>(Arrays::compare);
-    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OLD))) {
-      select.setLong(1, before);
-      select.setLong(2, Long.MIN_VALUE);
-      select.setLong(3, before);
-      select.setInt(4, most);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          old.computeIfAbsent(row.getBytes(1), fresh -> new ArrayList<>()).add(row.getLong(2));
-        }
-      }
+    for (var mark :
+        transaction.limit(
+            OLD,
+            row -> Map.entry(row.getBytes(1), row.getLong(2)),
+            before,
+            Long.MIN_VALUE,
+            before,
+            most)) {
+      old.computeIfAbsent(mark.getKey(), fresh -> new ArrayList<>()).add(mark.getValue());
     }
     return old;
-  }
-
-  /** Locks a chain, so that no marks are added until the transaction ends. */
-  private static void hold(Transaction transaction, byte[] chain) throws SQLException {
-    try (PreparedStatement hold = transaction.prepare(HOLD)) {
-      hold.setBytes(1, chain);
-      hold.executeQuery().close();
-    }
-  }
-
-  private static void dropChain(Transaction transaction, byte[] chain) throws SQLException {
-    try (PreparedStatement drop = transaction.prepare(DROP_CHAIN)) {
-      drop.setBytes(1, chain);
-      drop.setBytes(2, chain);
-      drop.executeUpdate();
-    }
   }
 }

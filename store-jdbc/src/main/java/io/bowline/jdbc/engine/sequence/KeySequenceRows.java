@@ -92,14 +92,10 @@ public final class KeySequenceRows {
   private static void readBack(Transaction transaction, List<Assignment> sorted)
       throws SQLException {
     String marks = String.join(", ", Collections.nCopies(sorted.size(), "?"));
-    try (PreparedStatement select = transaction.prepare(LAST.formatted(marks))) {
-      int at = 0;
-      for (Assignment assignment : sorted) {
-        select.setBytes(++at, assignment.row);
-      }
-      try (ResultSet rows = select.executeQuery()) {
-        read(rows, sorted);
-      }
+    Object[] keys = sorted.stream().map(assignment -> assignment.row).toArray();
+    try (PreparedStatement select = transaction.prepare(LAST.formatted(marks), keys);
+        ResultSet rows = select.executeQuery()) {
+      read(rows, sorted);
     }
   }
 

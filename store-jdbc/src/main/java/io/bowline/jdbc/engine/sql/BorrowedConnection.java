@@ -4,7 +4,6 @@ package io.bowline.jdbc.engine.sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
-import java.sql.Statement;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,9 +83,7 @@ public final class BorrowedConnection {
       connection.setAutoCommit(false);
     }
     if (!committed && next.isPresent()) {
-      try (Statement statement = connection.createStatement()) {
-        statement.execute(next.get());
-      }
+      Dialect.execute(connection, next.get());
     }
   }
 

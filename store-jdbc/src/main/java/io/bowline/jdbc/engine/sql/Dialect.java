@@ -2,7 +2,6 @@
 package io.bowline.jdbc.engine.sql;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -244,10 +243,9 @@ public abstract class Dialect {
 
   /** The answer to a question of one boolean. */
   public final boolean ask(Connection connection, String question) throws SQLException {
-    try (PreparedStatement statement = new Transaction(connection, this).prepare(question);
-        ResultSet row = statement.executeQuery()) {
-      return row.next() && row.getBoolean(1);
-    }
+    return new Transaction(connection, this)
+        .first(question, row -> row.getBoolean(1))
+        .orElse(false);
   }
 
   /** The answer to a question of one value, as text; empty for SQL's null. */

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -16,11 +15,6 @@ public final class IdList {
   private static final int AT_ONCE = 1_024;
 
   private IdList() {}
-
-  /** Splits a list into one part for each statement. */
-  public static <T> List<List<T>> parts(List<T> ids) {
-    return parts(ids, AT_ONCE);
-  }
 
   /** Splits a list into parts of this size. */
   public static <T> List<List<T>> parts(List<T> all, int most) {
@@ -36,16 +30,45 @@ public final class IdList {
     return Math.max(1, Integer.highestOneBit(2 * ids.size() - 1));
   }
 
-  /** The parameters of {@code in (…)}. */
-  public static String marks(List<?> ids) {
-    return String.join(", ", Collections.nCopies(padded(ids), "?"));
+  /**
+   * Runs a statement for all ids, in parts: {@code %s} stands for the ids, which follow the other
+   * parameters.
+   */
+  public static void update(Transaction transaction, String sql, List<?> ids, Object... before)
+      throws SQLException {
+    for (List<?> some : parts(ids, AT_ONCE)) {
+      transaction.update(withMarks(sql, some), values(before, some));
+    }
   }
 
-  /** Sets the parameters after the first ones; the last id fills the padding. */
-  public static void set(PreparedStatement statement, int before, List<?> ids) throws SQLException {
-    int count = padded(ids);
-    for (int i = 0; i < count; i++) {
-      statement.setObject(before + i + 1, ids.get(Math.min(i, ids.size() - 1)));
+  /**
+   * Runs a query for all ids, in parts: {@code %s} stands for the ids, which follow the other
+   * parameters.
+   */
+  public static <T> List<T> list(
+      Transaction transaction,
+      String query,
+      Transaction.RowReader<T> reader,
+      List<?> ids,
+      Object... before)
+      throws SQLException {
+    List<T> all = new ArrayList<>(ids.size());
+    for (List<?> some : parts(ids, AT_ONCE)) {
+      all.addAll(transaction.list(withMarks(query, some), reader, values(before, some)));
     }
+    return all;
+  }
+
+  private static String withMarks(String sql, List<?> ids) {
+    return sql.formatted("?" + ", ?".repeat(padded(ids) - 1));
+  }
+
+  /** The last id fills the padding. */
+  private static Object[] values(Object[] before, List<?> ids) {
+    Object[] values = Arrays.copyOf(before, before.length + padded(ids));
+    for (int i = before.length; i < values.length; i++) {
+      values[i] = ids.get(Math.min(i - before.length, ids.size() - 1));
+    }
+    return values;
   }
 }

@@ -76,18 +76,6 @@ public final class PurgeThread implements AutoCloseable {
     }
   }
 
-  /** Deletes all old rows without pauses, and returns their number. */
-  public static long all(IntSupplier some) {
-    long all = 0;
-    while (true) {
-      int deleted = some.getAsInt();
-      all += deleted;
-      if (deleted < ROWS_AT_ONCE) {
-        return all;
-      }
-    }
-  }
-
   @Override
   public void close() {
     thread.shutdown(); // no interrupt: H2 closes its file when a writing thread is interrupted

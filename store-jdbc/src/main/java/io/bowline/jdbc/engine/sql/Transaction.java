@@ -6,7 +6,10 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** An open transaction whose statements have a time limit. */
 public final class Transaction {
@@ -30,35 +33,98 @@ public final class Transaction {
     return dialect;
   }
 
-  /** Prepares a statement with the time limit. The caller closes it. */
-  public PreparedStatement prepare(String sql) throws SQLException {
-    return limited(connection.prepareStatement(sql));
+  /** Converts the current row of a result. */
+  public interface RowReader<T> {
+    T read(ResultSet row) throws SQLException;
   }
 
-  /** Runs a statement with these parameters, and returns how many rows it changed. */
+  /** Prepares a statement with the time limit and these first parameters. The caller closes it. */
+  public PreparedStatement prepare(String sql, Object... values) throws SQLException {
+    return limited(connection.prepareStatement(sql), values);
+  }
+
+  /** Runs a statement, and returns how many rows it changed. */
   public int update(String sql, Object... values) throws SQLException {
-    try (PreparedStatement statement = prepare(sql)) {
-      for (int i = 0; i < values.length; i++) {
-        statement.setObject(i + 1, values[i]);
-      }
+    try (PreparedStatement statement = prepare(sql, values)) {
       return statement.executeUpdate();
     }
   }
 
-  /** As {@link #prepare}, for an insert that returns generated keys. */
+  /** Runs an insert; false if a row with its key exists, which does not end the transaction. */
+  public boolean insertIfAbsent(String insert, Object... values) throws SQLException {
+    try {
+      return update(dialect.unlessThere(insert), values) > 0;
+    } catch (SQLException failure) {
+      if (dialect.isDuplicate(failure)) {
+        return false;
+      }
+      throw failure;
+    }
+  }
+
+  /** Runs a statement in one batch, once with the parameters of each item. */
+  public <T> void batch(String sql, List<T> items, Function<T, List<?>> values)
+      throws SQLException {
+    if (items.isEmpty()) {
+      return;
+    }
+    try (PreparedStatement statement = prepare(sql)) {
+      for (T item : items) {
+        set(statement, values.apply(item).toArray());
+        statement.addBatch();
+      }
+      statement.executeBatch();
+    }
+  }
+
+  /** All rows of a query, in a list that the caller may change. */
+  public <T> List<T> list(String query, RowReader<T> reader, Object... values) throws SQLException {
+    List<T> all = new ArrayList<>();
+    try (PreparedStatement select = prepare(query, values);
+        ResultSet row = select.executeQuery()) {
+      while (row.next()) {
+        all.add(reader.read(row));
+      }
+    }
+    return all;
+  }
+
+  /** The first rows of a query, at most as many as the last value says. */
+  public <T> List<T> limit(String query, RowReader<T> reader, Object... values)
+      throws SQLException {
+    return list(dialect.limit(query), reader, values);
+  }
+
+  /** The first row of a query. */
+  public <T> Optional<T> first(String query, RowReader<T> reader, Object... values)
+      throws SQLException {
+    try (PreparedStatement select = prepare(query, values);
+        ResultSet row = select.executeQuery()) {
+      return row.next() ? Optional.of(reader.read(row)) : Optional.empty();
+    }
+  }
+
+  /** The number in the first row and column of a query; 0 without a row, and for SQL's null. */
+  public long number(String query, Object... values) throws SQLException {
+    return first(query, row -> row.getLong(1), values).orElse(0L);
+  }
+
+  /** Runs a statement for its effect, such as a query for the locks that it takes. */
+  public void execute(String sql, Object... values) throws SQLException {
+    try (PreparedStatement statement = prepare(sql, values)) {
+      statement.execute();
+    }
+  }
+
+  /** Prepares an insert that returns generated keys. The caller closes it. */
   public PreparedStatement prepareForKeys(String sql) throws SQLException {
     return limited(connection.prepareStatement(sql, Statement.RETURN_GENERATED_KEYS));
   }
 
   /** The database's time in milliseconds since 1970: not before the transaction began. */
   public long now() throws SQLException {
-    try (PreparedStatement ask = prepare("select " + dialect.millis());
-        ResultSet answer = ask.executeQuery()) {
-      if (!answer.next()) {
-        throw new IllegalStateException("The database returned no time");
-      }
-      return answer.getLong(1);
-    }
+    return first("select " + dialect.millis(), row -> row.getLong(1))
+        .orElseThrow(() -> new IllegalStateException("The database returned no time"));
   }
 
   /**
@@ -69,14 +135,21 @@ public final class Transaction {
   public void commitToDisk() throws SQLException {
     Optional<String> set = dialect.commitToDisk();
     if (set.isPresent()) {
-      try (PreparedStatement statement = prepare(set.get())) {
-        statement.execute();
-      }
+      execute(set.get());
     }
   }
 
-  private PreparedStatement limited(PreparedStatement statement) throws SQLException {
+  private static void set(PreparedStatement statement, Object[] values) throws SQLException {
+    for (int i = 0; i < values.length; i++) {
+      statement.setObject(i + 1, values[i]);
+    }
+  }
+
+  /** Sets the parameters first, since each call on a timed statement is reflective. */
+  private PreparedStatement limited(PreparedStatement statement, Object... values)
+      throws SQLException {
     try {
+      set(statement, values);
       return TimedStatement.of(connection, dialect, statement, seconds);
     } catch (SQLException e) {
       statement.close();

@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.version;
 
-import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Digest;
 import io.bowline.message.Received;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -123,33 +119,19 @@ public final class VersionProofs {
   }
 
   private static State state(Transaction transaction, byte[] key) throws SQLException {
-    try (PreparedStatement select = transaction.prepare(STATE)) {
-      select.setBytes(1, key);
-      try (ResultSet row = select.executeQuery()) {
-        return row.next() ? State.of(row.getLong(1)) : State.UNKNOWN;
-      }
-    }
+    return transaction.first(STATE, row -> State.of(row.getLong(1)), key).orElse(State.UNKNOWN);
   }
 
   private boolean insert(Transaction transaction, byte[] key, Received message, State state)
       throws SQLException {
-    Dialect dialect = transaction.dialect();
-    try {
-      return 0
-          < transaction.update(
-              dialect.unlessThere(INSERT.formatted(dialect.millis())),
-              key,
-              groupKey,
-              RowKey.shown(message.topic()),
-              RowKey.shown(group),
-              RowKey.shown(message.id()),
-              state.code);
-    } catch (SQLException failure) {
-      if (dialect.isDuplicate(failure)) {
-        return false;
-      }
-      throw failure;
-    }
+    return transaction.insertIfAbsent(
+        INSERT.formatted(transaction.dialect().millis()),
+        key,
+        groupKey,
+        RowKey.shown(message.topic()),
+        RowKey.shown(group),
+        RowKey.shown(message.id()),
+        state.code);
   }
 
   /**
@@ -157,31 +139,9 @@ public final class VersionProofs {
    * number.
    */
   int delete(Transaction transaction, int most) throws SQLException {
-    List<byte[]> old = old(transaction, most);
-    if (!old.isEmpty()) {
-      try (PreparedStatement delete = transaction.prepare(DELETE)) {
-        for (byte[] key : old) {
-          delete.setBytes(1, key);
-          delete.addBatch();
-        }
-        delete.executeBatch();
-      }
-    }
+    long negated = remembers.toMillis() - transaction.now();
+    List<byte[]> old = transaction.limit(OLD, row -> row.getBytes(1), groupKey, negated, most);
+    transaction.batch(DELETE, old, key -> List.of(key));
     return old.size();
-  }
-
-  private List<byte[]> old(Transaction transaction, int most) throws SQLException {
-    List<byte[]> old = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(OLD))) {
-      select.setBytes(1, groupKey);
-      select.setLong(2, remembers.toMillis() - transaction.now());
-      select.setInt(3, most);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          old.add(row.getBytes(1));
-        }
-      }
-    }
-    return old;
   }
 }

@@ -6,12 +6,10 @@ import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -87,17 +85,10 @@ public final class VersionRows {
             + " where version_key = ?"
             + idleLimit(dialect)
             + " for update";
-    try (PreparedStatement read = transaction.prepare(select)) {
-      read.setBytes(1, key);
-      if (dialect.idleLimit().isPresent()) {
-        read.setString(2, idleMillis);
-      }
-      try (ResultSet row = read.executeQuery()) {
-        return row.next()
-            ? Optional.of(new Row(state(row), row.getLong(7), row.getLong(8)))
-            : Optional.empty();
-      }
-    }
+    Object[] values =
+        dialect.idleLimit().isPresent() ? new Object[] {key, idleMillis} : new Object[] {key};
+    return transaction.first(
+        select, row -> new Row(state(row), row.getLong(7), row.getLong(8)), values);
   }
 
   private static VersionState state(ResultSet row) throws SQLException {
@@ -122,24 +113,18 @@ public final class VersionRows {
     String insert =
         "insert into %s (%s) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, %s)"
             .formatted(NAME, TABLE.columns(), dialect.millis());
-    try (PreparedStatement row = transaction.prepare(dialect.unlessThere(insert))) {
-      row.setBytes(1, key);
-      row.setBytes(2, groupKey);
-      row.setString(3, RowKey.shown(of.topic()));
-      row.setString(4, RowKey.shown(group));
-      row.setString(5, RowKey.shown(of.source()));
-      row.setLong(6, state.epoch());
-      row.setString(7, RowKey.shown(of.key()));
-      row.setLong(8, state.last());
-      row.setString(9, state.without().text());
-      row.setLong(10, state.waitsFirst());
-      return row.executeUpdate() > 0;
-    } catch (SQLException failure) {
-      if (dialect.isDuplicate(failure)) {
-        return false;
-      }
-      throw failure;
-    }
+    return transaction.insertIfAbsent(
+        insert,
+        key,
+        groupKey,
+        RowKey.shown(of.topic()),
+        RowKey.shown(group),
+        RowKey.shown(of.source()),
+        state.epoch(),
+        RowKey.shown(of.key()),
+        state.last(),
+        state.without().text(),
+        state.waitsFirst());
   }
 
   /** The key whose numbers a row counts, for people. */
@@ -180,20 +165,18 @@ public final class VersionRows {
     if (known.state().last() == 0) {
       return UnprovenNumbers.NONE;
     }
-    try (PreparedStatement select = transaction.prepare(UNPROVEN)) {
-      select.setBytes(1, second(key));
-      try (ResultSet row = select.executeQuery()) {
-        UnprovenNumbers stored =
-            row.next()
-                ? new UnprovenNumbers(
+    return transaction
+        .first(
+            UNPROVEN,
+            row ->
+                new UnprovenNumbers(
                     row.getLong(1),
                     NumberRanges.read(row.getString(2)),
                     row.getLong(3),
-                    row.getLong(4))
-                : UnprovenNumbers.NONE;
-        return stored.upTo(known.state(), known.touchedAt());
-      }
-    }
+                    row.getLong(4)),
+            second(key))
+        .orElse(UnprovenNumbers.NONE)
+        .upTo(known.state(), known.touchedAt());
   }
 
   private static byte[] second(byte[] key) {
@@ -203,39 +186,31 @@ public final class VersionRows {
   private static void write(Transaction transaction, byte[] key, VersionState state)
       throws SQLException {
     String save = SAVE.formatted(transaction.dialect().millis());
-    try (PreparedStatement update = transaction.prepare(save)) {
-      update.setLong(1, state.epoch());
-      update.setLong(2, state.last());
-      update.setString(3, state.without().text());
-      update.setLong(4, state.waitsFirst());
-      update.setLong(5, state.waitsLast());
-      update.setLong(6, state.waitsSince());
-      update.setBytes(7, key);
-      update.executeUpdate();
-    }
+    transaction.update(
+        save,
+        state.epoch(),
+        state.last(),
+        state.without().text(),
+        state.waitsFirst(),
+        state.waitsLast(),
+        state.waitsSince(),
+        key);
   }
 
   /** The keys whose next number is missing, those that wait longest first. */
   public List<WaitingKey> waiting(Transaction transaction, int most) throws SQLException {
-    List<WaitingKey> waiting = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(WAITING))) {
-      select.setBytes(1, groupKey);
-      select.setInt(2, most);
-      try (ResultSet row = select.executeQuery()) {
-        while (row.next()) {
-          waiting.add(
-              new WaitingKey(
-                  HexFormat.of().formatHex(row.getBytes(1)),
-                  row.getString(2),
-                  row.getString(3),
-                  row.getString(4),
-                  row.getLong(5),
-                  row.getLong(6),
-                  row.getLong(7),
-                  Instant.ofEpochMilli(row.getLong(8))));
-        }
-      }
-    }
-    return List.copyOf(waiting);
+    return List.copyOf(transaction.limit(WAITING, VersionRows::waitingKey, groupKey, most));
+  }
+
+  private static WaitingKey waitingKey(ResultSet row) throws SQLException {
+    return new WaitingKey(
+        HexFormat.of().formatHex(row.getBytes(1)),
+        row.getString(2),
+        row.getString(3),
+        row.getString(4),
+        row.getLong(5),
+        row.getLong(6),
+        row.getLong(7),
+        Instant.ofEpochMilli(row.getLong(8)));
   }
 }
