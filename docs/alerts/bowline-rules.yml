@@ -84,7 +84,7 @@ groups:
           severity: page
         annotations:
           summary: "Outbox {{ $labels.outbox }} is half full"
-          description: "At 1,000,000 messages (mostPending) appends fail, and business transactions with them."
+          description: "At 1,000,000 messages (maxPending) appends fail, and business transactions with them."
           runbook: docs/operations.md#bowlineoutboxfilling
       - alert: BowlineOutboxParked
         expr: |-

@@ -20,7 +20,7 @@ public final class DurableProducerBuilder {
 
   private final Path path;
   private final String source;
-  private long mostPending = JdbcOutbox.DEFAULT_MOST_PENDING;
+  private long maxPending = JdbcOutbox.DEFAULT_MAX_PENDING;
   private Duration kept = Duration.ZERO;
   private boolean forced = true;
   private Telemetry telemetry = Telemetry.NONE;
@@ -47,10 +47,21 @@ public final class DurableProducerBuilder {
    *
    * @throws IllegalArgumentException unless it is at least 1 and at most 10,000,000
    */
-  public DurableProducerBuilder mostPending(long messages) {
+  public DurableProducerBuilder maxPending(long messages) {
     OutboxBound.check(messages);
-    this.mostPending = messages;
+    this.maxPending = messages;
     return this;
+  }
+
+  /**
+   * Limits how many messages may wait.
+   *
+   * @deprecated use {@link #maxPending}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // the annotation would be a dependency
+  public DurableProducerBuilder mostPending(long messages) {
+    return maxPending(messages);
   }
 
   /**
@@ -89,7 +100,7 @@ public final class DurableProducerBuilder {
     try {
       JdbcSchema.of(file).create();
       JdbcOutbox outbox =
-          JdbcOutbox.in(file, OUTBOX).keySequences(source).mostPending(mostPending, true);
+          JdbcOutbox.in(file, OUTBOX).keySequences(source).maxPending(maxPending);
       JdbcOutbox keeping = kept.isZero() ? outbox : outbox.keepSent(kept);
       keeping.freeLanes(); // of an earlier process, which no longer has the file
       BrokerLink link = new BrokerLink(keeping, source, broker);

@@ -54,8 +54,15 @@ import org.jspecify.annotations.Nullable;
  * new object for the same rows.
  */
 public final class JdbcOutbox extends RelayOperations {
-  /** The default limit of {@link #mostPending}: 1,000,000 messages. */
-  public static final long DEFAULT_MOST_PENDING = 1_000_000;
+  /** The default {@link #maxPending}: 1,000,000 messages. */
+  public static final long DEFAULT_MAX_PENDING = 1_000_000;
+
+  /**
+   * The default limit of waiting messages.
+   *
+   * @deprecated use {@link #DEFAULT_MAX_PENDING}
+   */
+  @Deprecated public static final long DEFAULT_MOST_PENDING = DEFAULT_MAX_PENDING;
 
   /** The default {@link #lockTimeout}: 20 s. */
   public static final Duration DEFAULT_LOCK_TIMEOUT = LockWait.DEFAULT;
@@ -89,7 +96,7 @@ public final class JdbcOutbox extends RelayOperations {
   public static JdbcOutbox in(DataSource database, String name) {
     DataSource pool = CallersTransaction.bypassed(Objects.requireNonNull(database));
     OutboxBound bound =
-        new OutboxBound(ShortName.checked("an outbox", name), DEFAULT_MOST_PENDING, true);
+        new OutboxBound(ShortName.checked("an outbox", name), DEFAULT_MAX_PENDING, true);
     LockWait wait = LockWait.of(LOCK_TIMEOUT, DEFAULT_LOCK_TIMEOUT);
     return new JdbcOutbox(
         pool,
@@ -137,17 +144,28 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /**
-   * The same with another limit of waiting messages, 1,000,000 by default. They are counted at
-   * intervals, so that some more may be accepted.
+   * Limits how many messages may wait before an append fails with {@link OutboxFull}: 1,000,000 by default. They are counted at intervals, so that some more may be accepted.
    *
-   * @param refuse whether an append beyond it fails with {@link OutboxFull}, as by default;
-   *     otherwise it is logged
-   * @throws IllegalArgumentException unless it is at least 1 and at most {@link
-   *     Pending#MOST_COUNTED}
+   * @throws IllegalArgumentException unless it is at least 1 and at most {@link Pending#MOST_COUNTED}
    */
+  public JdbcOutbox maxPending(long messages) {
+    return with(settings.bounded(settings.bound().limit(messages)));
+  }
+
+  /** Accepts appends beyond {@link #maxPending}, and logs a warning at most once a minute. By default they fail. */
+  public JdbcOutbox warnWhenFull() {
+    return with(settings.bounded(settings.bound().refusing(false)));
+  }
+
+  /**
+   * Limits how many messages may wait.
+   *
+   * @param refuse whether an append beyond the limit fails; otherwise it is logged
+   * @deprecated use {@link #maxPending}, and {@link #warnWhenFull} in place of {@code false}
+   */
+  @Deprecated
   public JdbcOutbox mostPending(long messages, boolean refuse) {
-    OutboxBound.check(messages);
-    return with(settings.bounded(new OutboxBound(name, messages, refuse)));
+    return with(settings.bounded(settings.bound().limit(messages).refusing(refuse)));
   }
 
   /**

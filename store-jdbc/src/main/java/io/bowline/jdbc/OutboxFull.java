@@ -16,6 +16,6 @@ public final class OutboxFull extends RuntimeException {
             + " was refused, since "
             + max
             + " messages or more are waiting: check that a relay is running and the broker is"
-            + " available, or raise mostPending");
+            + " available, or raise maxPending");
   }
 }

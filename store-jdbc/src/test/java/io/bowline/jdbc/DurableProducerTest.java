@@ -172,11 +172,11 @@ final class DurableProducerTest {
 
   @Test
   void aFullOutboxRefuses() {
-    try (DurableProducer producer = producer().mostPending(2).open(DurableProducerTest::away)) {
+    try (DurableProducer producer = producer().maxPending(2).open(DurableProducerTest::away)) {
       producer.send(List.of(message(0), message(1)));
       assertEquals(2, producer.pending().rows());
     }
-    try (DurableProducer producer = producer().mostPending(2).open(DurableProducerTest::away)) {
+    try (DurableProducer producer = producer().maxPending(2).open(DurableProducerTest::away)) {
       assertThrows(OutboxFull.class, () -> producer.send(message(2)));
       assertEquals(2, producer.pending().rows());
     }

@@ -53,14 +53,23 @@ final class JdbcOutboxTest {
 
   @Test
   void aFullOutboxRefusesOrIsReported() throws Exception {
-    JdbcOutbox strict = outbox.mostPending(2, true);
+    JdbcOutbox strict = outbox.maxPending(2);
     append(strict, message("k", "1"), message("k", "2"));
-    JdbcOutbox other = outbox.mostPending(2, true);
+    JdbcOutbox other = outbox.maxPending(2);
     assertThrows(OutboxFull.class, () -> append(other, message("k", "3")));
     assertEquals(2, outbox.pending().rows());
-    append(outbox.mostPending(2, false), message("k", "3"));
+    append(outbox.warnWhenFull().maxPending(2), message("k", "3"));
     assertEquals(3, outbox.pending().rows());
-    assertThrows(IllegalArgumentException.class, () -> outbox.mostPending(0, true));
+    assertThrows(IllegalArgumentException.class, () -> outbox.maxPending(0));
+  }
+
+  @Test
+  @SuppressWarnings("deprecation")
+  void theDeprecatedLimitRefusesOrWarnsByItsFlag() throws Exception {
+    append(outbox, message("k", "1"));
+    append(outbox.mostPending(1, false), message("k", "2"));
+    JdbcOutbox strict = outbox.warnWhenFull().mostPending(1, true);
+    assertThrows(OutboxFull.class, () -> append(strict, message("k", "3")));
   }
 
   @Test

@@ -51,6 +51,17 @@ public final class OutboxBound {
     this.countAt = new AtomicLong(nanos.getAsLong());
   }
 
+  /** A copy with another limit. */
+  public OutboxBound limit(long messages) {
+    check(messages);
+    return new OutboxBound(outbox, messages, refuses, nanos);
+  }
+
+  /** A copy that refuses appends beyond the limit, or only logs them. */
+  public OutboxBound refusing(boolean refuse) {
+    return new OutboxBound(outbox, most, refuse, nanos);
+  }
+
   /** Counts waiting messages, up to a limit. */
   @FunctionalInterface
   public interface Counting {
