@@ -63,11 +63,7 @@ public final class Bowline implements AutoCloseable {
   private final Set<AutoCloseable> opened =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-  /**
-   * A connection.
-   *
-   * @param prepare null to connect now; otherwise it is made when it is needed, and passed to this
-   */
+  /** Connects now if {@code prepare} is null; otherwise on first use, and then calls it. */
   private Bowline(Builder how, @Nullable Consumer<Bowline> prepare) {
     meters =
         how.telemetry
@@ -204,10 +200,11 @@ public final class Bowline implements AutoCloseable {
   }
 
   /**
-   * The same, and checks that the topics fit their use: each group receives everything, dead
-   * letters are as durable, and times are consistent.
+   * Audits topics as {@link #audit(String...)} does, and checks that they fit their use: each group
+   * receives everything, dead letters are as durable, and times are consistent.
    *
-   * @throws TransportException as the other
+   * @throws TransportException REFUSED if a topic does not exist; UNKNOWN if the broker did not
+   *     answer within the connect timeout
    */
   public AuditReport audit(List<Audited> uses) {
     List<TopicAudit> topics = uses.stream().map(use -> Auditor.audit(admin(), use)).toList();
@@ -216,10 +213,11 @@ public final class Bowline implements AutoCloseable {
   }
 
   /**
-   * The same, and logs all findings.
+   * Audits topics and their use as {@link #audit(List)} does, and logs all findings.
    *
    * @throws AuditRefused if the mode is ENFORCE and confirmed messages may be lost
-   * @throws TransportException as the other
+   * @throws TransportException REFUSED if a topic does not exist; UNKNOWN if the broker did not
+   *     answer within the connect timeout
    */
   public AuditReport audit(AuditMode mode, List<Audited> uses) {
     AuditReport report = audit(uses);
@@ -238,7 +236,7 @@ public final class Bowline implements AutoCloseable {
       all = new ArrayList<>(opened);
       opened.clear();
     }
-    // A handler may send, so what receives goes first.
+    // A handler may send, so consumers are closed first.
     all.stream().filter(ReliableConsumer.class::isInstance).forEach(this::end);
     all.stream().filter(ReliableProducer.class::isInstance).forEach(this::end);
     broker.transport().close();
@@ -317,9 +315,9 @@ public final class Bowline implements AutoCloseable {
     }
 
     /**
-     * The same, with the use of the topics.
+     * Audits these topics and their use at {@link #connect}; by default none. They must exist.
      *
-     * @throws IllegalArgumentException as the other
+     * @throws IllegalArgumentException if no topic is named, unless the mode is OFF
      */
     public Builder audit(AuditMode mode, List<Audited> uses) {
       if (uses.isEmpty() && mode != AuditMode.OFF) {

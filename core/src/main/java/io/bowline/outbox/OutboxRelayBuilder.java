@@ -21,7 +21,7 @@ public final class OutboxRelayBuilder {
   /** The longest lease: 30 s. */
   public static final Duration LONGEST_LEASE = Duration.ofSeconds(30);
 
-  /** The default {@link #threads}. */
+  /** The default {@link #threads}: 4. */
   public static final int DEFAULT_THREADS = 4;
 
   /** The default wait after a first failure: 50 ms; it doubles. */

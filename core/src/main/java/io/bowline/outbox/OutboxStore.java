@@ -14,12 +14,12 @@ import java.util.Set;
  * relay sends which.
  *
  * <p>Rows are in lanes, all those of a key in the same one. A lane is leased to one relay at a
- * time, by the clock of the store, each time with a higher epoch. There is no read position: a read
- * returns what is there, from the lowest id on, however late it was committed; so rows may only be
- * removed by {@link #finish} and {@link #park}. Implementations are thread-safe, limit their own
- * waits, and throw if they cannot do something. The kit {@code OutboxStoreConformance} of the
- * testkit checks them. Implement {@link SeekableOutboxStore} too, so that an offline topic delays
- * no other.
+ * time, by the clock of the store, each time with a higher fencing token ({@link LaneLease#epoch}).
+ * There is no read position: a read returns what is there, from the lowest id on, however late it
+ * was committed; so rows may only be removed by {@link #finish} and {@link #park}. Implementations
+ * are thread-safe, limit their own waits, and throw if they cannot do something. The kit {@code
+ * OutboxStoreConformance} of the testkit checks them. Implement {@link SeekableOutboxStore} too, so
+ * that an offline topic delays no other.
  */
 public interface OutboxStore {
   /** The name of the outbox, for people. */
@@ -36,7 +36,7 @@ public interface OutboxStore {
    */
   Standing beat(String relay, Duration lease);
 
-  /** Leases free and expired lanes, at most this many, each with a higher epoch. */
+  /** Leases free and expired lanes, at most this many, each with a higher fencing token. */
   List<LaneLease> take(String relay, int most, Duration lease);
 
   /** Releases leases; those that other relays have taken over are not changed. */
@@ -153,7 +153,7 @@ public interface OutboxStore {
    */
   Listening listen(Runnable woken);
 
-  /** An end of {@link #listen}. */
+  /** Closing it ends the calls that {@link #listen} began. */
   interface Listening extends AutoCloseable {
     @Override
     void close();

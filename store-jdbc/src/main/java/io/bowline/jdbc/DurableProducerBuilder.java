@@ -99,8 +99,7 @@ public final class DurableProducerBuilder {
     H2File file = new H2File(path, H2File.DRIVER);
     try {
       JdbcSchema.of(file).create();
-      JdbcOutbox outbox =
-          JdbcOutbox.in(file, OUTBOX).keySequences(source).maxPending(maxPending);
+      JdbcOutbox outbox = JdbcOutbox.in(file, OUTBOX).keySequences(source).maxPending(maxPending);
       JdbcOutbox keeping = kept.isZero() ? outbox : outbox.keepSent(kept);
       keeping.freeLanes(); // of an earlier process, which no longer has the file
       BrokerLink link = new BrokerLink(keeping, source, broker);

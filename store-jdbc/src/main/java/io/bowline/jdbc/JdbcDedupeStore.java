@@ -64,7 +64,7 @@ public final class JdbcDedupeStore implements DedupeStore {
   }
 
   /**
-   * The same with another lease, 1 min by default: how long a message waits if the process of its
+   * A copy with this lease, 1 min by default: how long a message waits if the process of its
    * handler has crashed, and how long a process may be paused before another one processes its
    * message.
    *
@@ -75,7 +75,7 @@ public final class JdbcDedupeStore implements DedupeStore {
   }
 
   /**
-   * The same with another time for which messages are remembered, 30 days by default.
+   * A copy that remembers messages for this long, 30 days by default.
    *
    * @throws IllegalArgumentException unless it is at least 1 ms
    */
@@ -197,7 +197,7 @@ public final class JdbcDedupeStore implements DedupeStore {
     return drop(remembers);
   }
 
-  /** The same for messages that are older than this. */
+  /** Deletes all messages that are older than this, and returns their number. */
   int drop(Duration past) {
     return (int) OldRows.deleteAll(DROPPED_AT_ONCE, () -> dropOnce(past));
   }

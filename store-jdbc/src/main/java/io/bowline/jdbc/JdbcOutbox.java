@@ -106,10 +106,10 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /**
-   * The same with sequence numbers for messages with a key, 1, 2, 3 …, assigned in the transaction
-   * that appends. Transactions that append to the same key run one after another, and their
-   * messages arrive in the order of the commits. All programs that append to an outbox, and its
-   * relays, must use the same setting.
+   * Gives messages with a key sequence numbers, 1, 2, 3 …, assigned in the transaction that
+   * appends. Transactions that append to the same key run one after another, and their messages
+   * arrive in the order of the commits. All programs that append to an outbox, and its relays, must
+   * use the same setting.
    *
    * @param source the source of the relay's producer, to which the numbers belong
    */
@@ -118,9 +118,9 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /**
-   * The same, deleting the {@linkplain #keySequences sequence} of a key of this topic that had no
-   * message for this time. Running relays do that in the background. By default each key keeps its
-   * row for ever, and so do parked keys and those of other topics.
+   * Deletes the {@linkplain #keySequences sequence} of a key of this topic that had no message for
+   * this time. Running relays do that in the background. By default each key keeps its row for
+   * ever, and so do parked keys and those of other topics.
    *
    * <p>A key that is used again starts at 1. So if a {@link JdbcVersionGuard} reads the topic,
    * choose a time after which its keys are never used again, as those of finished orders: the guard
@@ -135,24 +135,28 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /**
-   * The same with an observation of each appended message. The caller's trace context is then
-   * stored in its headers, and the trace continues through the relay to the consumer. None by
-   * default.
+   * Observes each appended message. The caller's trace context is then stored in its headers, and
+   * the trace continues through the relay to the consumer. None by default.
    */
   public JdbcOutbox observations(ObservationRegistry registry) {
     return with(settings.observed(Telemetry.NONE.observations(registry)));
   }
 
   /**
-   * Limits how many messages may wait before an append fails with {@link OutboxFull}: 1,000,000 by default. They are counted at intervals, so that some more may be accepted.
+   * Limits how many messages may wait before an append fails with {@link OutboxFull}: 1,000,000 by
+   * default. They are counted at intervals, so that some more may be accepted.
    *
-   * @throws IllegalArgumentException unless it is at least 1 and at most {@link Pending#MOST_COUNTED}
+   * @throws IllegalArgumentException unless it is at least 1 and at most {@link
+   *     Pending#MOST_COUNTED}
    */
   public JdbcOutbox maxPending(long messages) {
     return with(settings.bounded(settings.bound().limit(messages)));
   }
 
-  /** Accepts appends beyond {@link #maxPending}, and logs a warning at most once a minute. By default they fail. */
+  /**
+   * Accepts appends beyond {@link #maxPending}, and logs a warning at most once a minute. By
+   * default they fail.
+   */
   public JdbcOutbox warnWhenFull() {
     return with(settings.bounded(settings.bound().refusing(false)));
   }
@@ -169,9 +173,9 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /**
-   * The same, keeping sent messages in the table {@code bowline_outbox_sent} instead of deleting
-   * them, so that they can be {@linkplain OutboxLedger#resend sent again}. Running relays delete
-   * older ones. Not kept by default; all relays must use the same setting.
+   * Keeps sent messages in the table {@code bowline_outbox_sent} instead of deleting them, so that
+   * they can be {@linkplain OutboxLedger#resend sent again}. Running relays delete older ones. Not
+   * kept by default; all relays must use the same setting.
    *
    * @param atLeast how long they are kept, by the database's clock
    * @throws IllegalArgumentException unless it is above 0
@@ -181,9 +185,9 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /**
-   * The same with another limit for each statement of an append, 20 s by default. With {@link
-   * #keySequences} an append waits for open transactions that appended to the same key. A shorter
-   * lock timeout of PostgreSQL, MariaDB or MySQL applies too.
+   * Limits the time of each statement of an append: 20 s by default. With {@link #keySequences} an
+   * append waits for open transactions that appended to the same key. A shorter lock timeout of
+   * PostgreSQL, MariaDB or MySQL applies too.
    *
    * @param longest rounded up to whole seconds
    * @throws IllegalArgumentException unless it is above 0 and at most a day
@@ -193,8 +197,8 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /**
-   * The same with a transaction manager for {@link #inTransaction}, which joins its current
-   * transaction if the manager allows that. By default it uses a transaction of its own.
+   * Uses a transaction manager for {@link #inTransaction}, which joins its current transaction if
+   * the manager allows that. By default it uses a transaction of its own.
    */
   public JdbcOutbox transactions(ManagedTransactions by) {
     return with(settings.managed(Objects.requireNonNull(by)));

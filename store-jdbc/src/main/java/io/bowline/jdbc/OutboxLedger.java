@@ -132,7 +132,8 @@ public final class OutboxLedger {
    *
    * @return the result
    * @throws IllegalArgumentException if they are more than {@link #MOST_AT_ONCE}
-   * @throws JdbcStoreException as above
+   * @throws JdbcStoreException if the database fails: some may have been resent. Repeating the call
+   *     is safe
    */
   public Resent<String> resend(List<String> messageIds) {
     List<String> ids = List.copyOf(new LinkedHashSet<>(messageIds));
@@ -187,7 +188,8 @@ public final class OutboxLedger {
    */
   public long purge(Duration older) {
     if (older.isNegative()) {
-      throw new IllegalArgumentException("How old is not negative, but it was " + older);
+      throw new IllegalArgumentException(
+          "The age of messages to purge must not be negative, but it was " + older);
     }
     return OldRows.deleteAll(PurgeThread.ROWS_AT_ONCE, () -> some(older));
   }

@@ -400,7 +400,7 @@ final class CaughtFailuresIT {
 
   /** A repetition would apply the first part twice, or skip the second as a duplicate. */
   @Test
-  void whatFollowsAProcedureThatCommitsIsCommittedToo() throws Exception {
+  void statementsAfterACommittingProcedureAreCommittedToo() throws Exception {
     if (kind == TestDatabases.MARIADB) {
       fixture.sql("create procedure " + name + "() commit");
       between(connection -> execute(connection, "call " + name + "()"));

@@ -95,7 +95,7 @@ final class DedupeFailuresIT {
   }
 
   @Test
-  void whatOneMemberDidTheNextAcknowledgesUnhandled() throws InterruptedException {
+  void theNextMemberAcknowledgesProcessedMessagesWithoutHandlingThem() throws InterruptedException {
     var first = member(database, () -> {});
     assertEquals("billing", first.group());
     assertEquals("pay", effect());

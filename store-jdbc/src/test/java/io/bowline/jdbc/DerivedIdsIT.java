@@ -147,7 +147,7 @@ final class DerivedIdsIT {
   }
 
   @Test
-  void whatAReleasedInboxRecordedIsRecognisedUnlessTheMessageIsNewer() throws Exception {
+  void rowsOfAReleasedInboxAreRecognisedUnlessTheMessageIsNewer() throws Exception {
     assertTrue(releasedInboxTakes("orders/0/7", now - HOUR));
     String newer = derived("orders/0/7", now, 2);
     deliverTwice(List.of("orders/0/7", derived("orders/0/7", now - 2 * HOUR, 1), newer));
@@ -185,7 +185,7 @@ final class DerivedIdsIT {
   }
 
   @Test
-  void whatAReleasedDedupeStoreRecordedIsRecognisedUnlessTheMessageIsNewer() throws SQLException {
+  void rowsOfAReleasedDedupeStoreAreRecognisedUnlessTheMessageIsNewer() throws SQLException {
     releasedDedupeStoreRecords("done", 1, now - HOUR);
     releasedDedupeStoreRecords("busy", 0, now + HOUR);
     releasedDedupeStoreRecords("expired", 0, now - HOUR);

@@ -123,7 +123,7 @@ final class DurableKillsIT {
   }
 
   @Test
-  void whatWasAcknowledgedOutlivesKillsAndABrokerThatIsAway() throws Exception {
+  void acknowledgedMessagesSurviveKillsAndABrokerOutage() throws Exception {
     Random random = new Random(7);
     for (int kill = 0; kill < KILLS; kill++) {
       if (kill == KILLS / 4) {

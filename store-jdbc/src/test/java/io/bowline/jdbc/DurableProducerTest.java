@@ -76,7 +76,7 @@ final class DurableProducerTest {
   }
 
   @Test
-  void whatWasStoredWhileTheBrokerWasAwayIsSentByTheNextProcessInOrder() throws Exception {
+  void theNextProcessSendsMessagesStoredDuringAnOutageInOrder() throws Exception {
     try (DurableProducer first = producer().open(DurableProducerTest::away)) {
       for (int i = 0; i < 5; i++) {
         assertEquals("m" + i, first.send(message(i)));

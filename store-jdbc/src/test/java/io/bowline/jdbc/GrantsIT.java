@@ -85,7 +85,7 @@ final class GrantsIT {
   }
 
   @Test
-  void whoeverAppendsNeedsNoRightToTheTablesOfRelays() throws Exception {
+  void appendingNeedsNoRightToTheTablesOfRelays() throws Exception {
     Map<String, List<String>> grants = grants();
     String name = "grants-" + UUID.randomUUID();
     JdbcOutbox plain =

@@ -32,7 +32,7 @@ final class JdbcAttemptStoreIT extends AttemptStoreConformance {
   }
 
   @Test
-  void countsThatNobodyTouchedAreDroppedInBatches() {
+  void unchangedCountsAreDeletedInBatches() {
     String topic = "topic-" + UUID.randomUUID();
     JdbcAttemptStore store = JdbcAttemptStore.in(database);
     store.drop(Duration.ofMinutes(-1)); // all there is

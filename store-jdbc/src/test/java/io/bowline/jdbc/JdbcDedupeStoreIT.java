@@ -39,7 +39,7 @@ final class JdbcDedupeStoreIT extends DedupeStoreConformance {
   }
 
   @Test
-  void whatIsOlderThanItRemembersIsDroppedInBatches() {
+  void expiredMessagesAreDeletedInBatches() {
     JdbcDedupeStore store = JdbcDedupeStore.in(database);
     var before = store.drop(Duration.ofMinutes(-20)); // all there is
     assertTrue(before >= 0);

@@ -119,7 +119,7 @@ final class JdbcFenceIT {
   }
 
   @Test
-  void whoBeganToWriteFirstIsWaitedFor() throws Exception {
+  void aSecondWriterWaitsForTheFirst() throws Exception {
     deduct(new Believed("u1", 1));
     Thread later;
     try (Connection writing = business()) {

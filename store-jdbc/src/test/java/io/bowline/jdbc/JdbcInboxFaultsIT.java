@@ -212,7 +212,7 @@ final class JdbcInboxFaultsIT {
 
   /** A process that is stopped in its transaction must not hold the message for ever. */
   @Test
-  void whoStandsStillLosesItsTransactionAndFindsTheWorkDone() throws Exception {
+  void aPausedMemberLosesItsTransactionAndFindsTheMessageProcessed() throws Exception {
     if (kind != TestDatabases.POSTGRESQL) {
       return; // MariaDB has a setting of the server for that
     }

@@ -74,7 +74,7 @@ final class JdbcInboxPurgeIT {
 
   /** It forgets by age alone: whole messages, and none that is younger than it remembers. */
   @Test
-  void whatComesAgainWhileItIsPurgedTakesEffectAgainOnlyIfItWasOldAndThenOnce() throws Exception {
+  void aRedeliveryDuringAPurgeTakesEffectOnceMoreOnlyIfItsRowWasOld() throws Exception {
     deliver(ids(), SEED);
     fixture.sql(
         "update bowline_inbox set done_at = done_at - "

@@ -129,7 +129,7 @@ final class JdbcInboxTest {
 
   /** A careless handler continues after what rolled its transaction back. */
   @Test
-  void whatTheServerRolledBackIsNotCommittedInPart() throws Exception {
+  void aRollbackByTheServerCommitsNoPart() throws Exception {
     AtomicInteger calls = new AtomicInteger();
     Handler handler =
         inbox.handler(
@@ -268,7 +268,7 @@ final class JdbcInboxTest {
   }
 
   @Test
-  void whatIsNoSettingIsRefused() {
+  void invalidSettingsAreRefused() {
     assertThrows(IllegalArgumentException.class, () -> JdbcInbox.in(fixture.database, " "));
     JdbcInboxBuilder builder = JdbcInbox.in(fixture.database, "g");
     for (Duration none : List.of(Duration.ZERO, Duration.ofSeconds(-1))) {

@@ -73,7 +73,7 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
   }
 
   @Test
-  void whatIsCommittedLateIsReadThoughLaterIdsAreGone() throws Exception {
+  void aLateCommitIsReadAfterLaterIdsWereDeleted() throws Exception {
     JdbcOutbox outbox = JdbcOutbox.in(database, own);
     List<LaneLease> leases = takeAll(outbox);
     try (Connection slow = begun();
@@ -92,7 +92,7 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
   }
 
   @Test
-  void whatIsRolledBackIsNeverThere() throws Exception {
+  void aRolledBackAppendLeavesNoRow() throws Exception {
     JdbcOutbox outbox = open(own);
     List<LaneLease> leases = takeAll(outbox);
     try (Connection connection = begun()) {

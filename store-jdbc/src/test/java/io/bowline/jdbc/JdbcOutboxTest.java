@@ -81,7 +81,7 @@ final class JdbcOutboxTest {
 
   /** Rows of yesterday are read tomorrow: who changes this writes how. */
   @Test
-  void aMessageLiesInTheTableAsItAlwaysDid() {
+  void theStoredFormatOfAMessageIsUnchanged() {
     Message message = Message.to("t").id("i").key("k").header("h", "v").text("b");
     String golden =
         "01000000017400000001690100000001" + "6b0000000100000001" + "68000000017600000001" + "62";
@@ -94,7 +94,7 @@ final class JdbcOutboxTest {
   }
 
   @Test
-  void whatIsOfALaterVersionOrCutShortIsNotGuessed() {
+  void aNewerOrTruncatedFormatIsRefused() {
     byte[] bytes = OutboxCodec.encode(Message.to("t").id("i").text("body"));
     bytes[0] = 2;
     String reported =
@@ -132,7 +132,7 @@ final class JdbcOutboxTest {
   }
 
   @Test
-  void whatHasNumbersIsNotUnparkedWithout() throws Exception {
+  void numberedRowsAreNotUnparkedWithoutKeySequences() throws Exception {
     JdbcOutbox numbered = outbox.keySequences("trade-service");
     append(numbered, message("k", "1"));
     assertTrue(OutboxKeys.in(database, "trades").park("beans.deduct", "k", "fixed"));

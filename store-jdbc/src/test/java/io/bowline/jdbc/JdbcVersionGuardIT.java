@@ -106,7 +106,7 @@ final class JdbcVersionGuardIT {
   }
 
   @Test
-  void whatItsHandlerThrowsLeavesTheNumberWhereItWas() throws Exception {
+  void aFailedHandlerDoesNotAdvanceTheKey() throws Exception {
     JdbcVersionGuard guard = guard();
     Handler failing =
         guard.handler(
@@ -230,7 +230,7 @@ final class JdbcVersionGuardIT {
   }
 
   @Test
-  void whatALaterRelayOfAnOutboxSendsAgainHasNoSecondEffect() throws Exception {
+  void aMessageResentByALaterRelayHasNoSecondEffect() throws Exception {
     KeyNumber first = new KeyNumber(1, 0, true);
     Handler handler =
         JdbcVersionGuard.in(fixture.database, "relayed")

@@ -115,7 +115,7 @@ final class JdbcVersionGuardTest {
 
   /** The second cannot be handled at first, so those behind it go after it, and come back. */
   @Test
-  void whatDiedAndWhatWaitedForItInVainTakeEffectInOrderByAReplay() throws Exception {
+  void aReplayAppliesADeadLetterAndItsSuccessorsInOrder() throws Exception {
     InMemoryBroker memory = InMemoryBroker.named(broker);
     try (Bowline bowline = Bowline.connect("memory://" + broker)) {
       bowline.admin().ensure(TopicSpec.of(fixture.topic).lanes(1).groups("billing"));
@@ -246,7 +246,7 @@ final class JdbcVersionGuardTest {
   }
 
   @Test
-  void whatHasNoNumberIsRefusedUnlessItMayPass() throws Exception {
+  void unnumberedMessagesAreRefusedUnlessAllowed() throws Exception {
     Handler strict = guard().open().handler(fixture::apply);
     Unprocessable error =
         assertThrows(Unprocessable.class, () -> strict.handle(fixture.received("a", Map.of(), 1)));
@@ -303,7 +303,7 @@ final class JdbcVersionGuardTest {
   }
 
   @Test
-  void whatIsNoSettingIsRefused() {
+  void invalidSettingsAreRefused() {
     assertThrows(IllegalArgumentException.class, () -> JdbcVersionGuard.in(fixture.database, " "));
     JdbcVersionGuardBuilder builder = guard();
     assertThrows(IllegalArgumentException.class, () -> builder.waits(Duration.ofMillis(-1)));

@@ -85,7 +85,7 @@ final class OutboxOutagesIT {
   }
 
   @Test
-  void whatWasCommittedArrivesInOrderOnceDatabaseAndBrokerAreBack() throws Exception {
+  void committedMessagesArriveInOrderAfterOutagesOfDatabaseAndBroker() throws Exception {
     try (OutboxRelay relay =
             OutboxRelay.of(outbox, bowline.producer("trades"))
                 .lease(Duration.ofSeconds(2))

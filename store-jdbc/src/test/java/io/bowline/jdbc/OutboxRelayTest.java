@@ -88,7 +88,7 @@ final class OutboxRelayTest {
   }
 
   @Test
-  void whatIsCommittedIsSentOnceUnderItsIdAndTakenAway() throws Exception {
+  void aCommittedMessageIsSentOnceUnderItsIdAndDeleted() throws Exception {
     relay(outbox);
     String id = outbox.inTransaction(connection -> outbox.append(connection, message("k", "1")));
     awaitEmpty();
@@ -112,7 +112,7 @@ final class OutboxRelayTest {
   }
 
   @Test
-  void whatIsRolledBackIsNeverSent() throws Exception {
+  void aRolledBackMessageIsNeverSent() throws Exception {
     relay(outbox);
     for (int i = 0; i < 20; i++) {
       tryTo("" + i, i % 10 == 3 || i % 10 == 7);
@@ -268,7 +268,7 @@ final class OutboxRelayTest {
   }
 
   @Test
-  void healthAndFiguresTellWhatWaits() throws Exception {
+  void healthAndMetricsReportWaitingMessages() throws Exception {
     SimpleMeterRegistry figures = new SimpleMeterRegistry();
     append(outbox, message("k", "1"));
     broker.kill();

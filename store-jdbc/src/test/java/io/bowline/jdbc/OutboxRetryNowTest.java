@@ -42,7 +42,7 @@ final class OutboxRetryNowTest {
   }
 
   @Test
-  void whatFailedIsSentOnceItIsAskedToAndTheOrderStays() throws Exception {
+  void retryNowSendsFailedMessagesInOrder() throws Exception {
     Duration hour = Duration.ofHours(1);
     broker.failNext(3, Verdict.NOT_STORED);
     try (OutboxRelay relay =

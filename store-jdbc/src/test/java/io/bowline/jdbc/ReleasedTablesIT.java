@@ -187,7 +187,7 @@ final class ReleasedTablesIT {
   }
 
   @Test
-  void theDedupeStoreKnowsWhatWasDoneAndWhoIsAtWork() {
+  void theDedupeStoreKnowsProcessedAndClaimedMessages() {
     JdbcDedupeStore store = JdbcDedupeStore.in(database).remembers(ReleasedTables.FOREVER);
     assertEquals(new Answer.Done(), store.claim(ReleasedTablesWriter.handled("done")));
     var atWork = ReleasedTablesWriter.handled("at-work");
@@ -207,7 +207,7 @@ final class ReleasedTablesIT {
   }
 
   @Test
-  void whatAGroupHasCompletedIsClaimedByTheNextMember() {
+  void theNextMemberClaimsTheCompletedChainsOfItsGroup() {
     JdbcGapStore store = JdbcGapStore.in(database);
     var chains = Set.of(ReleasedTablesWriter.PLAIN_CHAIN, ReleasedTablesWriter.RICH_CHAIN);
     var read = store.read(TOPIC, GROUP);
@@ -230,7 +230,7 @@ final class ReleasedTablesIT {
   }
 
   @Test
-  void whatWasSentIsReadAndWrittenOn() {
+  void theSentLogIsReadAndContinued() {
     JdbcSentLog log = JdbcSentLog.in(database);
     List<SentMark> before = ReleasedTablesWriter.SENT_MARKS;
     assertEquals(Set.copyOf(before), Set.copyOf(log.read(TOPIC, Instant.EPOCH, STORED_AT)));

@@ -104,7 +104,7 @@ abstract class SentMessages {
   }
 
   @Test
-  void whatIsNotKeptIsReportedAndWhatWaitsIsNotSentTwice() throws Exception {
+  void aResendReportsMissingMessagesAndSkipsWaitingOnes() throws Exception {
     append("k", "1", "2");
     send(bare);
     append("k", "3");
@@ -172,7 +172,7 @@ abstract class SentMessages {
   }
 
   @Test
-  void aFinishUnderAnEarlierEpochFilesNothingAway() throws Exception {
+  void aFinishUnderAnOldLeaseKeepsNoSentCopy() throws Exception {
     append("k", "1");
     LaneLease lane =
         leases().stream()
@@ -186,7 +186,7 @@ abstract class SentMessages {
   }
 
   @Test
-  void whatIsSentAgainKeepsItsNumberThroughParking() throws Exception {
+  void aResentMessageKeepsItsNumberThroughParking() throws Exception {
     append("k", "1", "2");
     send(outbox);
     append("k", "3");
@@ -206,7 +206,7 @@ abstract class SentMessages {
   }
 
   @Test
-  void whatIsTooOldIsPurgedInPartsAndNoOtherOutbox() throws Exception {
+  void aPurgeDeletesOldMessagesOfItsOwnOutboxInParts() throws Exception {
     JdbcOutbox other = JdbcOutbox.in(database, "other-" + name).keepSent(LONG);
     other.inTransaction(c -> other.append(c, message("k", "theirs")));
     other.beat("relay", LONG);

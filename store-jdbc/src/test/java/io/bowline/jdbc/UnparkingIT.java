@@ -144,7 +144,7 @@ final class UnparkingIT {
 
   /** As commit 8379868 does, which takes a key for parked until its row is gone. */
   @Test
-  void whatAnOlderRelayPutsAsideAgainComesBackToo() throws SQLException {
+  void rowsThatAnOlderRelayMovesAsideAgainAreUnparkedToo() throws SQLException {
     Part part = unparkSome(null);
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {

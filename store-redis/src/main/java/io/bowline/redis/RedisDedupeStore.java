@@ -116,9 +116,8 @@ public final class RedisDedupeStore implements DedupeStore {
   }
 
   /**
-   * The same with another lease, 1 min by default: how long a message waits after the process of
-   * its handler has ended, and how long a process can be paused before another one takes its
-   * message.
+   * A copy with this lease, 1 min by default: how long a message waits after the process of its
+   * handler has ended, and how long a process can be paused before another one takes its message.
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
@@ -127,7 +126,7 @@ public final class RedisDedupeStore implements DedupeStore {
   }
 
   /**
-   * The same, but remembering messages for this long, 30 days by default. A message needs about 200
+   * A copy that remembers messages for this long, 30 days by default. A message needs about 200
    * bytes of Redis's memory.
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms

@@ -47,12 +47,13 @@ public final class RedisGapStore implements GapStore {
           return found
           """);
 
-  /** KEYS: as above. Returns the states. */
+  /** KEYS: lane, chains by age, chains. Returns the states. */
   private static final Script READ = Script.of("return redis.call('HVALS', KEYS[3])");
 
   /**
-   * KEYS: as above. ARGV: number and owner of the claim, turn, most chains, then each chain and its
-   * state. A turn that is lower than the last one is a delayed save, and does nothing.
+   * KEYS: lane, chains by age, chains. ARGV: number and owner of the claim, turn, most chains, then
+   * each chain and its state. A turn that is lower than the last one is a delayed save, and does
+   * nothing.
    */
   private static final Script SAVE =
       Script.of(

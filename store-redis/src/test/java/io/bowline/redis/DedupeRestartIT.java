@@ -51,7 +51,7 @@ final class DedupeRestartIT {
 
   /** As a failover to a replica that did not have it yet, or an eviction. */
   @Test
-  void whatRedisForgotTakesEffectAgainAndAClaimThatItForgotIsInDoubt() {
+  void aForgottenMessageTakesEffectAgainAndAForgottenClaimIsInDoubt() {
     assertTrue(store.done(claim(DONE)));
     Claim forgotten = claim(CLAIMED);
     RedisClient client = RedisClient.create(server.address());

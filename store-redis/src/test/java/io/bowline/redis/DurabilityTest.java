@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class DurabilityTest {
 
   @Test
-  void whatForgetsNothingIsNotReported() {
+  void aDurableRedisCausesNoWarning() {
     String info = "# Memory\r\nmaxmemory_policy:noeviction\r\n# Persistence\r\naof_enabled:1\r\n";
     assertEquals(List.of(), Durability.findings(info));
   }
@@ -31,7 +31,7 @@ final class DurabilityTest {
   }
 
   @Test
-  void silenceIsNotTakenForGood() {
+  void missingInfoIsNotTakenForDurability() {
     List<String> findings = Durability.findings("");
     assertEquals(2, findings.size());
     assertTrue(findings.stream().allMatch(one -> one.contains("UNVERIFIABLE")));

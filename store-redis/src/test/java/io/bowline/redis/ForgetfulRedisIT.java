@@ -63,7 +63,7 @@ final class ForgetfulRedisIT {
   }
 
   @Test
-  void aCounterThatWentBackIsNoticedByWhoDrewFromIt() {
+  void aCounterThatWentBackIsNoticedByAnEarlierUser() {
     RedisIdBlocks store = RedisIdBlocks.in(redis, name);
     IdBlock before = store.reserve(10);
     commands.hset(counter(), "last", "17");
@@ -109,7 +109,7 @@ final class ForgetfulRedisIT {
   }
 
   @Test
-  void onceThatIsOverWorkerIdsAreLentAgain() {
+  void workerIdsAreLeasedAgainAfterTheWait() {
     LeaseTerms terms = terms(Duration.ofMillis(100), Duration.ZERO);
     var held = leases().take(ALL, "one", terms);
     assertTrue(held.isPresent());
@@ -128,7 +128,7 @@ final class ForgetfulRedisIT {
   }
 
   @Test
-  void whatIsLentIsChosenAtRandom() {
+  void workerIdsAreChosenAtRandom() {
     LeaseTerms terms = terms(HOUR, HOUR);
     List<Integer> workers =
         List.of("a", "b", "c", "d", "e", "f", "g", "h").stream()

@@ -36,7 +36,7 @@ final class RedisAttemptStoreIT extends AttemptStoreConformance {
   }
 
   @Test
-  void aCountThatNobodyTouchesIsDroppedInTheEnd() {
+  void anUnchangedCountExpires() {
     String topic = "topic-" + UUID.randomUUID();
     List<AttemptKey> message = List.of(new AttemptKey(topic, "billing", "m"));
     assertEquals(List.of(1), open().begin(message));

@@ -41,7 +41,7 @@ final class RedisDedupeStoreIT extends DedupeStoreConformance {
   }
 
   @Test
-  void whatIsDoneIsForgottenAfterTheTimeThatItIsRemembered() {
+  void processedMessagesExpireAfterTheirTime() {
     RedisDedupeStore store = RedisDedupeStore.in(redis).remembers(Duration.ofDays(15));
     DedupeKey message = new DedupeKey("topic-" + UUID.randomUUID(), "billing", "m/1");
     Answer.Mine mine = assertInstanceOf(Answer.Mine.class, store.claim(message));
@@ -57,7 +57,7 @@ final class RedisDedupeStoreIT extends DedupeStoreConformance {
   }
 
   @Test
-  void whatAReleasedVersionRecordedIsRecognisedUnlessTheMessageIsNewer() {
+  void recordsOfAReleasedVersionAreRecognisedUnlessTheMessageIsNewer() {
     RedisDedupeStore store = RedisDedupeStore.in(redis);
     String topic = "topic-" + UUID.randomUUID();
     long now = System.currentTimeMillis();

@@ -68,7 +68,7 @@ final class ReleasedKeysIT {
   }
 
   @Test
-  void theDedupeStoreKnowsWhatWasDoneAndWhoIsAtWork() {
+  void theDedupeStoreKnowsProcessedAndClaimedMessages() {
     RedisDedupeStore store = RedisDedupeStore.in(redis);
     assertEquals(new Answer.Done(), store.claim(handled("done/1")));
     Duration left = assertInstanceOf(Answer.Busy.class, store.claim(handled("at-work"))).left();
@@ -84,7 +84,7 @@ final class ReleasedKeysIT {
   }
 
   @Test
-  void whatAGroupHasCompletedIsClaimedByTheNextMember() {
+  void theNextMemberClaimsTheCompletedChainsOfItsGroup() {
     RedisGapStore store = RedisGapStore.in(redis);
     var chains = List.of(ReleasedKeysWriter.PLAIN_CHAIN, ReleasedKeysWriter.RICH_CHAIN);
     var read = store.read(NAME, GROUP);

@@ -491,7 +491,7 @@ final class LaneQueue {
   }
 
   /** All queries up to this one were processed. */
-  void looked(long reading) {
+  void queriesProcessed(long reading) {
     recentlyDeleted.forget(reading);
   }
 

@@ -122,7 +122,7 @@ final class ReadPacing {
   /** Whether it reads now; if it knows rows, only while the relay has memory left. */
   boolean wantsMore(LaneQueue queue, boolean full, long now) {
     if (queue.unfinished() * size >= READ_BYTES) {
-      return false; // a reading would show no others; there is another turn once they are gone
+      return false; // a query would return no others; there is another turn once they are gone
     }
     if (queue.size() == 0) {
       return asked;
@@ -146,7 +146,7 @@ final class ReadPacing {
     return queue.size() + queue.unfinished() + newRows();
   }
 
-  /** The same for a query that returns no known rows. */
+  /** How many rows to request by a query that returns no known rows. */
   int newRows() {
     long fitting = unsure ? FEWEST : 2 * READ_BYTES / Math.max(1, size);
     return (int) Math.max(FEWEST, Math.min(BATCH, fitting));

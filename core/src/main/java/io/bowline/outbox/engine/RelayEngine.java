@@ -286,7 +286,7 @@ public final class RelayEngine {
       if (mine != null && position.isPresent()) {
         skipping.put(mine, position.getAsLong());
       } else {
-        lane.looks().ifPresent((lane.readsLarge() ? large : small)::add);
+        lane.leaseForSharedQuery().ifPresent((lane.readsLarge() ? large : small)::add);
       }
     }
     boolean found =
@@ -295,7 +295,7 @@ public final class RelayEngine {
     return found || small.size() + large.size() + skipping.size() < held();
   }
 
-  // The end.
+  // Health and closing.
 
   public OutboxHealth health() {
     if (closed.get()) {

@@ -146,7 +146,7 @@ final class RelayLane {
    * The lease if the next shared query should include this lane. Empty without a lease, or if the
    * lane knows so many rows that it reads by itself, which it then does.
    */
-  Optional<LaneLease> looks() {
+  Optional<LaneLease> leaseForSharedQuery() {
     LaneLease mine = leaving ? null : lease;
     if (mine != null && (pacing.readsItself() || work.memory().isFull())) {
       pacing.ask();
@@ -205,7 +205,7 @@ final class RelayLane {
     try {
       turn();
     } catch (RuntimeException | Error failure) {
-      work.troubled(lane, failure);
+      work.laneFailed(lane, failure);
     }
     busy = queue.size() > 0 || queue.isFinishing() || queue.hasConfirmed();
     overdue = queue.hasOverdue();
@@ -225,11 +225,11 @@ final class RelayLane {
   }
 
   private void turn() {
-    long looked = work.queries().done();
+    long processed = work.queries().done();
     for (var event = events.poll(); event != null; event = events.poll()) {
       event.accept(queue);
     }
-    queue.looked(looked);
+    queue.queriesProcessed(processed);
     LaneLease mine = lease;
     if (mine == null || !work.isHeld()) {
       forget();
@@ -472,10 +472,10 @@ final class RelayLane {
           }
         });
     if (failure != null) {
-      work.troubled(lane, failure);
+      work.laneFailed(lane, failure);
     }
     if (failure == null || leaving) {
-      signal(); // else in a while, for the store is in trouble
+      signal(); // after a failure of the store, the next periodic turn retries
     }
   }
 

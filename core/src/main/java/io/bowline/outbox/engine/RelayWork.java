@@ -279,7 +279,7 @@ final class RelayWork {
   }
 
   /** Logs a failure of the store or of a turn. */
-  void troubled(int lane, Throwable failure) {
+  void laneFailed(int lane, Throwable failure) {
     failed(failure);
     if (warnings.allows("turn")) {
       log.warn(

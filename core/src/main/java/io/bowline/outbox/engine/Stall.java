@@ -28,10 +28,10 @@ record Stall(
   /** The most topics that health names. */
   private static final int MOST_TOPICS = 10;
 
-  /** What the broker said, or else the failure itself. */
+  /** The message of the broker's failure, or else of the failure itself. */
   static String causeOf(Throwable failure) {
-    Throwable said = failure.getCause() instanceof TransportException broker ? broker : failure;
-    return said.getMessage() == null ? said.getClass().getName() : said.getMessage();
+    Throwable source = failure.getCause() instanceof TransportException broker ? broker : failure;
+    return source.getMessage() == null ? source.getClass().getName() : source.getMessage();
   }
 
   /** The reasons for {@link OutboxHealth}: one for each topic. */

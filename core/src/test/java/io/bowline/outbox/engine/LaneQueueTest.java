@@ -39,7 +39,7 @@ final class LaneQueueTest {
   }
 
   @Test
-  void ofAKeyOneIsUnderWayAndTheOthersFollowItsConfirm() {
+  void oneMessageOfAKeyIsInFlightUntilItsConfirm() {
     queue.read(List.of(row(1, "a"), row(2, "a"), row(3, "b"), unkeyed(4), unkeyed(5)));
     assertEquals(List.of(1L, 3L, 4L, 5L), sent(0));
     queue.confirmed(1);
@@ -49,7 +49,7 @@ final class LaneQueueTest {
   }
 
   @Test
-  void whatIsReadAgainIsNotSentAgain() {
+  void aRowThatIsReadTwiceIsSentOnce() {
     List<OutboxRow> rows = List.of(row(1, "a"), row(2, "b"));
     queue.read(rows);
     assertEquals(List.of(1L, 2L), sent(0));
@@ -62,7 +62,7 @@ final class LaneQueueTest {
   }
 
   @Test
-  void whatWasCommittedLateGoesBeforeLaterIdsThatWaitStill() {
+  void aLateCommitIsSentBeforeWaitingRowsWithHigherIds() {
     queue.read(List.of(row(5, "a"), row(7, "a")));
     assertEquals(List.of(5L), sent(0));
     queue.read(List.of(row(3, "a"), row(5, "a"), row(6, "a"), row(7, "a")));
@@ -98,7 +98,7 @@ final class LaneQueueTest {
     LaneQueue.Refused refused = queue.refused().get(0);
     assertEquals("too large", refused.reason());
     queue.parked(refused, 0);
-    queue.looked(0);
+    queue.queriesProcessed(0);
     assertEquals(List.of(), queue.refused());
     assertEquals(1, queue.size());
     assertEquals(3, queue.bytes());
@@ -107,7 +107,7 @@ final class LaneQueueTest {
   }
 
   @Test
-  void whatAReadingShowsThatEndedSinceDoesNotBeginAnew() {
+  void aStaleQueryDoesNotResendFinishedRows() {
     List<OutboxRow> shown = List.of(row(1, "a"), row(2, "b"), row(3, "b"), row(4, "c"));
     queue.read(shown.subList(0, 2));
     assertEquals(List.of(1L, 2L), sent(0));
@@ -118,16 +118,16 @@ final class LaneQueueTest {
     queue.finished(List.of(1L), 7);
     queue.refused(2, "too large");
     queue.parked(queue.refused().get(0), 7);
-    queue.looked(6);
+    queue.queriesProcessed(6);
     queue.read(shown);
     assertEquals(List.of(4L), sent(0));
-    queue.looked(7);
+    queue.queriesProcessed(7);
     queue.read(shown.subList(1, 3)); // it was unparked
     assertEquals(List.of(2L), sent(0));
   }
 
   @Test
-  void whatCouldNotBeTakenAwayIsTriedAgainAndNotSentAgain() {
+  void aFailedDeleteIsRetriedWithoutResending() {
     List<OutboxRow> rows = List.of(row(1, "a"));
     queue.read(rows);
     assertEquals(List.of(1L), sent(0));
@@ -174,7 +174,7 @@ final class LaneQueueTest {
   }
 
   @Test
-  void notMoreAreUnderWayThanTheBound() {
+  void messagesInFlightAreBounded() {
     queue.read(LongStream.rangeClosed(1, 1_000).mapToObj(LaneQueueTest::unkeyed).toList());
     assertEquals(LaneQueue.MAX_IN_FLIGHT, sent(0).size());
     assertEquals(List.of(), sent(0));
@@ -196,7 +196,7 @@ final class LaneQueueTest {
 
   /** Reads that repeat, answers of all kinds, lost lanes: whatever comes, keys stay in order. */
   @Test
-  void whateverComesEachKeyIsFirstConfirmedInTheOrderOfItsIds() {
+  void firstConfirmsOfAKeyAlwaysFollowTheOrderOfIds() {
     for (long seed = 0; seed < 300; seed++) {
       Run run = new Run(new Random(seed));
       run.all();
@@ -236,7 +236,7 @@ final class LaneQueueTest {
           case 4 -> beginReading();
           case 5 -> {
             queue.read(reading);
-            queue.looked(readings);
+            queue.queriesProcessed(readings);
             reading = List.of();
           }
           default -> {
@@ -251,7 +251,7 @@ final class LaneQueueTest {
 
     /** What it shows is looked at later, when some of it is gone. */
     private void beginReading() {
-      queue.looked(readings);
+      queue.queriesProcessed(readings);
       readings++;
       reading = table.values().stream().limit(20).toList();
     }

@@ -113,7 +113,7 @@ public final class DurableWriter implements AutoCloseable {
     } catch (RuntimeException failure) {
       throw failure;
     } catch (Exception other) {
-      throw new IllegalStateException("An append throws what it says", other);
+      throw new IllegalStateException("An append threw an undeclared exception", other);
     }
   }
 

@@ -239,8 +239,8 @@ public final class InboxRun {
     try {
       connection.commit();
     } catch (SQLException uncertain) {
-      SqlFailure said = InboxVerdict.ofCommit(kind.dialect(), uncertain);
-      return new Failure(Stage.COMMIT, said, uncertain, kind);
+      SqlFailure meaning = InboxVerdict.ofCommit(kind.dialect(), uncertain);
+      return new Failure(Stage.COMMIT, meaning, uncertain, kind);
     }
     duplicates.add(skipped);
     return null;
@@ -425,8 +425,8 @@ public final class InboxRun {
         return null;
       } catch (TransactionCheck.Ended ended) {
         // Without a row it may have ended by a commit, which a repetition would not notice.
-        SqlFailure said = recorded ? SqlFailure.LOST : SqlFailure.OTHER;
-        return new Failure(Stage.HANDLER, said, ended, kind);
+        SqlFailure meaning = recorded ? SqlFailure.LOST : SqlFailure.OTHER;
+        return new Failure(Stage.HANDLER, meaning, ended, kind);
       } catch (SQLException | RuntimeException failure) {
         return failed(Stage.HANDLER, failure, kind);
       }
@@ -434,12 +434,12 @@ public final class InboxRun {
   }
 
   private static Failure failed(Stage stage, Throwable failure, @Nullable Kind kind) {
-    SqlFailure said =
+    SqlFailure meaning =
         kind == null
             ? SqlFailure.OTHER
             : SqlFailure.in(failure)
                 .map(sql -> SqlFailure.of(kind.dialect(), sql))
                 .orElse(SqlFailure.OTHER);
-    return new Failure(stage, said, failure, kind);
+    return new Failure(stage, meaning, failure, kind);
   }
 }

@@ -38,7 +38,7 @@ public final class LeaseOwner {
     int slash = stored.lastIndexOf('/');
     try {
       return slash < 0 ? UNKNOWN : Long.parseLong(stored.substring(slash + 1));
-    } catch (NumberFormatException ofSomebodyElse) {
+    } catch (NumberFormatException noLength) {
       return UNKNOWN;
     }
   }

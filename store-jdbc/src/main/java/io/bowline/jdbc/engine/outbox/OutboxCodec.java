@@ -41,7 +41,7 @@ public final class OutboxCodec {
       out.flush();
       return bytes.toByteArray();
     } catch (IOException e) {
-      throw new UncheckedIOException("Memory does not fail", e);
+      throw new UncheckedIOException("Writing to a byte array failed", e);
     }
   }
 

@@ -126,7 +126,7 @@ public final class OutboxLanes {
         outbox);
   }
 
-  /** Commits to disk, since a crash must not undo an epoch that is in use. */
+  /** Commits to disk, since a crash must not undo a fencing token that is in use. */
   public List<LaneLease> take(String relay, int most, Duration lease) throws SQLException {
     transaction.commitToDisk();
     long now = transaction.now();

@@ -130,7 +130,7 @@ public final class OutboxTransaction {
     }
   }
 
-  /** The same in a transaction of a manager. It is not repeated, since it may be the caller's. */
+  /** Runs work in a transaction of a manager. It is not repeated, since it may be the caller's. */
   public static <T> T run(Transactions source, ManagedTransactions manager, OutboxWork<T> work)
       throws Exception {
     List<T> result = new ArrayList<>(1);

@@ -157,15 +157,15 @@ public final class TransactionCheck {
   }
 
   private SQLException aborted(@Nullable SQLException cause) {
-    String said =
+    String message =
         "A statement failed and aborted the transaction, but the code that runs in it caught the"
             + " exception and continued"
             + ADVICE
             + quoted(cause);
     return cause == null || SqlFailure.of(dialect, cause) == SqlFailure.OTHER
-        ? new SQLTransactionRollbackException(said, ROLLED_BACK, cause)
+        ? new SQLTransactionRollbackException(message, ROLLED_BACK, cause)
         : new SQLTransactionRollbackException(
-            said, cause.getSQLState(), cause.getErrorCode(), cause);
+            message, cause.getSQLState(), cause.getErrorCode(), cause);
   }
 
   private static String quoted(@Nullable SQLException cause) {

@@ -85,8 +85,8 @@ public final class Transactions {
   }
 
   /**
-   * The same with a time limit: no attempt begins later, and each statement may take that long, but
-   * at least 1 s and at most {@value #QUERY_SECONDS} s.
+   * Runs work and commits it, with a time limit: no attempt begins later, and each statement may
+   * take that long, but at least 1 s and at most {@value #QUERY_SECONDS} s.
    */
   public <T> T run(String what, Duration longest, Work<T> work) {
     long begun = System.nanoTime();
@@ -100,7 +100,7 @@ public final class Transactions {
       } catch (SQLException failure) {
         boolean last = attempt == ATTEMPTS || System.nanoTime() - begun > within.toNanos();
         Kind known = kind;
-        if (last || !mayGoWell(failure, known)) {
+        if (last || !isRetryable(failure, known)) {
           boolean late =
               known != null && LockWait.isTimeout(known.dialect, failure, connected, seconds);
           throw new JdbcStoreException(
@@ -110,8 +110,8 @@ public final class Transactions {
                       place(known),
                       attempt,
                       ATTEMPTS,
-                      late ? late(seconds) : "",
-                      said(failure)),
+                      late ? timeoutHint(seconds) : "",
+                      describe(failure)),
               failure,
               false);
         }
@@ -131,20 +131,20 @@ public final class Transactions {
     } catch (SQLException failure) {
       throw new JdbcStoreException(
           "%s failed: the data source returned no connection to %s: %s"
-              .formatted(what, place(kind), said(failure)),
+              .formatted(what, place(kind), describe(failure)),
           failure,
           false);
     }
   }
 
   /** A pool may return connections that broke while they were idle; nothing is committed yet. */
-  private static boolean mayGoWell(SQLException failure, @Nullable Kind known) {
+  private static boolean isRetryable(SQLException failure, @Nullable Kind known) {
     return known == null
         ? Dialects.all().stream().anyMatch(dialect -> dialect.needsNewConnection(failure))
         : known.dialect.again(failure) || known.dialect.needsNewConnection(failure);
   }
 
-  private static String late(int seconds) {
+  private static String timeoutHint(int seconds) {
     return "a statement may take "
         + seconds
         + " s, and may have waited for a row that another open transaction has locked: ";
@@ -154,7 +154,7 @@ public final class Transactions {
     return known == null ? "the database" : known.place;
   }
 
-  private static String said(SQLException failure) {
+  private static String describe(SQLException failure) {
     return failure.getMessage() + " (SQLState " + failure.getSQLState() + ")";
   }
 
@@ -185,7 +185,7 @@ public final class Transactions {
       }
       throw new JdbcStoreException(
           "%s at %s: the result of the commit is unknown, so it may have succeeded: %s"
-              .formatted(what, place(kind), said(failure)),
+              .formatted(what, place(kind), describe(failure)),
           failure,
           true);
     }
@@ -202,7 +202,7 @@ public final class Transactions {
     }
   }
 
-  /** The same for a transaction that a manager is about to roll back. */
+  /** Discards the connection of a read-only server after a manager has rolled back. */
   public void undo(
       ManagedTransactions manager, Connection connection, Dialect dialect, Throwable failure) {
     if (isReadOnly(dialect, failure) && mayDiscard()) {
@@ -288,7 +288,7 @@ public final class Transactions {
               connection,
               Dialects.of(connection.getMetaData()),
               networkMillis,
-              () -> learned(connection).isolation)
+              () -> inspect(connection).isolation)
           : BorrowedConnection.of(connection, known.dialect, networkMillis, known::isolation);
     } catch (Throwable failure) {
       close(connection, failure);
@@ -297,7 +297,7 @@ public final class Transactions {
   }
 
   /** Reads the properties of the database and checks the tables. */
-  private Kind learned(Connection connection) throws SQLException {
+  private Kind inspect(Connection connection) throws SQLException {
     boolean autoCommit = connection.getAutoCommit();
     Dialect dialect = dialect(connection);
     Kind known =

@@ -43,7 +43,7 @@ record UnprovenNumbers(long followed, NumberRanges numbers, long epoch, long app
     return new UnprovenNumbers(key.last(), more, key.epoch(), touchedAt);
   }
 
-  /** The same after this version has advanced the key to a number. */
+  /** The record after this version has advanced the key to a number. */
   UnprovenNumbers following(long last) {
     return new UnprovenNumbers(last, numbers, epoch, appliedBy);
   }

@@ -35,7 +35,7 @@ final class InboxVerdictTest {
   /** No message fares better then, and none must die of it. */
   @ParameterizedTest
   @EnumSource
-  void whatFailsBeforeTheHandlerIsNeverHeldAgainstTheMessage(SqlFailure kind) {
+  void aFailureBeforeTheHandlerUsesNoAttempt(SqlFailure kind) {
     for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
       InboxVerdict verdict = InboxVerdict.of(Stage.BEFORE, kind, attempt, LATE);
       assertEquals(attempt == 1 && kind == SqlFailure.BROKEN ? AGAIN : POSTPONE, verdict);
@@ -44,7 +44,7 @@ final class InboxVerdictTest {
 
   @ParameterizedTest
   @CsvSource({"BEFORE", "HANDLER", "COMMIT"})
-  void whatLostIsDoneAgainABoundedNumberOfTimes(Stage stage) {
+  void aLostConflictIsRetriedABoundedNumberOfTimes(Stage stage) {
     InboxVerdict end = stage == Stage.BEFORE ? POSTPONE : THROW;
     assertEquals(AGAIN, InboxVerdict.of(stage, SqlFailure.LOST, ATTEMPTS - 1, SOON));
     assertEquals(end, InboxVerdict.of(stage, SqlFailure.LOST, ATTEMPTS, SOON));
@@ -67,7 +67,7 @@ final class InboxVerdictTest {
   }
 
   @Test
-  void whatIsTheHandlersGoesOn() {
+  void aHandlersOwnFailureIsThrown() {
     assertEquals(THROW, first(Stage.HANDLER, SqlFailure.OTHER));
     assertEquals(THROW, first(Stage.COMMIT, SqlFailure.OTHER));
   }

@@ -73,7 +73,7 @@ final class OutboxBoundTest {
   }
 
   @Test
-  void whileItIsFullOneOfASecondCounts() throws SQLException {
+  void aFullOutboxIsCountedOnceASecond() throws SQLException {
     OutboxBound bound = bound(2);
     append(bound, 2);
     now += 5 * SECOND;

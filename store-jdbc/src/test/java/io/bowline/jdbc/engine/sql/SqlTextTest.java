@@ -27,7 +27,7 @@ final class SqlTextTest {
         "set @@autocommit = 1",
         "prepare transaction 'x'"
       })
-  void whatEndsATransactionIsSeen(String sql) {
+  void statementsThatEndATransactionAreRecognised(String sql) {
     for (Dialect dialect : Dialects.all()) {
       assertEquals(true, SqlText.endsTransaction(dialect, sql), dialect + ": " + sql);
     }

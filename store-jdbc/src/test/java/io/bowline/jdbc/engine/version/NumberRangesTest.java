@@ -68,7 +68,7 @@ final class NumberRangesTest {
   }
 
   @Test
-  void theOldestGrowTogetherAndNeverPastTheLast() {
+  void theLowestRangesAreJoinedOnlyUpToTheLastNumber() {
     NumberRanges many = NumberRanges.NONE;
     for (long n = 1; n <= 2 * NumberRanges.MOST + 4; n += 2) {
       many = many.with(n, n);

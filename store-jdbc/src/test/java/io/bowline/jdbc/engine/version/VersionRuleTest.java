@@ -35,7 +35,7 @@ final class VersionRuleTest {
   }
 
   @Test
-  void theNextNumberTakesEffectAndALowerOneDid() {
+  void theNextNumberIsAppliedAndALowerOneCountsAsUsed() {
     assertEquals(Verdict.APPLY, takes(STRICT, 1));
     assertEquals(Verdict.USED, takes(STRICT, 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 2));
@@ -56,7 +56,7 @@ final class VersionRuleTest {
   }
 
   @Test
-  void whatIsWaitedForInVainIsReported() {
+  void aNumberThatNeverArrivesIsReported() {
     assertEquals(Verdict.WAIT, takes(STRICT, 2));
     now += 99;
     assertEquals(Verdict.WAIT, takes(STRICT, 2));
@@ -99,7 +99,7 @@ final class VersionRuleTest {
 
   /** Number 5 voids 2, and 6 voids 4, though they come the other way round. */
   @Test
-  void whatMessagesThatWaitHaveVoidedIsRemembered() {
+  void numbersVoidedByWaitingMessagesAreRemembered() {
     assertEquals(Verdict.WAIT, takes(STRICT, new KeyNumber(6, 1, 4, false), 1));
     assertEquals(Verdict.WAIT, takes(STRICT, new KeyNumber(5, 1, 2, false), 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 1));
@@ -148,7 +148,7 @@ final class VersionRuleTest {
   }
 
   @Test
-  void whatALaterRelayOfAnOutboxSendsAgainWasDone() {
+  void aNumberResentByALaterRelayCountsAsUsed() {
     assertEquals(Verdict.APPLY, takes(AGAIN, new KeyNumber(1, 0, true), 1));
     assertEquals(Verdict.WAIT, takes(AGAIN, new KeyNumber(3, 0, true), 2));
     assertEquals(Verdict.USED, takes(AGAIN, new KeyNumber(1, 0, true), 2));
