@@ -288,7 +288,8 @@ public final class Bowline implements AutoCloseable {
 
     /**
      * The registry for metrics of producers, consumers and connections; none by default. The names
-     * are in {@code docs/observability.md}.
+     * are in {@code docs/observability.md}. For percentiles, add a {@code MeterFilter} whose {@code
+     * configure} sets {@code percentilesHistogram(true)} for a timer.
      */
     public Builder metrics(MeterRegistry registry) {
       this.telemetry = telemetry.meters(registry);

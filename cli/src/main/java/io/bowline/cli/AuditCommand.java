@@ -26,6 +26,8 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Exit status 1 if a CRITICAL or WARNING check failed or could not be read.",
+      "Policies and network partitions: rabbitmqctl list_policies, cluster_status.",
+      "Replicas and queues of RocketMQ: mqadmin clusterList, topicRoute.",
       "",
       "  bowline audit kafka://localhost:9092 beans.deduct beans.dead",
       "  bowline audit kafka://localhost:9092 beans.deduct --group bean-service"

@@ -23,8 +23,8 @@ import picocli.CommandLine.Spec;
     description = "Sends parked messages of an outbox again, in their order.",
     footer = {
       "",
-      "If the outbox numbers its keys, pass the same --source as its relays. Exit status 1 if",
-      "nothing is parked under one of the tokens.",
+      "If the outbox numbers its keys, pass the source of its relays as --key-sequences.",
+      "Exit status 1 if nothing is parked under one of the tokens.",
       "",
       "  bowline outbox retry jdbc:postgresql://db/beans --store-user me trades --token 9f0c…",
       "  bowline outbox retry jdbc:postgresql://db/beans --store-user me trades --all"

@@ -106,7 +106,8 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * The most messages that are handled at the same time, 16 by default: at most one of each key.
+   * The most messages that are handled at the same time, 16 by default: at most one of each key. A
+   * lane that uses its share of the handlers gets only those that other lanes leave idle.
    */
   public ConsumerBuilder concurrency(int handlers) {
     this.concurrency = Bounds.positive("concurrency", handlers);
@@ -390,12 +391,12 @@ public final class ConsumerBuilder {
   /**
    * While the backlog is high, diverts messages that can wait to a parking topic: a copy with the
    * reason in headers is confirmed, then the original is acknowledged. If the copy is not
-   * confirmed, the original is handled. Off by default. Replaying the parking topic brings the
-   * messages back. Choose by the key alone: later messages of a key do not wait for one that was
-   * diverted.
+   * confirmed, the original is handled, with a WARN. Off by default. Replaying the parking topic
+   * brings the messages back. Choose by the key alone: later messages of a key do not wait for one
+   * that was diverted.
    *
    * @param choice whether a message can wait; called by handler threads. If it throws, the message
-   *     is handled
+   *     is handled, with a WARN
    * @param to the parking topic, which must exist
    * @throws IllegalArgumentException if that is blank or the consumed topic
    */

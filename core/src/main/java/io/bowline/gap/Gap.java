@@ -72,7 +72,7 @@ public record Gap(
     FILLED,
     /** Their producer gave these sends up, and announced it too late. */
     VOIDED,
-    /** They were sent again under the same numbers. */
+    /** Never reported by Bowline: dismiss a gap after its messages were sent again. */
     REPAIRED,
     /** Dismissed by an operator. */
     DISMISSED

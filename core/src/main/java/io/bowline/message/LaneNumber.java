@@ -5,7 +5,9 @@ import java.util.List;
 
 /**
  * The number of a message within its lane: 1, 2, 3 … over all messages of one source, epoch, topic
- * and lane, in the order of their first attempts. Losses are detected by it.
+ * and lane, in the order of their first attempts. Losses are detected by it. A flag for retries
+ * could not replace {@code open}: only later messages could carry it, so a lane without any would
+ * cause a false alarm.
  *
  * @param lane the lane that the producer chose, from 0
  * @param sequence the number, from 1

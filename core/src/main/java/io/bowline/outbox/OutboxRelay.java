@@ -9,7 +9,8 @@ import java.time.Duration;
 /**
  * Sends the messages of an outbox, and deletes each after the broker has confirmed it. Any number
  * of relays can share the lanes of an outbox; if one crashes, others take over its lanes after the
- * lease.
+ * lease. The rows of a slow or recovered topic are sent oldest first, so newer rows of other topics
+ * may wait behind them.
  *
  * <pre>{@code
  * JdbcOutbox outbox = JdbcOutbox.in(dataSource, "trades");

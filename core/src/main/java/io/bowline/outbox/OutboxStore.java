@@ -131,7 +131,7 @@ public interface OutboxStore {
 
   /**
    * Releases a parked key: its messages are sent in their order and under their ids; where rows are
-   * {@link #numbered}, under new numbers.
+   * {@link #numbered}, under new numbers. A relay may send the first of many before this returns.
    *
    * @param token of {@link Parked}
    * @return false if nothing is parked under it

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A connection to a broker. Thread-safe. {@code docs/writing-a-transport.md} explains how to write
- * one and why each rule exists; {@code TransportConformance} in the testkit checks it.
+ * one and has further rules; {@code TransportConformance} in the testkit checks it.
  */
 public interface Transport extends AutoCloseable {
 

@@ -20,7 +20,10 @@ public interface InboxHandler {
    * favour of another one, this method is called again within the same attempt.
    *
    * <p>If it catches a failure that aborted the transaction, the attempt fails all the same. On
-   * PostgreSQL every failed statement does that, unless it is rolled back to a savepoint.
+   * PostgreSQL every failed statement does that, unless it is rolled back to a savepoint. To
+   * tolerate one, call {@code setSavepoint()} before it and {@code rollback(savepoint)} when it
+   * fails. If it catches a deadlock that Bowline cannot see (Spring, {@code unwrap}) while another
+   * member commits the same message, its later statements are committed a second time.
    *
    * @param connection valid until this method returns; READ COMMITTED. It cannot be committed,
    *     rolled back or closed, but savepoints can be used

@@ -20,8 +20,8 @@ import javax.sql.DataSource;
 /**
  * Applies the effect of each message in a database exactly once, however often it is delivered. The
  * handler works in the transaction that also inserts a row for the message into the table {@code
- * bowline_inbox}: both are committed or neither is. A message whose row exists is acknowledged
- * without a call of the handler.
+ * bowline_inbox}: both are committed or neither is, and a restore of the database loses them
+ * together. A message whose row exists is acknowledged without a call of the handler.
  *
  * <pre>{@code
  * JdbcInbox inbox = JdbcInbox.in(dataSource, "bean-service").open();

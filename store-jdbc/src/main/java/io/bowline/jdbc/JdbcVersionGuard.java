@@ -288,8 +288,9 @@ public final class JdbcVersionGuard {
    * members of the group. Check first that the effect is missing: a duplicate that is older than
    * {@link JdbcVersionGuardBuilder#remembers} is refused in the same way.
    *
-   * @return false, and nothing is changed, if the group has not refused such a message within
-   *     {@code remembers}; after a replay it is refused anew, and can be admitted
+   * @return true if it is admitted, also by an earlier call; false, and nothing is changed, if the
+   *     group has not refused such a message within {@code remembers}; after a replay it is refused
+   *     anew, and can be admitted
    * @throws JdbcStoreException if the database fails
    */
   public boolean admit(String messageId) {

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads from the broker which topics exist and how many lanes they have: lane {@code i} exists if
- * the exchange {@code topic.lane-i} does. Caches existing topics only. Thread-safe.
+ * the exchange {@code topic.lane-i} does. Caches existing topics only. Other records of the number
+ * are worse: an error's text may change, a marker per bit always costs eleven queries, a message is
+ * missing while another process reads it, and a queue of n messages cannot be filled atomically.
+ * Thread-safe.
  */
 final class RabbitTopics {
   private static final int MOST_REMEMBERED = 10_000;

@@ -26,7 +26,8 @@ final class RetryReader {
   private static final int SEARCHED = 1_000;
 
   /**
-   * A position that has not changed since a time.
+   * A position that has not changed since a time. Messages behind it are reported as STRANDED only
+   * after the time {@code invisible}.
    *
    * @param searched the end of the queue at the last search; the largest number after a report
    */

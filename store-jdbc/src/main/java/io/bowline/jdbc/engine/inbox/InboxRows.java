@@ -23,7 +23,10 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The rows of one group's inbox in table {@code bowline_inbox}, one for each processed message. */
+/**
+ * The rows of one group's inbox in table {@code bowline_inbox}, one for each processed message.
+ * Merging them into a row per lane under a lock would make all messages of the lane wait for it.
+ */
 public final class InboxRows implements InboxRun.Claim {
   private static final Logger log = LoggerFactory.getLogger(InboxRows.class);
 

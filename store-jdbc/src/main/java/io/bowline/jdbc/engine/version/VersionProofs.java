@@ -13,6 +13,7 @@ import java.util.List;
  * The messages that one group's version guard has applied or refused, a row for each. The rows are
  * in table {@code bowline_version}, since the account of a service may have no right to another.
  * Their {@code waits_since} is their time, negated: it is indexed, and no key has a negative one.
+ * Earlier versions read rows only by key or by {@code waits_since > 0}, so they miss these.
  */
 public final class VersionProofs {
   private static final String INSERT =
