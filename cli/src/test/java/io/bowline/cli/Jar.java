@@ -26,7 +26,7 @@ final class Jar {
     return run(words);
   }
 
-  /** The same from the class path, for tests that run before the jar is built. */
+  /** Runs the command from the class path, for tests that run before the jar is built. */
   static Result runClasses(String... args) {
     return run(JavaCommand.of(Main.class, args).toList());
   }

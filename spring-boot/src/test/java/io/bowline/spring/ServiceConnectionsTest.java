@@ -58,7 +58,7 @@ final class ServiceConnectionsTest {
     }
   }
 
-  /** The same for RabbitMQ. */
+  /** Connection details of a RabbitMQ with TLS. */
   record SecuredRabbit(List<Address> getAddresses, SslBundle getSslBundle)
       implements RabbitConnectionDetails {}
 

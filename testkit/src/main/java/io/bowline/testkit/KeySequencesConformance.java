@@ -161,7 +161,8 @@ public abstract class KeySequencesConformance {
   }
 
   /**
-   * The same keys in as many orders as there are threads, so that wrong locking leads to deadlocks.
+   * Uses one set of keys in as many orders as there are threads, so that wrong locking leads to
+   * deadlocks.
    */
   @Test
   final void batchesWithCommonKeysDoNotDeadlock() throws Exception {

@@ -58,7 +58,7 @@ final class BrokenOutcomes {
     }
   }
 
-  /** The same with a transport that says it keeps pipelined order. */
+  /** A transport with this defect that claims to keep pipelined order. */
   static Transport pipelined(Transport healthy, Defect defect) {
     return new Forwarding(healthy) {
       @Override

@@ -274,7 +274,7 @@ final class BrokenSends {
     }
   }
 
-  /** The same answer with its failure translated, or replaced by a receipt. */
+  /** This answer with its failure translated, or replaced by a receipt. */
   static CompletableFuture<Receipt> translated(
       CompletableFuture<Receipt> answer,
       UnaryOperator<Throwable> failure,

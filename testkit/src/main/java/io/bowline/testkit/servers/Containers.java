@@ -23,69 +23,57 @@ import java.util.function.BiFunction;
  */
 public final class Containers {
 
-  private static final String KAFKA_IMAGE = "apache/kafka:4.4.0";
-  private static final String RABBITMQ_IMAGE = "rabbitmq:4-management";
-  private static final String ROCKETMQ_IMAGE = "apache/rocketmq:5.5.0";
-
-  private static final String POSTGRES_IMAGE = "postgres:18";
-  private static final String MARIADB_IMAGE = "mariadb:11.8";
-  private static final String REDIS_IMAGE = "redis:8";
-  private static final String ZOOKEEPER_IMAGE = "zookeeper:3.9";
-
   private Containers() {}
 
   /** A Kafka node, both controller and broker, that does not create topics automatically. */
   public static Optional<BrokerServer> kafka() {
     return started(
-        System.getProperty("bowline.kafka.image", KAFKA_IMAGE),
-        (image, host) -> ContainersRecipes.kafka(image, host));
+        "kafka", "apache/kafka:4.4.0", (image, host) -> ContainersRecipes.kafka(image, host));
   }
 
   /** A RabbitMQ node with the management plugin; the address contains the management API too. */
   public static Optional<BrokerServer> rabbitmq() {
     return started(
-        System.getProperty("bowline.rabbitmq.image", RABBITMQ_IMAGE),
+        "rabbitmq",
+        "rabbitmq:4-management",
         (image, host) -> ContainersRecipes.rabbitmq(image, host));
   }
 
   /** RocketMQ's name server, broker and proxy in one container. */
   public static Optional<BrokerServer> rocketmq() {
     return started(
-        System.getProperty("bowline.rocketmq.image", ROCKETMQ_IMAGE),
+        "rocketmq",
+        "apache/rocketmq:5.5.0",
         (image, host) -> ContainersRecipes.rocketmq(image, host));
   }
 
   /** PostgreSQL with user {@code postgres} and no password. */
   public static Optional<BrokerServer> postgres() {
     return started(
-        System.getProperty("bowline.postgres.image", POSTGRES_IMAGE),
-        (image, host) -> ContainersDatabases.postgres(image, host));
+        "postgres", "postgres:18", (image, host) -> ContainersDatabases.postgres(image, host));
   }
 
   /** MariaDB with an empty database {@code bowline}, user {@code root} and no password. */
   public static Optional<BrokerServer> mariaDb() {
     return started(
-        System.getProperty("bowline.mariadb.image", MARIADB_IMAGE),
-        (image, host) -> ContainersDatabases.mariaDb(image, host));
+        "mariadb", "mariadb:11.8", (image, host) -> ContainersDatabases.mariaDb(image, host));
   }
 
   /** Redis without eviction, which writes each command to its file before it answers. */
   public static Optional<BrokerServer> redis() {
-    return started(
-        System.getProperty("bowline.redis.image", REDIS_IMAGE),
-        (image, host) -> ContainersDatabases.redis(image, host));
+    return started("redis", "redis:8", (image, host) -> ContainersDatabases.redis(image, host));
   }
 
   /** A single ZooKeeper server, with sessions from 1 s. */
   public static Optional<BrokerServer> zooKeeper() {
     return started(
-        System.getProperty("bowline.zookeeper.image", ZOOKEEPER_IMAGE),
-        (image, host) -> ContainersDatabases.zooKeeper(image, host));
+        "zookeeper", "zookeeper:3.9", (image, host) -> ContainersDatabases.zooKeeper(image, host));
   }
 
   /** The lambdas above keep Testcontainers' classes from being loaded before they are needed. */
   private static Optional<BrokerServer> started(
-      String image, BiFunction<String, String, ContainersServer> recipe) {
+      String name, String defaultImage, BiFunction<String, String, ContainersServer> recipe) {
+    String image = System.getProperty("bowline." + name + ".image", defaultImage);
     if (!testcontainersIsHere() || !ContainersEngine.answers()) {
       return Optional.empty();
     }

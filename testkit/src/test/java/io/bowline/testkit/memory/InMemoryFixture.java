@@ -37,7 +37,7 @@ public class InMemoryFixture implements BrokerFixture {
     this(name, Patience.limit());
   }
 
-  /** The same for a kit that runs on broken implementations, where most waits time out. */
+  /** A fixture for a kit that runs on broken implementations, where most waits time out. */
   public InMemoryFixture(String name, Duration patience) {
     this.broker = InMemoryBroker.named(name);
     this.patience = patience;

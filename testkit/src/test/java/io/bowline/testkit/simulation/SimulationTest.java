@@ -34,7 +34,7 @@ final class SimulationTest {
   /** Each flaw shows in most simulations; if not in one of so many, it is not seen. */
   private static final int ENOUGH = 30;
 
-  /** The same for flaws that show only in some settings of one episode. */
+  /** The number of simulations for flaws that show only in some settings of one episode. */
   private static final int ENOUGH_FOR_EPISODES = 300;
 
   private final List<Logger> engines =
