@@ -158,7 +158,7 @@ class ConsumerGapStoreTest {
   }
 
   @Test
-  void whoseClaimIsOverAcknowledgesNothingMore() throws InterruptedException {
+  void aMemberWhoseClaimIsOverAcknowledgesNothingMore() throws InterruptedException {
     fixture.hold("2");
     ScriptedSubscription member = fixture.start();
     deliver(member, 1);

@@ -14,7 +14,7 @@ public final class Await {
 
   private Await() {}
 
-  /** The same, for what takes a timeout that no test may reach. */
+  /** The limit of all waits, for calls that take a timeout which no test may reach. */
   public static Duration limit() {
     return Duration.ofSeconds(PATIENCE_SECONDS);
   }

@@ -54,7 +54,10 @@ final class Deadlock implements AutoCloseable {
     assertTrue(Dialect.state(lost).startsWith("40"), lost::toString);
   }
 
-  /** The same in a batch that has failed before, by a duplicate key. Not for PostgreSQL. */
+  /**
+   * Makes the victim lose a deadlock in a batch that has failed before, by a duplicate key. Not for
+   * PostgreSQL.
+   */
   void defeatInBatch(Connection victim) throws Exception {
     try (Statement batch = victim.createStatement()) {
       batch.addBatch("insert into " + table + " values (1, 0)");

@@ -208,7 +208,7 @@ final class DurableProducerTest {
   }
 
   @Test
-  void whatIsKeptIsSentAgain() throws Exception {
+  void keptMessagesAreSentAgain() throws Exception {
     try (DurableProducer producer =
         producer()
             .keepSent(Duration.ofHours(1))

@@ -208,7 +208,7 @@ final class JdbcInboxTest {
   }
 
   @Test
-  void whatIsYoungerIsKept() throws Exception {
+  void youngerRowsAreKept() throws Exception {
     deducting().handle(fixture.message("m"));
     age(15 * 24);
     assertEquals(0, inbox.purge());

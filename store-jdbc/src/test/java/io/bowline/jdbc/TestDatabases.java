@@ -47,7 +47,7 @@ public enum TestDatabases {
   }
 
   /**
-   * The same from a pool that all tests of this JVM share, for those that break no connection:
+   * Connections from a pool that all tests of this JVM share, for those that break no connection:
    * PostgreSQL starts a process for each new one.
    */
   DataSource pooled() {

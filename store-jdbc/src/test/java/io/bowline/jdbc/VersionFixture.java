@@ -36,7 +36,7 @@ final class VersionFixture {
     sql("insert into " + table + " values ('a', ''), ('b', ''), ('c', '')");
   }
 
-  /** The same, of a table that is there. */
+  /** Uses an existing table. */
   VersionFixture(DataSource database, String topic, String table) {
     this.database = database;
     this.topic = topic;

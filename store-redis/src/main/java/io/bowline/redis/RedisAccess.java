@@ -61,7 +61,7 @@ public final class RedisAccess implements AutoCloseable {
   /** A login with a character that ends the host, so that its beginning would be taken for one. */
   private static final Pattern CUT_LOGIN = Pattern.compile("://[^/?#@]+[/?#][^=@]*@");
 
-  private final Door door;
+  private final Connector connector;
 
   /** The connection, or the attempt to open one, for which all callers wait together. */
   private @Nullable CompletableFuture<Link> link;
@@ -70,15 +70,15 @@ public final class RedisAccess implements AutoCloseable {
   private boolean closed;
 
   /** Opens connections of one kind. */
-  private interface Door {
+  private interface Connector {
     Link open();
 
     /** Closes a client that was created here. */
     void close();
   }
 
-  private RedisAccess(Door door) {
-    this.door = door;
+  private RedisAccess(Connector connector) {
+    this.connector = connector;
   }
 
   /**
@@ -156,7 +156,7 @@ public final class RedisAccess implements AutoCloseable {
     return new RedisAccess(new OfCluster(client));
   }
 
-  private record OfClient(RedisClient client, boolean ours) implements Door {
+  private record OfClient(RedisClient client, boolean ours) implements Connector {
     @Override
     public Link open() {
       return Link.of(client.connect(CODEC));
@@ -170,7 +170,7 @@ public final class RedisAccess implements AutoCloseable {
     }
   }
 
-  private record OfCluster(RedisClusterClient client) implements Door {
+  private record OfCluster(RedisClusterClient client) implements Connector {
     @Override
     public Link open() {
       return Link.of(client.connect(CODEC));
@@ -282,7 +282,7 @@ public final class RedisAccess implements AutoCloseable {
 
   private void connect(CompletableFuture<Link> attempt) {
     try {
-      Link open = door.open();
+      Link open = connector.open();
       attempt.complete(open);
       synchronized (this) {
         if (closed) {
@@ -342,7 +342,7 @@ public final class RedisAccess implements AutoCloseable {
       if (open != null) {
         open.connection.close();
       }
-      door.close();
+      connector.close();
     }
   }
 }

@@ -95,8 +95,7 @@ final class TopicProvision {
     }
 
     /**
-     * The same topic, then with fewer and fewer settings, for clusters that let clients set only
-     * some.
+     * This topic, then with fewer and fewer settings, for clusters that let clients set only some.
      */
     List<Safe> choices() {
       List<Safe> choices = new ArrayList<>(List.of(this));

@@ -4,7 +4,7 @@ package io.bowline.kafka;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 
-/** The same with the group protocol of Kafka 4, whose client fetches on a thread of its own. */
+/** Tests losses with the group protocol of Kafka 4, whose client fetches on a thread of its own. */
 @Tag("long")
 final class KafkaConsumerProtocolLossIT extends KafkaLossIT {
   @Override

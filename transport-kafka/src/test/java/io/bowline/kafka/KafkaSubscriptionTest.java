@@ -52,7 +52,9 @@ final class KafkaSubscriptionTest {
   /** How long a poll continues that finds nothing. */
   private static final Duration SHORT = Duration.ofMillis(20);
 
-  /** The same where there is something to find: it returns at once, however slow the machine. */
+  /**
+   * The timeout of a poll that has something to find: it returns at once, however slow the machine.
+   */
   private static final Duration PATIENCE = Patience.limit();
 
   private static final Uuid TOPIC = Uuid.randomUuid();

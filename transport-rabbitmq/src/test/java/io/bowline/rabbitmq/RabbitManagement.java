@@ -89,7 +89,7 @@ final class RabbitManagement {
     policy(name, pattern, "queues", definition);
   }
 
-  /** The same for queues or exchanges. */
+  /** Sets a policy for queues or exchanges. */
   void policy(String name, String pattern, String what, String definition) {
     call(
         "PUT",

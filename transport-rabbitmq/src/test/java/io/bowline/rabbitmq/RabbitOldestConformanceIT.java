@@ -9,7 +9,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 
-/** The same on the oldest RabbitMQ that is supported: 3.10, the machine's own on Debian 12. */
+/**
+ * Runs the conformance kit on the oldest RabbitMQ that is supported: 3.10, the machine's own on
+ * Debian 12.
+ */
 @Tag("long")
 final class RabbitOldestConformanceIT extends TransportConformance {
   private @Nullable LocalRabbit oldest;

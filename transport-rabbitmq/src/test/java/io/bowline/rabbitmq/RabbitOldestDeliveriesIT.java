@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
-/** The same on RabbitMQ 3.10, where a waiting consumer has no priority. */
+/** Tests deliveries on RabbitMQ 3.10, where a waiting consumer has no priority. */
 @Tag("long")
 final class RabbitOldestDeliveriesIT extends RabbitDeliveriesIT {
   private static @Nullable LocalRabbit oldest;

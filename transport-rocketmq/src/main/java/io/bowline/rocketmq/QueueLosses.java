@@ -39,7 +39,7 @@ final class QueueLosses {
             .formatted(position, oldest - 1, queue));
   }
 
-  /** The same for each member, and different for the same offset in another queue. */
+  /** A number that is equal for each member, and different for the same offset in another queue. */
   static long incident(String queue, long offset) {
     return (((long) queue.hashCode() << OFFSET_BITS) + offset) & Long.MAX_VALUE;
   }

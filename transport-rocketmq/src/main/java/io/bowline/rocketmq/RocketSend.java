@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 final class RocketSend {
   private static final Logger log = LoggerFactory.getLogger(RocketSend.class);
 
-  private enum Stage {
+  private enum Phase {
     /** Waits for earlier sends of its key. */
     WAITING,
     /** Waits for its start, or for the thread that calls the client. */
@@ -26,13 +26,13 @@ final class RocketSend {
   final Outgoing message;
   final Message written;
 
-  /** Written before the stage changes to SENT. */
+  /** Written before the phase changes to SENT. */
   private ReplaceableProducer.@Nullable Request request;
 
   private final SendCallback callback;
-  private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.WAITING);
+  private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.WAITING);
 
-  /** Lets the next send of the key start. Written before the stage changes to QUEUED. */
+  /** Lets the next send of the key start. Written before the phase changes to QUEUED. */
   private @Nullable Runnable next;
 
   RocketSend(Outgoing message, Message written, SendCallback callback) {
@@ -44,13 +44,13 @@ final class RocketSend {
   /** Its turn has come; false if it has ended before. */
   boolean queue(Runnable ended) {
     next = ended;
-    return stage.compareAndSet(Stage.WAITING, Stage.QUEUED);
+    return phase.compareAndSet(Phase.WAITING, Phase.QUEUED);
   }
 
   /** The client is about to get it; false if it has ended before. */
   boolean begin(ReplaceableProducer.Request by) {
     request = by;
-    return stage.compareAndSet(Stage.QUEUED, Stage.SENT);
+    return phase.compareAndSet(Phase.QUEUED, Phase.SENT);
   }
 
   /** What ends a send. */
@@ -69,17 +69,17 @@ final class RocketSend {
    * @param reported runs after the report, and before the next send of the key starts
    */
   void end(End with, Runnable reported) {
-    Stage before = stage.getAndSet(Stage.ENDED);
-    if (before == Stage.ENDED) {
+    Phase before = phase.getAndSet(Phase.ENDED);
+    if (before == Phase.ENDED) {
       return;
     }
     try {
-      with.report(callback, before == Stage.SENT ? request : null);
+      with.report(callback, before == Phase.SENT ? request : null);
     } catch (RuntimeException failure) {
       log.warn("The callback of {} failed", message, failure);
     }
     reported.run();
-    if (before != Stage.WAITING && next != null) {
+    if (before != Phase.WAITING && next != null) {
       next.run();
     }
   }

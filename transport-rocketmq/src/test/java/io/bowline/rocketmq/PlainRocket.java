@@ -84,7 +84,7 @@ final class PlainRocket implements PlainClient {
     return receiveFrom(RocketNames.topic(topic), group);
   }
 
-  /** The same with the broker's name of the topic. */
+  /** Receives one message, by the broker's name of the topic. */
   MessageView receiveFrom(String topic, String group) {
     try (SimpleConsumer consumer =
         client

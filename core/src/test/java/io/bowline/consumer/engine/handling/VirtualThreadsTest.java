@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The same on each JVM, and what this one has. */
+/** Tests virtual threads: behaviour common to all JVMs, and that of this JVM. */
 class VirtualThreadsTest {
   private static final int JAVA = Runtime.version().feature();
 

@@ -205,7 +205,7 @@ class KeyQueueTest {
     }
 
     @Test
-    void whoIsConfirmedBehindALaterOneBreaksTheOrder() {
+    void aSendConfirmedBehindALaterOneBreaksTheOrder() {
       List<LaneSend> two = inFlight(2);
       assertFalse(pipelined.confirmed(requireNonNull(two.get(1).keyNumber)));
       assertTrue(pipelined.confirmed(requireNonNull(two.get(0).keyNumber)));

@@ -3,7 +3,7 @@ package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.jdbc.engine.inbox.InboxVerdict.Stage;
+import io.bowline.jdbc.engine.inbox.InboxVerdict.Phase;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
@@ -76,9 +76,9 @@ public final class InboxRun {
    * @param overdue whether the handler had run for as long as the timeout
    */
   private record Failure(
-      Stage stage, SqlFailure kind, Throwable thrown, @Nullable Kind place, boolean overdue) {
-    Failure(Stage stage, SqlFailure kind, Throwable thrown, @Nullable Kind place) {
-      this(stage, kind, thrown, place, false);
+      Phase phase, SqlFailure kind, Throwable thrown, @Nullable Kind place, boolean overdue) {
+    Failure(Phase phase, SqlFailure kind, Throwable thrown, @Nullable Kind place) {
+      this(phase, kind, thrown, place, false);
     }
   }
 
@@ -122,7 +122,7 @@ public final class InboxRun {
         return;
       }
       Duration since = Duration.ofNanos(System.nanoTime() - begun);
-      switch (InboxVerdict.of(failure.stage, failure.kind, attempt, since)) {
+      switch (InboxVerdict.of(failure.phase, failure.kind, attempt, since)) {
         case AGAIN ->
             log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
         case POSTPONE -> throw postponed(failure, attempt);
@@ -157,10 +157,10 @@ public final class InboxRun {
     }
     // A statement that was cut off may still run in the server, and keep the record locked.
     boolean locked =
-        cut.stage == Stage.HANDLER
-            && check.stage == Stage.BEFORE
+        cut.phase == Phase.HANDLER
+            && check.phase == Phase.BEFORE
             && (check.kind == SqlFailure.LOST || check.thrown instanceof SQLTimeoutException);
-    if (check.stage == Stage.HANDLER || locked) {
+    if (check.phase == Phase.HANDLER || locked) {
       throw late;
     }
     throw postponed(check, attempt + 1);
@@ -168,7 +168,7 @@ public final class InboxRun {
 
   private Postponed postponed(Failure failure, int attempt) {
     String what =
-        switch (failure.stage) {
+        switch (failure.phase) {
           case CONNECT -> "the data source returned no connection";
           case BEFORE -> "the message could not be recorded";
           case HANDLER -> "the database failed during the handler";
@@ -194,13 +194,13 @@ public final class InboxRun {
     try {
       connection = known.connection();
     } catch (SQLException | RuntimeException failure) {
-      return new Failure(Stage.CONNECT, SqlFailure.BROKEN, failure, known.kind());
+      return new Failure(Phase.CONNECT, SqlFailure.BROKEN, failure, known.kind());
     }
     BorrowedConnection borrowed;
     try {
       borrowed = known.lend(connection, networkMillis);
     } catch (SQLException | RuntimeException failure) {
-      return failed(Stage.BEFORE, failure, known.kind());
+      return failed(Phase.BEFORE, failure, known.kind());
     }
     Kind kind = Objects.requireNonNull(known.kind());
     try {
@@ -222,7 +222,7 @@ public final class InboxRun {
     try {
       fresh = take(connection, kind.dialect(), task);
     } catch (SQLException | RuntimeException failure) {
-      return failed(Stage.BEFORE, failure, kind);
+      return failed(Phase.BEFORE, failure, kind);
     }
     int skipped = task.messages.size() - fresh.size();
     if (fresh.isEmpty()) {
@@ -240,7 +240,7 @@ public final class InboxRun {
       connection.commit();
     } catch (SQLException uncertain) {
       SqlFailure meaning = InboxVerdict.ofCommit(kind.dialect(), uncertain);
-      return new Failure(Stage.COMMIT, meaning, uncertain, kind);
+      return new Failure(Phase.COMMIT, meaning, uncertain, kind);
     }
     duplicates.add(skipped);
     return null;
@@ -289,7 +289,7 @@ public final class InboxRun {
   private final class Managed implements ManagedTransactions.Work {
     private final ManagedTransactions by;
     private final Task task;
-    private Stage stage = Stage.CONNECT;
+    private Phase phase = Phase.CONNECT;
     private List<Received> fresh = List.of();
     private @Nullable Call call;
     private @Nullable Failure failure;
@@ -301,15 +301,15 @@ public final class InboxRun {
 
     @Override
     public void in(Connection connection) throws Exception {
-      stage = Stage.BEFORE;
+      phase = Phase.BEFORE;
       Kind kind = known.kind(connection);
       try {
         fresh = take(connection, kind.dialect(), task);
         if (fresh.isEmpty()) {
-          stage = Stage.COMMIT;
+          phase = Phase.COMMIT;
           return;
         }
-        stage = Stage.HANDLER;
+        phase = Phase.HANDLER;
         Call begun = new Call(connection, kind, fresh, task);
         call = begun;
         endIfFailed(begun.handle());
@@ -323,7 +323,7 @@ public final class InboxRun {
     /** What the manager runs before this, such as callbacks, is part of the handler. */
     private void verify(Call handled) throws Exception {
       endIfFailed(handled.verify());
-      stage = Stage.COMMIT;
+      phase = Phase.COMMIT;
     }
 
     private void endIfFailed(@Nullable Failure found) throws Exception {
@@ -339,13 +339,13 @@ public final class InboxRun {
       if (failure != null) {
         return failure;
       }
-      if (stage == Stage.CONNECT) {
-        return new Failure(stage, SqlFailure.BROKEN, thrown, kind);
+      if (phase == Phase.CONNECT) {
+        return new Failure(phase, SqlFailure.BROKEN, thrown, kind);
       }
       SQLException sql = SqlFailure.in(thrown).orElse(null);
-      return stage == Stage.COMMIT && kind != null && sql != null
-          ? new Failure(stage, InboxVerdict.ofCommit(kind.dialect(), sql), thrown, kind)
-          : failed(stage, thrown, kind);
+      return phase == Phase.COMMIT && kind != null && sql != null
+          ? new Failure(phase, InboxVerdict.ofCommit(kind.dialect(), sql), thrown, kind)
+          : failed(phase, thrown, kind);
     }
   }
 
@@ -400,7 +400,7 @@ public final class InboxRun {
     /** The failure, with whether the handler had reached the timeout. */
     Failure timed(Failure failure) {
       boolean overdue = (took == null ? elapsed() : took).compareTo(timeout) >= 0;
-      return new Failure(failure.stage, failure.kind, failure.thrown, failure.place, overdue);
+      return new Failure(failure.phase, failure.kind, failure.thrown, failure.place, overdue);
     }
 
     /**
@@ -410,12 +410,12 @@ public final class InboxRun {
     private Failure threw(Throwable thrown) {
       SQLException fatal = check.fatal();
       if (fatal != null) {
-        return new Failure(Stage.HANDLER, SqlFailure.of(kind.dialect(), fatal), thrown, kind);
+        return new Failure(Phase.HANDLER, SqlFailure.of(kind.dialect(), fatal), thrown, kind);
       }
       boolean ours = manager != null || SqlFailure.in(thrown).filter(lent::threw).isPresent();
       return ours
-          ? failed(Stage.HANDLER, thrown, kind)
-          : new Failure(Stage.HANDLER, SqlFailure.OTHER, thrown, kind);
+          ? failed(Phase.HANDLER, thrown, kind)
+          : new Failure(Phase.HANDLER, SqlFailure.OTHER, thrown, kind);
     }
 
     @Nullable Failure verify() {
@@ -426,20 +426,20 @@ public final class InboxRun {
       } catch (TransactionCheck.Ended ended) {
         // Without a row it may have ended by a commit, which a repetition would not notice.
         SqlFailure meaning = recorded ? SqlFailure.LOST : SqlFailure.OTHER;
-        return new Failure(Stage.HANDLER, meaning, ended, kind);
+        return new Failure(Phase.HANDLER, meaning, ended, kind);
       } catch (SQLException | RuntimeException failure) {
-        return failed(Stage.HANDLER, failure, kind);
+        return failed(Phase.HANDLER, failure, kind);
       }
     }
   }
 
-  private static Failure failed(Stage stage, Throwable failure, @Nullable Kind kind) {
+  private static Failure failed(Phase phase, Throwable failure, @Nullable Kind kind) {
     SqlFailure meaning =
         kind == null
             ? SqlFailure.OTHER
             : SqlFailure.in(failure)
                 .map(sql -> SqlFailure.of(kind.dialect(), sql))
                 .orElse(SqlFailure.OTHER);
-    return new Failure(stage, meaning, failure, kind);
+    return new Failure(phase, meaning, failure, kind);
   }
 }

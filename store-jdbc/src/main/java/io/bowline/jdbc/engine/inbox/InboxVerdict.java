@@ -33,7 +33,7 @@ enum InboxVerdict {
   private static final Set<String> UNCERTAIN = Set.of("HY", "S1", "57", "58", "70", "XX");
 
   /** When the transaction failed. */
-  enum Stage {
+  enum Phase {
     /** The data source returned no connection. */
     CONNECT,
     /** Before the handler was called. */
@@ -51,11 +51,11 @@ enum InboxVerdict {
    * @param attempt the number of the attempt, from 1
    * @param since the begin of the first attempt
    */
-  static InboxVerdict of(Stage stage, SqlFailure kind, int attempt, Duration since) {
+  static InboxVerdict of(Phase phase, SqlFailure kind, int attempt, Duration since) {
     boolean more = attempt < ATTEMPTS && since.compareTo(AGAIN_WITHIN) < 0;
     // A broken connection may be noticed late, so there is always a second attempt.
     boolean afterBreak = more || attempt == 1;
-    return switch (stage) {
+    return switch (phase) {
       case CONNECT -> POSTPONE;
       case BEFORE ->
           (kind == SqlFailure.LOST && more) || (kind == SqlFailure.BROKEN && afterBreak)

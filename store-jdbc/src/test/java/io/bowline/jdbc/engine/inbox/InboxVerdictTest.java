@@ -7,7 +7,7 @@ import static io.bowline.jdbc.engine.inbox.InboxVerdict.POSTPONE;
 import static io.bowline.jdbc.engine.inbox.InboxVerdict.THROW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.jdbc.engine.inbox.InboxVerdict.Stage;
+import io.bowline.jdbc.engine.inbox.InboxVerdict.Phase;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.SqlFailure;
 import java.sql.SQLException;
@@ -22,14 +22,14 @@ final class InboxVerdictTest {
   private static final Duration SOON = Duration.ofMillis(5);
   private static final Duration LATE = InboxVerdict.AGAIN_WITHIN;
 
-  private static InboxVerdict first(Stage stage, SqlFailure kind) {
-    return InboxVerdict.of(stage, kind, 1, SOON);
+  private static InboxVerdict first(Phase phase, SqlFailure kind) {
+    return InboxVerdict.of(phase, kind, 1, SOON);
   }
 
   @ParameterizedTest
   @EnumSource
   void withoutAConnectionTheMessageWaits(SqlFailure kind) {
-    assertEquals(POSTPONE, first(Stage.CONNECT, kind));
+    assertEquals(POSTPONE, first(Phase.CONNECT, kind));
   }
 
   /** No message fares better then, and none must die of it. */
@@ -37,39 +37,39 @@ final class InboxVerdictTest {
   @EnumSource
   void aFailureBeforeTheHandlerUsesNoAttempt(SqlFailure kind) {
     for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
-      InboxVerdict verdict = InboxVerdict.of(Stage.BEFORE, kind, attempt, LATE);
+      InboxVerdict verdict = InboxVerdict.of(Phase.BEFORE, kind, attempt, LATE);
       assertEquals(attempt == 1 && kind == SqlFailure.BROKEN ? AGAIN : POSTPONE, verdict);
     }
   }
 
   @ParameterizedTest
   @CsvSource({"BEFORE", "HANDLER", "COMMIT"})
-  void aLostConflictIsRetriedABoundedNumberOfTimes(Stage stage) {
-    InboxVerdict end = stage == Stage.BEFORE ? POSTPONE : THROW;
-    assertEquals(AGAIN, InboxVerdict.of(stage, SqlFailure.LOST, ATTEMPTS - 1, SOON));
-    assertEquals(end, InboxVerdict.of(stage, SqlFailure.LOST, ATTEMPTS, SOON));
-    assertEquals(end, InboxVerdict.of(stage, SqlFailure.LOST, 2, LATE));
+  void aLostConflictIsRetriedABoundedNumberOfTimes(Phase phase) {
+    InboxVerdict end = phase == Phase.BEFORE ? POSTPONE : THROW;
+    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.LOST, ATTEMPTS - 1, SOON));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.LOST, ATTEMPTS, SOON));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.LOST, 2, LATE));
   }
 
   @ParameterizedTest
   @CsvSource({"BEFORE, POSTPONE", "HANDLER, THROW", "COMMIT, POSTPONE"})
-  void afterABrokenConnectionItIsDoneOnceMoreHoweverLongThatTook(Stage stage, InboxVerdict end) {
-    assertEquals(AGAIN, InboxVerdict.of(stage, SqlFailure.BROKEN, 1, Duration.ofHours(1)));
-    assertEquals(AGAIN, InboxVerdict.of(stage, SqlFailure.BROKEN, ATTEMPTS - 1, SOON));
-    assertEquals(end, InboxVerdict.of(stage, SqlFailure.BROKEN, 2, LATE));
-    assertEquals(end, InboxVerdict.of(stage, SqlFailure.BROKEN, ATTEMPTS, SOON));
+  void afterABrokenConnectionItIsDoneOnceMoreHoweverLongThatTook(Phase phase, InboxVerdict end) {
+    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.BROKEN, 1, Duration.ofHours(1)));
+    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.BROKEN, ATTEMPTS - 1, SOON));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.BROKEN, 2, LATE));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.BROKEN, ATTEMPTS, SOON));
   }
 
   @Test
   void aDatabaseThatCannotWritePostpones() {
-    assertEquals(POSTPONE, first(Stage.HANDLER, SqlFailure.UNABLE));
-    assertEquals(POSTPONE, first(Stage.COMMIT, SqlFailure.UNABLE));
+    assertEquals(POSTPONE, first(Phase.HANDLER, SqlFailure.UNABLE));
+    assertEquals(POSTPONE, first(Phase.COMMIT, SqlFailure.UNABLE));
   }
 
   @Test
   void aHandlersOwnFailureIsThrown() {
-    assertEquals(THROW, first(Stage.HANDLER, SqlFailure.OTHER));
-    assertEquals(THROW, first(Stage.COMMIT, SqlFailure.OTHER));
+    assertEquals(THROW, first(Phase.HANDLER, SqlFailure.OTHER));
+    assertEquals(THROW, first(Phase.COMMIT, SqlFailure.OTHER));
   }
 
   /** A deferred constraint, a transaction that had failed: not done, and the handler's doing. */

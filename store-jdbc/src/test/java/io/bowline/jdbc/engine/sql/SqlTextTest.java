@@ -51,7 +51,7 @@ final class SqlTextTest {
         "set search_path to beans",
         "prepare plan as select 1"
       })
-  void whatDoesNotIsLeftAlone(String sql) {
+  void otherStatementsDoNotEndATransaction(String sql) {
     for (Dialect dialect : Dialects.all()) {
       assertEquals(false, SqlText.endsTransaction(dialect, sql), dialect + ": " + sql);
     }

@@ -87,7 +87,7 @@ final class TransactionsIT {
   }
 
   @Test
-  void whatIsDoneIsCommitted() throws SQLException {
+  void completedWorkIsCommitted() throws SQLException {
     int rows = transactions.run("A test", transaction -> add(transaction, 1));
     assertEquals(1, rows);
     assertEquals(1, number(1));
@@ -114,7 +114,7 @@ final class TransactionsIT {
   }
 
   @Test
-  void whatFailsIsRolledBack() throws SQLException {
+  void failedWorkIsRolledBack() throws SQLException {
     assertThrows(
         ArithmeticException.class,
         () ->
