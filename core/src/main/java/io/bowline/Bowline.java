@@ -8,6 +8,7 @@ import io.bowline.audit.Audited;
 import io.bowline.audit.TopicAudit;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.SilentLog;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.RecentEpochs;
 import io.bowline.producer.ReliableProducer;
@@ -16,7 +17,6 @@ import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
-import io.bowline.transport.BrokerMeters;
 import io.bowline.transport.BrokerState;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
@@ -24,6 +24,9 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
+import io.bowline.transport.engine.Auditor;
+import io.bowline.transport.engine.BrokerMeters;
+import io.bowline.transport.engine.LazyTransport;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Clock;
@@ -52,6 +55,7 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class Bowline implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Bowline.class);
 

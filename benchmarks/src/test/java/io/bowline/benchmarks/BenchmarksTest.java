@@ -10,7 +10,7 @@ import io.bowline.benchmarks.measure.Options;
 import io.bowline.benchmarks.micro.GapBenchmark;
 import io.bowline.benchmarks.micro.ProducerBenchmark;
 import io.bowline.benchmarks.micro.StampBenchmark;
-import io.bowline.gap.Sight;
+import io.bowline.gap.engine.ArrivalKind;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -50,7 +50,7 @@ final class BenchmarksTest {
     assertTrue(stamp.write().contains(stamp.id().substring(0, 1)));
     GapBenchmark gaps = new GapBenchmark();
     gaps.write();
-    assertEquals(Sight.BASELINE, gaps.observe());
+    assertEquals(ArrivalKind.BASELINE, gaps.observe());
     ProducerBenchmark producer = new ProducerBenchmark();
     producer.open();
     assertEquals("benchmark", producer.oneByOne(new ProducerBenchmark.Caller()).topic());

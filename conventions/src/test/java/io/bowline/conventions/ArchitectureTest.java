@@ -7,14 +7,24 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.github.javaparser.StaticJavaParser;
+import com.github.javaparser.ast.CompilationUnit;
+import com.github.javaparser.ast.comments.JavadocComment;
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -26,17 +36,43 @@ final class ArchitectureTest {
 
   private static final String MICROMETER = "io.micrometer..";
 
-  /** The packages behind an API, which only that API may use. */
+  /** The packages behind an API, which only that API and {@link #ENGINE_USERS} may use. */
   private static final String ENGINE = ".engine..";
 
-  /**
-   * Each package of core with its engine, and the packages of core on which both may depend: on
-   * their APIs, not their engines.
-   */
+  private static final String ROOT = "io.bowline";
+
+  /** Internal tools that all code may use. */
+  private static final String TOOLS = "io.bowline.engine";
+
+  /** The packages that may use the engine of another package. */
+  private static final Map<String, List<String>> ENGINE_USERS =
+      Map.of(
+          "io.bowline.message",
+              List.of(
+                  "io.bowline.gap..",
+                  "io.bowline.report..",
+                  "io.bowline.producer..",
+                  "io.bowline.consumer..",
+                  "io.bowline.jdbc..",
+                  "io.bowline.redis..",
+                  "io.bowline.testkit.."),
+          "io.bowline.telemetry",
+              List.of(
+                  "io.bowline.transport..",
+                  "io.bowline.producer..",
+                  "io.bowline.consumer..",
+                  "io.bowline.outbox..",
+                  "io.bowline.jdbc.."),
+          "io.bowline.gap", List.of("io.bowline.consumer.."),
+          "io.bowline.backlog", List.of("io.bowline.consumer.."),
+          "io.bowline.transport", List.of(ROOT));
+
+  /** Each package of core with its engine, and the packages of core on which both may depend. */
   private static final Map<String, List<String>> LAYERS =
       Map.ofEntries(
           Map.entry("io.bowline.message", List.of()),
           Map.entry("io.bowline.retry", List.of()),
+          Map.entry(TOOLS, List.of("io.bowline.retry")),
           Map.entry("io.bowline.id", List.of("io.bowline.machine", "io.bowline.retry")),
           Map.entry("io.bowline.telemetry", List.of(MICROMETER)),
           Map.entry("io.bowline.machine", List.of("io.bowline.retry")),
@@ -118,8 +154,25 @@ final class ArchitectureTest {
                   "io.bowline.transport",
                   "io.bowline.producer",
                   "io.bowline.consumer",
+                  "io.bowline.outbox",
                   "io.bowline.replay",
                   MICROMETER)));
+
+  /** Engine classes that may form a cycle with one other class of their package. */
+  private static final Map<String, String> PART_OF =
+      Map.of(
+          "InFlightMessage",
+          "LaneMessages",
+          "KeyQueue",
+          "LaneMessages",
+          "LaneFlow",
+          "ProducerFlow",
+          "SendDispatcher",
+          "LaneSender",
+          "Stall",
+          "Destination",
+          "LockWait",
+          "Transactions");
 
   /** Each transport's packages, and the packages of its client. */
   private static final Map<String, String> CLIENTS =
@@ -167,16 +220,24 @@ final class ArchitectureTest {
 
   private static ArchRule layer(String name, List<String> below) {
     String[] allowed =
-        Stream.of(Stream.of(name, name + ENGINE), below.stream(), Stream.of(LIBRARIES))
-            .flatMap(names -> names)
+        Stream.concat(
+                Stream.concat(Stream.of(name), below.stream())
+                    .flatMap(ArchitectureTest::withEngine),
+                Stream.concat(Stream.of(TOOLS), Stream.of(LIBRARIES)))
             .toArray(String[]::new);
     return classes()
         .that()
-        .resideInAnyPackage(name, name + ENGINE)
+        .resideInAnyPackage(withEngine(name).toArray(String[]::new))
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(allowed)
         .because("core is layered, and has no run-time dependency but slf4j and micrometer");
+  }
+
+  private static Stream<String> withEngine(String name) {
+    return name.equals(ROOT) || name.equals(MICROMETER)
+        ? Stream.of(name)
+        : Stream.of(name, name + ENGINE);
   }
 
   @Test
@@ -194,16 +255,160 @@ final class ArchitectureTest {
 
   @Test
   void enginesAreUsedByTheirOwnApiOnly() {
-    for (String api : List.of("io.bowline.producer", "io.bowline.consumer")) {
-      onlyTheseUse(api + ENGINE, api + "..")
-          .because("an engine may change in every version")
-          .check(ALL);
-    }
+    ALL.stream()
+        .map(JavaClass::getPackageName)
+        .filter(name -> isEngine(name) && !name.equals(TOOLS))
+        .map(name -> name.substring(0, name.indexOf(".engine")))
+        .distinct()
+        .forEach(api -> engine(api, ENGINE_USERS.getOrDefault(api, List.of())).check(ALL));
+  }
+
+  @Test
+  void anUnlistedUserOfAnEngineIsCaught() {
+    assertThrows(AssertionError.class, () -> engine("io.bowline.gap", List.of()).check(ALL));
+  }
+
+  private static ArchRule engine(String api, List<String> others) {
+    return onlyTheseUse(
+            api + ENGINE, Stream.concat(Stream.of(api), others.stream()).toArray(String[]::new))
+        .because("an engine may change in every version");
+  }
+
+  private static boolean isEngine(String packageName) {
+    return (packageName + ".").contains(".engine.");
+  }
+
+  @Test
+  void enginePackagesHaveNoCycles() {
+    noCycles(ArchitectureTest::isEngine, JavaClass::getPackageName).check(ALL);
+  }
+
+  @Test
+  void engineClassesHaveNoCycles() {
+    noCycles(ArchitectureTest::isEngine, ArchitectureTest::unit).check(ALL);
+  }
+
+  /** An API and its engine may use each other, as may an interface and its default instance. */
+  @Test
+  void cyclesOfPackagesAndOfClassesAreCaught() {
+    ArchRule packages =
+        noCycles(name -> name.startsWith("io.bowline.gap"), JavaClass::getPackageName);
+    ArchRule classes = noCycles("io.bowline.machine"::equals, ArchitectureTest::topLevel);
+    assertTrue(packages.evaluate(ALL).hasViolation());
+    assertTrue(classes.evaluate(ALL).hasViolation());
+  }
+
+  private static ArchRule noCycles(Predicate<String> packages, Function<JavaClass, String> slice) {
+    SliceAssignment assignment =
+        new SliceAssignment() {
+          @Override
+          public SliceIdentifier getIdentifierOf(JavaClass type) {
+            return packages.test(type.getPackageName())
+                ? SliceIdentifier.of(slice.apply(type.getBaseComponentType()))
+                : SliceIdentifier.ignore();
+          }
+
+          @Override
+          public String getDescription() {
+            return "the engines";
+          }
+        };
+    return SlicesRuleDefinition.slices().assignedFrom(assignment).should().beFreeOfCycles();
+  }
+
+  private static String unit(JavaClass type) {
+    String name = topLevel(type);
+    String simple = name.substring(name.lastIndexOf('.') + 1);
+    return type.getPackageName() + "." + PART_OF.getOrDefault(simple, simple);
+  }
+
+  private static String topLevel(JavaClass type) {
+    return type.getName().replaceFirst("\\$.*", "");
+  }
+
+  @Test
+  void enginesDoNotUseTheBuilderThatAssemblesThem() {
+    enginesDoNotUse(".*\\.(Consumer|Replay|Snowflake)Builder").check(ALL);
+  }
+
+  @Test
+  void anEngineThatUsesAForbiddenClassIsCaught() {
+    assertTrue(enginesDoNotUse(".*\\.Received").evaluate(ALL).hasViolation());
+  }
+
+  private static ArchRule enginesDoNotUse(String names) {
+    return noClasses()
+        .that()
+        .resideInAPackage("." + ENGINE)
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching(names);
+  }
+
+  @Test
+  void mainCodeUsesNoForwarder() {
+    assertTrue(isForwarder(ALL.get("io.bowline.gap.GapDetector")));
+    unused(ArchitectureTest::isForwarder).check(ALL);
+  }
+
+  @Test
+  void aUsedForwarderIsCaught() {
+    assertTrue(unused(type -> type.getSimpleName().equals("Names")).evaluate(ALL).hasViolation());
+  }
+
+  /** A deprecated class that calls a class of the same name in an engine. */
+  private static boolean isForwarder(JavaClass type) {
+    return type.isAnnotatedWith(Deprecated.class)
+        && type.getDirectDependenciesFromSelf().stream()
+            .map(Dependency::getTargetClass)
+            .anyMatch(
+                target ->
+                    isEngine(target.getPackageName())
+                        && target.getSimpleName().equals(type.getSimpleName()));
+  }
+
+  private static ArchRule unused(Predicate<JavaClass> types) {
+    return noClasses()
+        .that()
+        .areNotAnnotatedWith(Deprecated.class)
+        .should()
+        .dependOnClassesThat(DescribedPredicate.describe("only forward", types))
+        .because("forwarders exist for programs written against a release");
+  }
+
+  @Test
+  void deprecatedInternalTypesAreHiddenFromTheJavadoc() {
+    List<String> visible =
+        Repository.files().stream()
+            .filter(file -> file.isMain() && file.isJava())
+            .filter(file -> isVisibleInternal(file.tree()))
+            .map(SourceFile::name)
+            .toList();
+    assertTrue(visible.isEmpty(), () -> "Add @hidden to the Javadoc of " + visible);
+  }
+
+  @Test
+  void aVisibleInternalTypeIsCaught() {
+    assertTrue(isVisibleInternal(StaticJavaParser.parse("/** @deprecated internal */ class A {}")));
+  }
+
+  private static boolean isVisibleInternal(CompilationUnit unit) {
+    return unit.getTypes().stream()
+        .flatMap(type -> type.getJavadocComment().stream())
+        .map(JavadocComment::getContent)
+        .anyMatch(text -> text.contains("@deprecated internal") && !text.contains("@hidden"));
   }
 
   @Test
   void noPackagesDependOnEachOther() {
-    SlicesRuleDefinition.slices().matching("io.bowline.(*)..").should().beFreeOfCycles().check(ALL);
+    SlicesRuleDefinition.slices()
+        .matching("io.bowline.(*)..")
+        .should()
+        .beFreeOfCycles()
+        .ignoreDependency(
+            DescribedPredicate.describe("forwarders", ArchitectureTest::isForwarder),
+            DescribedPredicate.alwaysTrue())
+        .check(ALL);
   }
 
   @Test
@@ -292,6 +497,10 @@ final class ArchitectureTest {
         .areNotEnums()
         .and()
         .doNotHaveModifier(JavaModifier.ABSTRACT)
+        .and(
+            DescribedPredicate.describe(
+                "are not extended within an engine",
+                type -> !isEngine(type.getPackageName()) || type.getSubclasses().isEmpty()))
         .should()
         .haveModifier(JavaModifier.FINAL)
         .because("what is not written to be extended breaks when it is")

@@ -20,11 +20,11 @@ final class PureClasses {
   static final List<String> REQUIRED =
       List.of(
           "io.bowline.retry.Retry",
-          "io.bowline.gap.GapDetector",
-          "io.bowline.gap.KeyChain",
-          "io.bowline.gap.LaneTrack",
-          "io.bowline.gap.Completed",
-          "io.bowline.gap.KeyTable",
+          "io.bowline.gap.engine.GapDetector",
+          "io.bowline.gap.engine.KeyChain",
+          "io.bowline.gap.engine.LaneTrack",
+          "io.bowline.gap.engine.Completed",
+          "io.bowline.gap.engine.KeyTable",
           "io.bowline.producer.engine.send.SendAttempts",
           "io.bowline.producer.engine.lane.KeyQueue",
           "io.bowline.producer.engine.lane.KeyQueues",

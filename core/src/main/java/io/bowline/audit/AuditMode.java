@@ -7,6 +7,9 @@ public enum AuditMode {
   OFF,
   /** Logs each finding that did not pass, once. */
   WARN,
-  /** The same, and connecting fails if a critical check failed or is unverifiable. */
+  /**
+   * Logs each finding that did not pass, and connecting fails if a critical check failed or is
+   * unverifiable.
+   */
   ENFORCE
 }

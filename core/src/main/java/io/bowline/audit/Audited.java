@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.audit;
 
-import io.bowline.message.Names;
+import io.bowline.engine.Names;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -44,28 +44,28 @@ public record Audited(
         topic, List.of(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
   }
 
-  /** The same topic with these groups. */
+  /** A copy with these groups. */
   public Audited groups(String... groups) {
     return new Audited(topic, List.of(groups), deadLetters, parking, dedupeWindow, keepsSent);
   }
 
-  /** The same topic with this dead-letter topic. */
+  /** A copy with this dead-letter topic. */
   public Audited deadLetters(String topic) {
     return new Audited(this.topic, groups, Optional.of(topic), parking, dedupeWindow, keepsSent);
   }
 
-  /** The same topic with this topic for diverted messages. */
+  /** A copy with this topic for diverted messages. */
   public Audited parking(String topic) {
     return new Audited(
         this.topic, groups, deadLetters, Optional.of(topic), dedupeWindow, keepsSent);
   }
 
-  /** The same topic, whose consumers remember processed messages for this time. */
+  /** A copy for a topic whose consumers remember processed messages for this time. */
   public Audited dedupeWindow(Duration remembered) {
     return new Audited(topic, groups, deadLetters, parking, Optional.of(remembered), keepsSent);
   }
 
-  /** The same topic, sent to by an outbox that keeps sent messages for this time. */
+  /** A copy for a topic that is sent to by an outbox that keeps sent messages for this time. */
   public Audited keepsSent(Duration kept) {
     return new Audited(topic, groups, deadLetters, parking, dedupeWindow, Optional.of(kept));
   }

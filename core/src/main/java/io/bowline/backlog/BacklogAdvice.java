@@ -21,7 +21,7 @@ import java.util.OptionalInt;
  *     concurrency}
  * @param moreMembers how many more members like this one are needed; not more than the lanes allow
  * @param lanes how many lanes the topic would need for that many members, if it has fewer
- * @param text the same for people
+ * @param text the advice in words
  */
 public record BacklogAdvice(
     double arrivals,

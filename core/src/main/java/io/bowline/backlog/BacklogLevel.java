@@ -4,7 +4,12 @@ package io.bowline.backlog;
 /**
  * Whether a backlog is high. The level changes at the two thresholds of a {@link BacklogPolicy},
  * and stays the same between them and while the backlog is unknown. Pure; not thread-safe.
+ *
+ * @deprecated internal; use {@link BacklogAlert} and {@link BacklogView}
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class BacklogLevel {
   /** After this many unknown measurements in a row the level is outdated: 3. */
   public static final int MOST_UNKNOWN = 3;

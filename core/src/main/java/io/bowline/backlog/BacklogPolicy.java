@@ -60,22 +60,22 @@ public record BacklogPolicy(
         Long.MAX_VALUE, Long.MAX_VALUE, age, age.dividedBy(2), DEFAULT_DRAIN_WITHIN);
   }
 
-  /** The same, and low again with no more messages than this. */
+  /** A copy that is low again with at most this many messages. */
   public BacklogPolicy below(long messages) {
     return new BacklogPolicy(above, messages, olderThan, youngerThan, drainWithin);
   }
 
-  /** The same, and high too while the oldest message is older than this; low at half of it. */
+  /** A copy that is also high while the oldest message is older than this; low at half of it. */
   public BacklogPolicy orOlderThan(Duration age) {
     return new BacklogPolicy(above, below, age, age.dividedBy(2), drainWithin);
   }
 
-  /** The same, and low again with an oldest message no older than this. */
+  /** A copy that is low again once the oldest message is at most this old. */
   public BacklogPolicy youngerThan(Duration age) {
     return new BacklogPolicy(above, below, olderThan, age, drainWithin);
   }
 
-  /** The same, with advice for draining it in this time. */
+  /** A copy whose advice aims to drain the backlog in this time. */
   public BacklogPolicy drainWithin(Duration time) {
     return new BacklogPolicy(above, below, olderThan, youngerThan, time);
   }

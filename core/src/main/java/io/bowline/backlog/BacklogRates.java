@@ -11,7 +11,12 @@ import java.util.OptionalLong;
 /**
  * The rates at which a backlog grows and is processed, over a sliding window of the last 5 minutes,
  * with at most {@value #MOST} and at least two measurements. Pure; not thread-safe.
+ *
+ * @deprecated internal; use {@link BacklogAlert} and {@link BacklogView}
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class BacklogRates {
   /** The most measurements in the window. */
   public static final int MOST = 64;

@@ -17,8 +17,8 @@ import java.util.TreeMap;
  * together with what the member held in memory then. Immutable.
  *
  * @param messages how many messages the group has not acknowledged; empty if unknown
- * @param lanes the same by lane: every lane if the broker counts by lane, otherwise those of which
- *     the member holds messages; empty if nothing is known
+ * @param lanes the backlog by lane: every lane if the broker counts by lane, otherwise those of
+ *     which the member holds messages; empty if nothing is known
  * @param quality how exact the number is; {@link Quality#UNKNOWN} if there is none
  * @param age the age of the oldest message, as far as it is known: since the broker stored it, if
  *     the broker reports that; otherwise by the ids of messages in the memory of this member, which
@@ -29,6 +29,7 @@ import java.util.TreeMap;
  * @param heldBack why the broker does not deliver some of them now; empty if it does, or does not
  *     report it
  */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public record BacklogView(
     OptionalLong messages,
     Map<Integer, Lane> lanes,

@@ -12,7 +12,11 @@ import java.util.OptionalLong;
  * @param messages how many messages
  * @param born when the oldest one was created, in milliseconds since 1970, if its id contains the
  *     time
+ * @deprecated internal; use {@link BacklogAlert} and {@link BacklogView}
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public record HeldLane(int messages, OptionalLong born) {
   /** No messages. */
   public static final HeldLane NOTHING = new HeldLane(0, OptionalLong.empty());

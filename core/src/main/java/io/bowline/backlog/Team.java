@@ -9,5 +9,9 @@ package io.bowline.backlog;
  * @param lanes the number of lanes of the topic if it limits the number of members; else 0
  * @param perSecond the rate limit of this member; infinite without one
  * @param heldBack why no handler is called at the moment; empty if they are
+ * @deprecated internal; use {@link BacklogAlert} and {@link BacklogView}
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public record Team(int concurrency, int members, int lanes, double perSecond, String heldBack) {}

@@ -10,7 +10,11 @@ package io.bowline.backlog;
  * @param lines keys with messages in memory, and messages without a key: the possible concurrency
  * @param held messages in memory
  * @param ofOneKey those of the key with the most messages
+ * @deprecated internal; use {@link BacklogAlert} and {@link BacklogView}
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public record WorkSum(long looks, long atWork, long lines, long held, long ofOneKey) {
   /** No measurements. */
   public static final WorkSum ZERO = new WorkSum(0, 0, 0, 0, 0);

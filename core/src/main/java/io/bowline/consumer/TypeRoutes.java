@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import io.bowline.message.Names;
+import io.bowline.engine.Names;
 import io.bowline.message.Received;
 import java.util.Map;
 import java.util.Objects;

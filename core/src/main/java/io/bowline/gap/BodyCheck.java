@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
-import io.bowline.message.Digest;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
+import io.bowline.message.engine.Digest;
 
-/** Checks whether messages of a topic arrive as they were sent. Pure. Confined to one thread. */
+/**
+ * Checks whether messages of a topic arrive as they were sent. Pure. Confined to one thread.
+ *
+ * @deprecated internal; consumers check digests themselves
+ * @hidden
+ */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class BodyCheck {
   private final Digest digest;
   private long lastTopic = Stamp.NO_DIGEST;

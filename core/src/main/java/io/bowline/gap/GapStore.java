@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
+import io.bowline.gap.engine.StoredLosses;
 import java.util.List;
 import java.util.Map;
 

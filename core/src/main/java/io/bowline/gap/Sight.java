@@ -1,28 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
-/** What the number of an arriving message shows. */
+/**
+ * What the number of an arriving message shows.
+ *
+ * @deprecated internal; consumers count these in their metrics
+ * @hidden
+ */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public enum Sight {
-  /** It has no lane number: it was sent by another client or an older producer. */
   UNNUMBERED,
-  /** The next one. */
   IN_ORDER,
-  /** Earlier numbers have not arrived. */
   AHEAD,
-  /** It arrives for the first time, after later ones; no duplicate. */
   LATE,
-  /** Its number arrived before. */
   DUPLICATE,
-  /** The first message of its producer here: earlier ones are not expected. */
   BASELINE,
-  /** It precedes the first message that arrived here, so nothing is known about it. */
   BEFORE_BASELINE,
-  /** The first message of a producer instance that replaces a known one. */
   RESTARTED,
-  /**
-   * A new message of a producer instance that another one has replaced: it should no longer run.
-   */
   ZOMBIE,
-  /** It is in another lane than its producer chose, so its number shows nothing. */
   OTHER_LANE
 }

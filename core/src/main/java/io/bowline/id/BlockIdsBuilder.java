@@ -10,7 +10,14 @@ public final class BlockIdsBuilder {
   public static final int DEFAULT_BLOCK_SIZE = 1_000;
 
   /** The largest {@link #blockSize}: 1,000,000 numbers. */
-  public static final int MOST_NUMBERS = 1_000_000;
+  public static final int MAX_BLOCK_SIZE = 1_000_000;
+
+  /**
+   * The former name of a limit.
+   *
+   * @deprecated use {@link #MAX_BLOCK_SIZE}
+   */
+  @Deprecated public static final int MOST_NUMBERS = MAX_BLOCK_SIZE;
 
   /** The default {@link #maxWait}: 5 s. */
   public static final Duration DEFAULT_MAX_WAIT = Duration.ofSeconds(5);
@@ -54,9 +61,9 @@ public final class BlockIdsBuilder {
    * @throws IllegalArgumentException if it is not from 1 to 1,000,000
    */
   public BlockIdsBuilder blockSize(int numbers) {
-    if (numbers < 1 || numbers > MOST_NUMBERS) {
+    if (numbers < 1 || numbers > MAX_BLOCK_SIZE) {
       throw new IllegalArgumentException(
-          "A block has from 1 to " + MOST_NUMBERS + " numbers, but it was " + numbers);
+          "A block has from 1 to " + MAX_BLOCK_SIZE + " numbers, but it was " + numbers);
     }
     this.blockSize = numbers;
     return this;

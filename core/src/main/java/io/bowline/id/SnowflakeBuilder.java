@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.id;
 
+import io.bowline.id.engine.IdClocks;
+import io.bowline.id.engine.LeasedWorker;
+import io.bowline.id.engine.Worker;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Objects;
@@ -113,7 +116,7 @@ public final class SnowflakeBuilder {
    * @throws IdsUnavailable if no worker id is free, or the store fails
    */
   public SnowflakeIds open() {
-    SnowflakeIds.Time time = SnowflakeIds.Time.of(clock);
+    IdClocks time = IdClocks.of(clock);
     if (store == null) {
       return new SnowflakeIds(new Worker.ByHand(workers.first()), time, maxWait);
     }

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.id;
 
-import java.time.Clock;
+import io.bowline.id.engine.IdClocks;
+import io.bowline.id.engine.SnowflakeBits;
+import io.bowline.id.engine.Worker;
+import io.bowline.id.engine.WorkerHold;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 
 /**
  * Generates Snowflake ids as decimal numbers: a sign bit of 0, 41 bits for the milliseconds since
@@ -33,12 +33,10 @@ import java.util.function.LongSupplier;
  */
 public final class SnowflakeIds implements MessageIds, AutoCloseable {
   /** The start of the time in ids: the beginning of 2015. Its 41 bits end in September 2084. */
-  public static final Instant EPOCH = Instant.parse("2015-01-01T00:00:00Z");
+  public static final Instant EPOCH = Instant.ofEpochMilli(SnowflakeBits.EPOCH_MILLIS);
 
   /** The number of worker ids: 1,024. */
   public static final int WORKERS = SnowflakeBits.WORKERS;
-
-  static final long EPOCH_MILLIS = EPOCH.toEpochMilli();
 
   private static final long CLOSED = Long.MAX_VALUE;
   private static final long NOT_NOW = -1;
@@ -52,22 +50,11 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   private static final long SHORT_PAUSE = TimeUnit.MICROSECONDS.toNanos(50);
 
   private final Worker worker;
-  private final Time time;
+  private final IdClocks time;
   private final Duration maxWait;
   private final AtomicLong lastTick = new AtomicLong(SnowflakeBits.NONE);
 
-  /** The wall clock, the steady clock, and how to wait for some nanoseconds. */
-  record Time(Clock clock, LongSupplier nanos, LongConsumer pause) {
-    static Time of(Clock clock) {
-      return new Time(clock, System::nanoTime, LockSupport::parkNanos);
-    }
-
-    long millis() {
-      return clock.millis() - EPOCH_MILLIS;
-    }
-  }
-
-  SnowflakeIds(Worker worker, Time time, Duration maxWait) {
+  SnowflakeIds(Worker worker, IdClocks time, Duration maxWait) {
     this.worker = worker;
     this.time = time;
     this.maxWait = maxWait;
@@ -99,7 +86,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
     long number = number(id);
     return number < 0
         ? OptionalLong.empty()
-        : OptionalLong.of(SnowflakeBits.millisOf(number) + EPOCH_MILLIS);
+        : OptionalLong.of(SnowflakeBits.millisOf(number) + SnowflakeBits.EPOCH_MILLIS);
   }
 
   /** The worker id in an id; empty if it is not a Snowflake id. */
@@ -147,11 +134,11 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
 
   private long drawPatiently(Duration longest) {
     Duration most = longest.compareTo(maxWait) < 0 ? longest : maxWait;
-    long began = time.nanos.getAsLong();
+    long began = time.nanos().getAsLong();
     while (true) {
-      long left = most.toNanos() - (time.nanos.getAsLong() - began);
+      long left = most.toNanos() - (time.nanos().getAsLong() - began);
       long behind = checkHope(left, most);
-      time.pause.accept(Math.min(left, behind == 1 ? SHORT_PAUSE : PAUSE));
+      time.pause().accept(Math.min(left, behind == 1 ? SHORT_PAUSE : PAUSE));
       long id = generate();
       if (id != NOT_NOW) {
         return id;
@@ -198,7 +185,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   private IdsUnavailable outOfTime() {
     return new IdsUnavailable(
         "Generating a Snowflake id: the clock is at "
-            + time.clock.instant()
+            + time.clock().instant()
             + ", but such ids only cover 69 years from "
             + EPOCH
             + ". Correct the clock",
@@ -218,7 +205,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
         "Generating a Snowflake id of worker "
             + hold.worker()
             + ": the clock is at "
-            + time.clock.instant()
+            + time.clock().instant()
             + ", "
             + behind
             + " ms before the next id, so it was set back, and does not catch up within "
@@ -231,7 +218,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
     String seen =
         now > hold.upTo()
             ? "the clock jumped ahead to "
-                + time.clock.instant()
+                + time.clock().instant()
                 + ", beyond the time in its lease, and the lease was not renewed yet"
             : "its lease was not renewed in time, so another process may have it";
     return new IdsUnavailable(

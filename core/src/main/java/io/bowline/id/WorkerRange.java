@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.id;
 
+import io.bowline.id.engine.SnowflakeBits;
+
 /**
  * A range of worker ids. Immutable.
  *

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.lock;
 
+import io.bowline.engine.LeaseMargin;
+import io.bowline.engine.Names;
 import io.bowline.machine.Machine;
-import io.bowline.message.Names;
-import io.bowline.retry.LeaseMargin;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.Optional;

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * decides everything, so that a run can be repeated step by step. Thread-safe.
  *
  * <p>Code that waits in another way stops such a simulation.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public interface Machine {
   /** The system's clock, threads and random numbers. */
   Machine REAL = new RealMachine();

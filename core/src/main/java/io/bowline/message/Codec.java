@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message;
 
+import io.bowline.message.engine.BytesCodec;
+import io.bowline.message.engine.TextCodec;
+
 /**
  * Converts values of one type to bodies and back.
  *

@@ -1,41 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.util.zip.CRC32C;
-
 /**
- * Computes digests of the bodies of a topic: CRC-32C of the body, exclusive-or CRC-32C of the
- * topic's name in UTF-8. It reveals bodies that were changed and messages that were copied from
- * another topic, but does not protect against deliberate changes. Immutable and thread-safe.
+ * Computes digests of the bodies of a topic.
+ *
+ * @deprecated internal; producers write digests, and consumers check them
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class Digest {
-  private final long topic;
+  private final io.bowline.message.engine.Digest engine;
 
-  /** Digests for bodies of this topic. */
   public Digest(String topic) {
-    this.topic = crc(topic.getBytes(UTF_8));
+    engine = new io.bowline.message.engine.Digest(topic);
   }
 
-  /** The digest of this body, from 0 to 2³² - 1. */
   public long of(byte[] body) {
-    return crc(body) ^ topic;
-  }
-
-  /** The part of a digest that stands for the topic, if it is the digest of this body. */
-  static long topicOf(long digest, byte[] body) {
-    return digest ^ crc(body);
-  }
-
-  /** Whether this part of a digest stands for this topic. */
-  static boolean isOf(String topic, long part) {
-    return crc(topic.getBytes(UTF_8)) == part;
-  }
-
-  private static long crc(byte[] bytes) {
-    CRC32C crc = new CRC32C(); // that it has its own costs nothing: it does not leave this method
-    crc.update(bytes, 0, bytes.length);
-    return crc.getValue();
+    return engine.of(body);
   }
 }

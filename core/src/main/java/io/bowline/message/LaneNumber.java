@@ -94,7 +94,7 @@ public record LaneNumber(
     return new LaneNumber(lane, sequence, 0, List.of(), 0, NOT_KNOWN);
   }
 
-  /** The same number, without information about others. */
+  /** A copy without information about other numbers. */
   public LaneNumber promisingNothing() {
     return new LaneNumber(lane, sequence, sequence - 1, List.of(), 0, NOT_KNOWN);
   }

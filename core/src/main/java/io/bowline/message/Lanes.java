@@ -22,7 +22,7 @@ public final class Lanes {
     return (murmur2(key) & 0x7fffffff) % lanes;
   }
 
-  /** The same for a key that may not be text. */
+  /** The lane of a binary key, from 0 to {@code lanes - 1}. */
   public static int of(byte[] key, int lanes) {
     return (murmur2(key) & 0x7fffffff) % lanes;
   }
@@ -47,7 +47,7 @@ public final class Lanes {
     return ended(hash, rest, length);
   }
 
-  /** The same for ASCII text, without an array for each message. */
+  /** The hash of ASCII text, without an array for each message. */
   private static int murmur2(String ascii) {
     int length = ascii.length();
     int hash = SEED ^ length;

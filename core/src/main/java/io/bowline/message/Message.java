@@ -3,6 +3,8 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.Names;
+import io.bowline.message.engine.CarriedHeaders;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -120,12 +122,36 @@ public final class Message {
   /** Adds all of these headers; see {@link #header}. */
   public Message headers(Map<String, String> added) {
     Map<String, String> more = new LinkedHashMap<>(headers);
-    added.forEach((name, value) -> more.put(Names.header(name), Objects.requireNonNull(value)));
+    added.forEach((name, value) -> more.put(headerName(name), Objects.requireNonNull(value)));
     return new Message(
         address,
         Collections.unmodifiableMap(more),
         body,
         raw == null ? null : raw.without(added::containsKey));
+  }
+
+  private static String headerName(String name) {
+    Names.required("header name", name);
+    if (name.length() > MAX_HEADER_NAME) {
+      throw new IllegalArgumentException(
+          "Header name of "
+              + name.length()
+              + " characters: the longest that every broker carries"
+              + " is "
+              + MAX_HEADER_NAME);
+    }
+    if (!name.chars().allMatch(c -> c > ' ' && c < 127)) {
+      throw new IllegalArgumentException(
+          "Header name '"
+              + name
+              + "': only printable ASCII without spaces is carried by every"
+              + " broker");
+    }
+    if (name.equals(StampCodec.HEADER) || name.equals(Watermark.HEADER)) {
+      throw new IllegalArgumentException(
+          "Header '" + name + "' is written by Bowline itself; choose another name");
+    }
+    return name;
   }
 
   /** Leaves out the headers whose names match. */

@@ -3,6 +3,7 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.message.engine.CarriedHeaders;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -3,6 +3,8 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.message.engine.DerivedId;
+import io.bowline.message.engine.Digest;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -110,7 +112,7 @@ public final class Received {
   }
 
   /**
-   * The same, with a position that is only created if it is needed.
+   * A received message whose position is only created if it is needed.
    *
    * @param place always returns the same value, on any thread
    */
@@ -134,7 +136,7 @@ public final class Received {
   }
 
   /**
-   * The same for a message that may contain more than text.
+   * A received message that may contain more than text.
    *
    * @param headers all headers, including the stamp's; unmodifiable
    */
@@ -156,7 +158,7 @@ public final class Received {
     this.attempt = attempt;
   }
 
-  /** The same message at this attempt. */
+  /** A copy of this message at this attempt. */
   public Received atAttempt(int attempt) {
     return attempt == this.attempt ? this : new Received(this, attempt);
   }

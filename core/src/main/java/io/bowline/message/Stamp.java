@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message;
 
+import io.bowline.engine.Names;
+import io.bowline.message.engine.Digest;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

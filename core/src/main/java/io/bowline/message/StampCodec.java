@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.message.engine.StampFields;
 import java.net.URLEncoder;
 import java.util.Optional;
 import java.util.function.Function;
@@ -19,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  *
  * The leading number is the version; a reader refuses versions it does not know and skips fields it
  * does not know.
+ *
+ * @hidden
  */
+@SuppressWarnings({"deprecation", "InvalidBlockTag"}) // Error Prone does not know @hidden
 public final class StampCodec {
   /** The header's name, the same on every broker. */
   public static final String HEADER = "bowline-stamp";
@@ -80,7 +84,7 @@ public final class StampCodec {
     }
 
     /**
-     * The same as bytes.
+     * Writes a stamp as ASCII bytes.
      *
      * @param text where it is put together; for one thread at a time
      */

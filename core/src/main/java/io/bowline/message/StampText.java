@@ -3,7 +3,14 @@ package io.bowline.message;
 
 import java.util.Arrays;
 
-/** A reusable buffer for writing stamps. Not thread-safe. */
+/**
+ * A reusable buffer for writing stamps. Not thread-safe.
+ *
+ * @deprecated internal; producers write stamps themselves
+ * @hidden
+ */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class StampText {
   private static final int LONGEST_NUMBER = 20;
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message;
 
+import io.bowline.engine.Names;
+import io.bowline.message.engine.StampFields;
 import java.util.Optional;
 
 /**

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
+import io.bowline.engine.Names;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
-import io.bowline.message.Names;
 import io.bowline.producer.engine.SendEngine;
 import io.bowline.producer.engine.flow.Window;
 import io.bowline.producer.engine.send.ProducerInstance;

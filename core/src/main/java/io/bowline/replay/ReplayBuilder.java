@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay;
 
+import io.bowline.engine.Names;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.DeadLetterHeaders;
-import io.bowline.message.Names;
 import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.replay.engine.ReplayLimits;
+import io.bowline.replay.engine.ReplayRun;
+import io.bowline.replay.engine.Selection;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
@@ -30,7 +33,14 @@ public final class ReplayBuilder {
   public static final Duration DEFAULT_QUIET = Duration.ofSeconds(10);
 
   /** The most dead letters that a dry run reads: 10,000. */
-  public static final int MOST_LOOKED = 10_000;
+  public static final int MAX_DRY_RUN_LETTERS = 10_000;
+
+  /**
+   * The former name of a limit.
+   *
+   * @deprecated use {@link #MAX_DRY_RUN_LETTERS}
+   */
+  @Deprecated public static final int MOST_LOOKED = MAX_DRY_RUN_LETTERS;
 
   /** How long the first lane or letter may take, if that is longer than the quiet time: 30 s. */
   private static final Duration FIRST_SIGN = Duration.ofSeconds(30);
@@ -113,7 +123,7 @@ public final class ReplayBuilder {
 
   /**
    * Sends and acknowledges nothing, and reports what a replay would do. It checks at most {@value
-   * #MOST_LOOKED} dead letters, and not more than the broker delivers at once.
+   * #MAX_DRY_RUN_LETTERS} dead letters, and not more than the broker delivers at once.
    *
    * <p>On RabbitMQ it counts as a delivery of each dead letter. It is refused if their queue is
    * known to have a delivery limit below Bowline's own; a policy is known only with the property
@@ -152,9 +162,9 @@ public final class ReplayBuilder {
     Selection selection =
         new Selection(UuidV7Ids.system().next(), topic, group, selected, maxReplays);
     Duration firstSign = quiet.compareTo(FIRST_SIGN) > 0 ? quiet : FIRST_SIGN;
-    ReplayLimits orders = new ReplayLimits(limit, dryRun, quiet, firstSign, MOST_LOOKED);
+    ReplayLimits limits = new ReplayLimits(limit, dryRun, quiet, firstSign, MAX_DRY_RUN_LETTERS);
     log.info("Replay {} of {} for {} started", selection.run(), topic, group);
-    ReplayReport report = run(orders, selection, timeout);
+    ReplayReport report = run(limits, selection, timeout);
     log.info(
         "Replay {} of {} for {} ended: {} {}",
         selection.run(),
@@ -165,12 +175,12 @@ public final class ReplayBuilder {
     return report;
   }
 
-  private ReplayReport run(ReplayLimits orders, Selection selection, Duration timeout) {
+  private ReplayReport run(ReplayLimits limits, Selection selection, Duration timeout) {
     ReliableProducer producer =
         new ProducerBuilder(broker, reader(group)).window(10_000, 1L << 30).open();
     ReplayRun run;
     try {
-      run = new ReplayRun(broker, orders, selection, producer);
+      run = new ReplayRun(broker, limits, selection, producer);
     } catch (RuntimeException | Error unreadable) {
       producer.close();
       throw unreadable;

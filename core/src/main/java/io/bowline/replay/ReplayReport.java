@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param dryRun whether nothing was sent: then the counts say what would happen
  * @param counts how many dead letters had each result; without results that none had
- * @param entries the first {@value #MOST_ENTRIES} by name, without those that were not selected or
+ * @param entries the first {@value #MAX_ENTRIES} by name, without those that were not selected or
  *     belong to another group
  * @param comesAgain how many were processed but could not be acknowledged, because their lanes were
  *     lost: the next replay sees them again
  * @param end why it ended
  * @param trouble the failure that ended it; null if there was none
  * @param losses dead letters that the broker removed before a replay had processed them, for
- *     example by its retention; the first {@value #MOST_ENTRIES} incidents. They may include
- *     letters of other groups that share the topic, and a later replay may not report them again
+ *     example by its retention; the first {@value #MAX_ENTRIES} incidents. They may include letters
+ *     of other groups that share the topic, and a later replay may not report them again
  * @param outOfOrder how many were processed after a newer dead letter of their key, because an
  *     earlier replay had left them behind it and too far away to be read ahead
  */
@@ -34,7 +34,14 @@ public record ReplayReport(
     List<Loss> losses,
     long outOfOrder) {
   /** The most dead letters that a report names: 1,000. */
-  public static final int MOST_ENTRIES = 1_000;
+  public static final int MAX_ENTRIES = 1_000;
+
+  /**
+   * The former name of a limit.
+   *
+   * @deprecated use {@link #MAX_ENTRIES}
+   */
+  @Deprecated public static final int MOST_ENTRIES = MAX_ENTRIES;
 
   /** Keeps copies. */
   public ReplayReport {

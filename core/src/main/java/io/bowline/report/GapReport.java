@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.report;
 
+import io.bowline.engine.Names;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.message.LaneNumber.Range;
-import io.bowline.message.Names;
+import io.bowline.message.engine.NumberSet;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.report.SourceReport.Counts;
 import io.bowline.report.SourceReport.Missing;
+import io.bowline.report.engine.ChainAccount;
+import io.bowline.report.engine.ReportJson;
+import io.bowline.report.engine.ReportText;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -90,12 +94,12 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
     Set<Integer> unaccounted = new HashSet<>();
     stretches.forEach(
         (chain, stretch) -> {
-          Numbers numbers = Numbers.between(stretch.before + 1, stretch.last);
+          NumberSet numbers = NumberSet.between(stretch.before + 1, stretch.last);
           ChainAccount account = ChainAccount.of(numbers, state(chain, states));
-          if (numbers.count() > 0) {
+          if (numbers.cardinality() > 0) {
             bySource.merge(chain.source(), of(chain, numbers, account), GapReport::both);
           }
-          if (account.open().count() + account.unverified().count() > 0) {
+          if (account.open().cardinality() + account.unverified().cardinality() > 0) {
             unaccounted.add(chain.lane());
           }
         });
@@ -117,13 +121,13 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
         .orElse(null);
   }
 
-  private static SourceReport of(SentChain chain, Numbers numbers, ChainAccount account) {
+  private static SourceReport of(SentChain chain, NumberSet numbers, ChainAccount account) {
     List<Missing> missing = new ArrayList<>();
-    if (account.missing().count() > 0) {
+    if (account.missing().cardinality() > 0) {
       missing.add(
           new Missing(chain.lane(), chain.epoch(), account.missing().ranges(), account.keys()));
     }
-    long sent = numbers.count() - account.voided().count();
+    long sent = numbers.cardinality() - account.voided().cardinality();
     return new SourceReport(chain.source(), sent, Counts.of(account), missing);
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.report;
 
-import io.bowline.message.Names;
+import io.bowline.engine.Names;
 import java.time.Instant;
 
 /**

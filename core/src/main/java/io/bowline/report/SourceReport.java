@@ -3,6 +3,7 @@ package io.bowline.report;
 
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.message.LaneNumber.Range;
+import io.bowline.report.engine.ChainAccount;
 import java.util.List;
 
 /**
@@ -41,11 +42,11 @@ public record SourceReport(String source, long sent, Counts counts, List<Missing
       long duplicates) {
     static Counts of(ChainAccount account) {
       return new Counts(
-          account.processed().count(),
-          account.setAside().count(),
-          account.missing().count(),
-          account.open().count(),
-          account.unverified().count(),
+          account.processed().cardinality(),
+          account.setAside().cardinality(),
+          account.missing().cardinality(),
+          account.open().cardinality(),
+          account.unverified().cardinality(),
           account.duplicates());
     }
 

@@ -3,18 +3,18 @@ package io.bowline.retry;
 
 import java.time.Duration;
 
-/** The part of a lease that its holder may use. */
+/**
+ * The part of a lease that its holder may use.
+ *
+ * @deprecated internal; locks and id generators apply the margin themselves
+ * @hidden
+ */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class LeaseMargin {
-  private static final int UNUSED = 6;
-
   private LeaseMargin() {}
 
-  /**
-   * How long a holder may rely on a lease, from before it asked the store: five sixths of it, in
-   * nanoseconds. The rest is for clocks that run at different speeds, so that a lease never ends
-   * later for its holder than in the store.
-   */
   public static long usableNanos(Duration lease) {
-    return lease.minus(lease.dividedBy(UNUSED)).toNanos();
+    return io.bowline.engine.LeaseMargin.usableNanos(lease);
   }
 }

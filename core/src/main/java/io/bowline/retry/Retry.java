@@ -55,12 +55,12 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
     return attempts(Integer.MAX_VALUE);
   }
 
-  /** The same with these waits. */
+  /** A copy with these waits. */
   public Retry backoff(Duration first, Duration longest) {
     return new Retry(limit, first, longest, jitter);
   }
 
-  /** The same with this jitter. */
+  /** A copy with this jitter. */
   public Retry jitter(double share) {
     return new Retry(limit, first, longest, share);
   }
@@ -75,7 +75,7 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
     return Duration.ofNanos((long) (fullDelay(attempts) * (1 - jitter * random.nextDouble())));
   }
 
-  /** The same in nanoseconds, without jitter. */
+  /** The delay in nanoseconds, without jitter. */
   private double fullDelay(int attempts) {
     return Math.min(
         SteadyClock.nanos(first) * Math.pow(2, attempts - 1.0),

@@ -11,7 +11,10 @@ import java.util.function.LongSupplier;
 /**
  * A clock that starts at the time of day and continues by the steady counter of the JVM: it does
  * not jump when the system's clock is set, so deadlines and waits stay correct. Thread-safe.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class SteadyClock extends Clock {
   private static final Duration CENTURY = Duration.ofDays(36_525);
 

@@ -1,177 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.telemetry;
 
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.WeakHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.DoubleStream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The meters of one producer, consumer or connection. Meters with the same name and tags are
- * shared: counters and timers add up, gauges show the sum or the largest value. A meter is removed
- * from the registry when its last user closes, so that nothing remains of short-lived producers.
- * Thread-safe; meters are registered under one lock of the process, so keep them instead of looking
- * them up.
+ * The meters of one producer, consumer or connection.
+ *
+ * @deprecated internal; register your own meters with Micrometer
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class MeterSet implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(MeterSet.class);
+  private final io.bowline.telemetry.engine.MeterSet engine;
 
-  /** Guarded by itself. Weak, so that a registry that nobody uses any more is not kept. */
-  private static final Map<MeterRegistry, Map<Meter.Id, Shared>> USED = new WeakHashMap<>();
-
-  private final MeterRegistry registry;
-  private final List<Use> uses = new ArrayList<>();
-  private boolean closed;
-  private boolean warned;
-
-  /** A meter, how many use it, and the parts that a gauge adds up. */
-  private static final class Shared {
-    final Meter meter;
-    final List<DoubleSupplier> parts;
-    int users;
-
-    Shared(Meter meter, List<DoubleSupplier> parts) {
-      this.meter = meter;
-      this.parts = parts;
-    }
-
-    Shared(Meter meter) {
-      this(meter, List.of());
-    }
-  }
-
-  private record Use(Meter.Id id, @Nullable DoubleSupplier part) {}
-
-  /** A set without meters, in this registry. */
   public MeterSet(MeterRegistry registry) {
-    this.registry = registry;
+    engine = new io.bowline.telemetry.engine.MeterSet(registry);
   }
 
-  /**
-   * Registers a meter or returns the existing one. If the registry refuses it, for example because
-   * another kind of meter has the name, it is not measured and a WARN is logged: metrics never
-   * affect messages.
-   *
-   * @param register {@code Counter.builder(…)…::register}
-   */
   public <M extends Meter> M add(Function<MeterRegistry, M> register) {
-    synchronized (USED) {
-      try {
-        M meter = register.apply(registry);
-        use(meter.getId(), null, first -> new Shared(meter));
-        return meter;
-      } catch (RuntimeException refused) {
-        M unseen = register.apply(new CompositeMeterRegistry());
-        warn(unseen.getId(), refused);
-        return unseen;
-      }
-    }
+    return engine.add(register);
   }
 
-  /**
-   * Registers a gauge that shows the sum of this value and those of other users of the gauge.
-   *
-   * @param gauge its name, tags, unit and description
-   */
   public void addGauge(Meter.Id gauge, DoubleSupplier part) {
-    add(gauge, part, DoubleStream::sum);
+    engine.addGauge(gauge, part);
   }
 
-  /**
-   * Registers a gauge that shows the largest value of all its users; values that are not a number
-   * are ignored while there are others.
-   *
-   * @param gauge its name, tags, unit and description
-   */
   public void addLargest(Meter.Id gauge, DoubleSupplier part) {
-    add(gauge, part, parts -> parts.filter(known -> !Double.isNaN(known)).max().orElse(Double.NaN));
+    engine.addLargest(gauge, part);
   }
 
-  private void add(Meter.Id gauge, DoubleSupplier part, ToDoubleFunction<DoubleStream> together) {
-    synchronized (USED) {
-      try {
-        use(gauge, part, id -> gauge(id, together));
-      } catch (RuntimeException refused) {
-        warn(gauge, refused);
-      }
-    }
-  }
-
-  /** Registered once only: Micrometer ignores a gauge that comes again, and warns of it. */
-  private Shared gauge(Meter.Id id, ToDoubleFunction<DoubleStream> together) {
-    List<DoubleSupplier> parts = new CopyOnWriteArrayList<>();
-    Supplier<Number> value =
-        () -> together.applyAsDouble(parts.stream().mapToDouble(DoubleSupplier::getAsDouble));
-    Meter gauge =
-        Gauge.builder(id.getName(), value)
-            .tags(id.getTags())
-            .baseUnit(id.getBaseUnit())
-            .description(id.getDescription())
-            .strongReference(true)
-            .register(registry);
-    return new Shared(gauge, parts);
-  }
-
-  private void warn(Meter.Id id, RuntimeException refused) {
-    if (!warned) {
-      log.warn("The meter registry refused {}, which is not measured", id, refused);
-    }
-    warned = true;
-  }
-
-  private void use(Meter.Id id, @Nullable DoubleSupplier part, Function<Meter.Id, Shared> first) {
-    Shared shared = used().computeIfAbsent(id, first);
-    shared.users++;
-    if (part != null) {
-      shared.parts.add(part);
-    }
-    Use use = new Use(id, part);
-    uses.add(use);
-    if (closed) {
-      leave(use);
-    }
-  }
-
-  private Map<Meter.Id, Shared> used() {
-    return USED.computeIfAbsent(registry, first -> new HashMap<>());
-  }
-
-  private void leave(Use use) {
-    Shared shared = used().get(use.id);
-    if (shared == null) {
-      return;
-    }
-    if (use.part != null) {
-      shared.parts.remove(use.part);
-    }
-    shared.users--;
-    if (shared.users == 0) {
-      used().remove(use.id);
-      registry.remove(shared.meter);
-    }
-  }
-
-  /** Releases the meters; those without other users are removed from the registry. */
   @Override
   public void close() {
-    synchronized (USED) {
-      uses.forEach(this::leave);
-      uses.clear();
-      closed = true;
-    }
+    engine.close();
   }
 }

@@ -24,12 +24,12 @@ public final class Telemetry {
     this.observations = observations;
   }
 
-  /** The same with this registry for metrics. */
+  /** A copy with this registry for metrics. */
   public Telemetry meters(MeterRegistry registry) {
     return new Telemetry(Objects.requireNonNull(registry, "registry"), observations);
   }
 
-  /** The same with this registry for observations; a no-op registry counts as none. */
+  /** A copy with this registry for observations; a no-op registry counts as none. */
   public Telemetry observations(ObservationRegistry registry) {
     return new Telemetry(meters, registry.isNoop() ? null : registry);
   }

@@ -95,12 +95,12 @@ public record Backlog(
     return new Backlog(topic, group, messages, Map.of(), quality, Optional.empty());
   }
 
-  /** The same with the age of its oldest message. */
+  /** A copy with the age of its oldest message. */
   public Backlog age(Duration oldest) {
     return new Backlog(topic, group, messages, lanes, quality, Optional.of(oldest), heldBack);
   }
 
-  /** The same, with the reason why the broker holds back some of it. */
+  /** A copy with the reason why the broker holds back some of it. */
   public Backlog heldBack(String why) {
     return new Backlog(topic, group, messages, lanes, quality, age, why);
   }

@@ -1,117 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
-import io.bowline.telemetry.MeterSet;
-import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.LongTaskTimer;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Timer;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /**
- * Metrics of the connections of a transport: how often they are lost and restored, and how long the
- * broker accepts no messages. The first {@value #MAX_NAMES} connections and causes have tags of
- * their own, further ones share {@value #OTHER}. Thread-safe; called in order by a {@link
- * BrokerState}.
+ * Metrics of the connections of a transport.
+ *
+ * @deprecated internal; {@code Bowline} registers them if it has a meter registry
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class BrokerMeters implements BrokerEvents, AutoCloseable {
-  /** The most connections, and the most causes, with a tag of their own. */
-  public static final int MAX_NAMES = 32;
+  public static final int MAX_NAMES = io.bowline.transport.engine.BrokerMeters.MAX_NAMES;
+  public static final String OTHER = io.bowline.transport.engine.BrokerMeters.OTHER;
 
-  /** The tag of further ones. */
-  public static final String OTHER = "(other)";
+  private final io.bowline.transport.engine.BrokerMeters engine;
 
-  private final MeterSet meters;
-  private final String broker;
-  private final Map<String, Connection> connections = new HashMap<>();
-  private final Map<String, Cause> causes = new HashMap<>();
-  private final Map<String, LongTaskTimer.Sample> blocked = new HashMap<>();
-
-  private record Connection(Counter lost, Counter restored) {}
-
-  private record Cause(LongTaskTimer active, Timer over) {}
-
-  /**
-   * Measures into a registry.
-   *
-   * @param broker the kind of broker, such as {@code kafka}
-   */
   public BrokerMeters(MeterRegistry registry, String broker) {
-    this.meters = new MeterSet(registry);
-    this.broker = broker;
+    engine = new io.bowline.transport.engine.BrokerMeters(registry, broker);
   }
 
   @Override
-  public synchronized void lost(String connection, String why) {
-    connection(connection).lost.increment();
+  public void lost(String connection, String why) {
+    engine.lost(connection, why);
   }
 
   @Override
-  public synchronized void restored(String connection) {
-    connection(connection).restored.increment();
+  public void restored(String connection) {
+    engine.restored(connection);
   }
 
   @Override
-  public synchronized void blocked(String cause, String why) {
-    if (!blocked.containsKey(cause)) {
-      blocked.put(cause, cause(cause).active.start());
-    }
+  public void blocked(String cause, String why) {
+    engine.blocked(cause, why);
   }
 
   @Override
-  public synchronized void unblocked(String cause) {
-    LongTaskTimer.Sample sample = blocked.remove(cause);
-    if (sample != null) {
-      long nanos = sample.stop();
-      cause(cause).over.record(nanos, TimeUnit.NANOSECONDS);
-    }
+  public void unblocked(String cause) {
+    engine.unblocked(cause);
   }
 
-  private Connection connection(String name) {
-    return connections.computeIfAbsent(
-        bounded(connections, name),
-        known ->
-            new Connection(
-                meters.add(
-                    Counter.builder("bowline.connection.lost")
-                            .description("Connections to the broker that were lost")
-                            .tags("broker", broker, "connection", known)
-                        ::register),
-                meters.add(
-                    Counter.builder("bowline.connection.restored")
-                            .description("Lost connections to the broker that were restored")
-                            .tags("broker", broker, "connection", known)
-                        ::register)));
-  }
-
-  private Cause cause(String name) {
-    return causes.computeIfAbsent(
-        bounded(causes, name),
-        known ->
-            new Cause(
-                meters.add(
-                    LongTaskTimer.builder("bowline.broker.blocked.active")
-                            .description("How long the broker has been refusing messages")
-                            .tags("broker", broker, "cause", known)
-                        ::register),
-                meters.add(
-                    Timer.builder("bowline.broker.blocked")
-                            .description("How long the broker refused messages, for each such time")
-                            .tags("broker", broker, "cause", known)
-                        ::register)));
-  }
-
-  private static String bounded(Map<String, ?> known, String name) {
-    return known.containsKey(name) || known.size() < MAX_NAMES ? name : OTHER;
-  }
-
-  /** Removes the meters from the registry. */
   @Override
-  public synchronized void close() {
-    blocked.values().forEach(LongTaskTimer.Sample::stop);
-    blocked.clear();
-    meters.close();
+  public void close() {
+    engine.close();
   }
 }

@@ -20,7 +20,12 @@ import java.util.stream.Collectors;
  * until the broker accepts messages again. Thread-safe.
  *
  * <p>It keeps {@value #MAX_CAUSES} causes at the same time; further ones are ignored.
+ *
+ * @deprecated internal; implement {@link BrokerEvents}
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class BrokerState implements BrokerEvents {
   /** The most causes of a blocked broker that are kept at the same time. */
   public static final int MAX_CAUSES = 64;

@@ -16,7 +16,9 @@ import java.util.function.Consumer;
  * @param telemetry the registries for metrics and observations
  * @param machine clocks, random numbers and threads
  * @param retentions how long topics keep messages, as far as audits have read it
+ * @hidden
  */
+@SuppressWarnings({"deprecation", "InvalidBlockTag"}) // Error Prone does not know @hidden
 public record Connected(
     Transport transport,
     TransportConfig config,
@@ -38,12 +40,12 @@ public record Connected(
         new Retentions());
   }
 
-  /** The same with these registries. */
+  /** A copy with these registries. */
   public Connected telemetry(Telemetry telemetry) {
     return new Connected(transport, config, opened, state, telemetry, machine, retentions);
   }
 
-  /** The same with these clocks, random numbers and threads. */
+  /** A copy with these clocks, random numbers and threads. */
   public Connected machine(Machine machine) {
     return new Connected(transport, config, opened, state, telemetry, machine, retentions);
   }

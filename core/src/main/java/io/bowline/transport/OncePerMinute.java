@@ -1,44 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
-import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
-
 /**
- * Limits warnings to one per cause and minute, so that a lasting problem does not fill the log. It
- * keeps 256 causes; beyond that, the oldest may be logged again earlier. Thread-safe.
+ * Limits warnings to one per cause and minute.
+ *
+ * @deprecated internal; use a filter of your logging library
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class OncePerMinute {
-  private static final long PAUSE = Duration.ofMinutes(1).toNanos();
-  private static final int MOST_CAUSES = 256;
+  private final io.bowline.engine.OncePerMinute engine;
 
-  private final Map<String, Long> logged =
-      new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
-          return size() > MOST_CAUSES;
-        }
-      };
-
-  /** With no warnings yet. */
-  public OncePerMinute() {}
-
-  /** Whether to log this cause now; if so, not again for a minute. */
-  public boolean allows(String cause) {
-    return allows(cause, System.nanoTime());
+  public OncePerMinute() {
+    engine = new io.bowline.engine.OncePerMinute();
   }
 
-  /** The same at a moment of {@link System#nanoTime}. */
-  synchronized boolean allows(String cause, long now) {
-    Long last = logged.get(cause);
-    if (last != null && now - last < PAUSE) {
-      return false;
-    }
-    logged.remove(cause);
-    logged.put(cause, now);
-    return true;
+  public boolean allows(String cause) {
+    return engine.allows(cause);
   }
 }

@@ -10,7 +10,12 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * How long topics keep messages, as far as audits have read it; consumers of this process check
  * their settings against it. Thread-safe.
+ *
+ * @deprecated internal; read the retention from a {@link TopicAudit}
+ * @hidden
  */
+@Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class Retentions {
   private final Map<String, Duration> byTopic = new ConcurrentHashMap<>();
 

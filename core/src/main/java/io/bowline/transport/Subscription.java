@@ -38,8 +38,8 @@ public interface Subscription extends AutoCloseable {
   List<Delivery> poll(int max, Duration timeout);
 
   /**
-   * The same with a limit for each lane, so that a lane whose messages stand still delays no other.
-   * A lane without room is paused alone: what is fetched ahead for it stays bounded, takes nothing
+   * Polls with a limit for each lane, so that a lane whose messages stand still delays no other. A
+   * lane without room is paused alone: what is fetched ahead for it stays bounded, takes nothing
    * from the other lanes, and is delivered in order when it has room again. Lanes that have
    * messages and room take turns. By default the limits are ignored: see {@link #pausableLanes}.
    *

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
-import io.bowline.message.Names;
+import io.bowline.engine.Names;
 import java.util.List;
 import java.util.Optional;
 
@@ -54,20 +54,20 @@ public record TopicSpec(
     return new TopicSpec(topic, DEFAULT_LANES, List.of());
   }
 
-  /** The same with this many lanes. */
+  /** A copy with this many lanes. */
   public TopicSpec lanes(int lanes) {
     return new TopicSpec(topic, lanes, groups, deadLetters);
   }
 
-  /** The same with these groups. */
+  /** A copy with these groups. */
   public TopicSpec groups(String... groups) {
     return new TopicSpec(topic, lanes, List.of(groups), deadLetters);
   }
 
   /**
-   * The same with a dead-letter topic. If it does not exist, it gets one lane, settings as durable
-   * as those of the topic, and for each group the group by which a replay reads, so that dead
-   * letters are kept from the first one on. Several topics may share one.
+   * A copy with a dead-letter topic. If it does not exist, it gets one lane, settings as durable as
+   * those of the topic, and for each group the group by which a replay reads, so that dead letters
+   * are kept from the first one on. Several topics may share one.
    */
   public TopicSpec deadLetters(String topic) {
     return new TopicSpec(this.topic, lanes, groups, Optional.of(topic));

@@ -46,24 +46,24 @@ public record TransportConfig(
         address, address.query(), CONNECT_TIMEOUT, CONFIRM_TIMEOUT, BrokerEvents.NONE);
   }
 
-  /** The same with this connect timeout. */
+  /** A copy with this connect timeout. */
   public TransportConfig connectTimeout(Duration timeout) {
     return new TransportConfig(address, properties, timeout, confirmTimeout, events);
   }
 
-  /** The same with this confirm timeout. */
+  /** A copy with this confirm timeout. */
   public TransportConfig confirmTimeout(Duration timeout) {
     return new TransportConfig(address, properties, connectTimeout, timeout, events);
   }
 
-  /** The same with these properties added. */
+  /** A copy with these properties added. */
   public TransportConfig properties(Map<String, String> added) {
     Map<String, String> all = new HashMap<>(properties);
     all.putAll(added);
     return new TransportConfig(address, all, connectTimeout, confirmTimeout, events);
   }
 
-  /** The same with this listener. */
+  /** A copy with this listener. */
   public TransportConfig events(BrokerEvents events) {
     return new TransportConfig(address, properties, connectTimeout, confirmTimeout, events);
   }

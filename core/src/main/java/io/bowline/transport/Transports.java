@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.transport.engine.OtherBroker;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.TreeMap;

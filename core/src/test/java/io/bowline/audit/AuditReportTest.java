@@ -45,7 +45,7 @@ final class AuditReportTest {
   }
 
   @Test
-  void whatCouldNotBeReadIsNotFine() {
+  void unverifiableFindingDoesNotPass() {
     assertTrue(topic(GOOD).isFine());
     assertTrue(topic(GOOD, ONE_RACK).isFine());
     assertFalse(topic(GOOD, TIGHT).isFine());

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.backlog.BacklogLevel.Change;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import java.time.Duration;
@@ -16,6 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** When a backlog is high, and when it is low again. */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 class BacklogLevelTest {
   private static final BacklogPolicy POLICY = BacklogPolicy.above(100).below(20);
   private static final BacklogView NOTHING_KNOWN =
@@ -36,8 +36,11 @@ class BacklogLevelTest {
   private static void assertChanges(BacklogLevel level, String expected, BacklogView... views) {
     StringBuilder changes = new StringBuilder();
     for (BacklogView view : views) {
-      Change change = level.next(view);
-      changes.append(change == Change.NONE ? '-' : change == Change.ROSE ? '/' : '\\');
+      BacklogLevel.Change change = level.next(view);
+      changes.append(
+          change == BacklogLevel.Change.NONE
+              ? '-'
+              : change == BacklogLevel.Change.ROSE ? '/' : '\\');
     }
     assertEquals(expected, changes.toString());
   }
@@ -48,7 +51,7 @@ class BacklogLevelTest {
   }
 
   @Test
-  void whatHoversAboutAThresholdCrossesItOnce() {
+  void backlogNearAThresholdCrossesItOnce() {
     assertChanges(
         new BacklogLevel(POLICY), "/----", left(101), left(99), left(101), left(21), left(101));
     assertChanges(new BacklogLevel(POLICY), "---", left(19), left(99), left(21));
@@ -65,7 +68,7 @@ class BacklogLevelTest {
   }
 
   @Test
-  void nobodyReliesOnALevelThatWasNotLookedAtForLong() {
+  void levelWithoutRecentMeasurementsIsOutdated() {
     BacklogLevel level = new BacklogLevel(POLICY);
     assertFalse(level.isSurelyHigh());
     assertChanges(level, "/--", left(101), NOTHING_KNOWN, NOTHING_KNOWN);

@@ -4,12 +4,11 @@ package io.bowline.backlog;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.backlog.BacklogRates.Rates;
-import io.bowline.backlog.BacklogRates.Sample;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** What is measured from look to look. */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 class BacklogRatesTest {
   private static final long SECOND = 1_000_000_000L;
   private final BacklogRates rates = new BacklogRates();
@@ -19,7 +18,7 @@ class BacklogRatesTest {
   }
 
   private void look(long second, OptionalLong messages, long acknowledged, WorkSum work) {
-    rates.add(new Sample(second * SECOND, messages, acknowledged, work));
+    rates.add(new BacklogRates.Sample(second * SECOND, messages, acknowledged, work));
   }
 
   @Test
@@ -36,7 +35,7 @@ class BacklogRatesTest {
     assertTrue(Double.isNaN(rates.rates().growth()));
     assertTrue(Double.isNaN(rates.rates().held()));
     look(10, 100, 1_000);
-    Rates one = rates.rates();
+    BacklogRates.Rates one = rates.rates();
     assertTrue(Double.isNaN(one.growth()) && Double.isNaN(one.served()), one::toString);
   }
 
@@ -44,7 +43,7 @@ class BacklogRatesTest {
   void aClockThatStopsProvesNothing() {
     look(10, 100, 1_000);
     look(10, 200, 2_000);
-    Rates still = rates.rates();
+    BacklogRates.Rates still = rates.rates();
     assertTrue(Double.isNaN(still.growth()) && Double.isNaN(still.served()), still::toString);
   }
 
@@ -57,7 +56,7 @@ class BacklogRatesTest {
   }
 
   @Test
-  void whatWasNotKnownIsLeftOut() {
+  void unknownMeasurementsAreLeftOut() {
     look(10, OptionalLong.empty(), 0, WorkSum.ZERO);
     look(20, 100, 100);
     look(30, OptionalLong.empty(), 200, WorkSum.ZERO);
@@ -69,7 +68,7 @@ class BacklogRatesTest {
   }
 
   @Test
-  void whatIsLongAgoCountsNoMore() {
+  void oldMeasurementsExpire() {
     look(0, 0, 0);
     look(1, 1_000, 1_000_000);
     look(302, 1_301, 1_000_301);
@@ -99,12 +98,12 @@ class BacklogRatesTest {
   }
 
   @Test
-  void whatIsAtWorkIsAveragedOverTheLooksAtTheMemory() {
+  void runningHandlersAreAveragedOverTheSamples() {
     WorkSum before = WorkSum.ZERO.plus(16, 500, 900, 800);
     WorkSum after = before.plus(2, 10, 100, 90).plus(4, 20, 200, 150);
     look(10, OptionalLong.empty(), 0, before);
     look(20, OptionalLong.empty(), 0, after);
-    Rates seen = rates.rates();
+    BacklogRates.Rates seen = rates.rates();
     assertEquals(3.0, seen.atWork());
     assertEquals(15.0, seen.lines());
     assertEquals(150.0, seen.held());

@@ -16,6 +16,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** What the broker says and what a member holds, put together. */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 class BacklogViewTest {
   private static final Instant NOW = Instant.ofEpochMilli(100_000);
 
@@ -36,7 +37,7 @@ class BacklogViewTest {
   }
 
   @Test
-  void whatIsHeldIsPartOfANumberThatCountsAll() {
+  void heldMessagesArePartOfACompleteCount() {
     for (Quality quality : new Quality[] {Quality.EXACT, Quality.AT_MOST, Quality.ESTIMATE}) {
       BacklogView view = BacklogView.joined(reported(quality), HELD, NOW);
       assertEquals(15, view.messages().orElseThrow());
@@ -48,7 +49,7 @@ class BacklogViewTest {
   }
 
   @Test
-  void whatIsHeldIsAddedWhereTheBrokerLeavesItOut() {
+  void heldMessagesAreAddedIfTheBrokerOmitsThem() {
     BacklogView view = BacklogView.joined(reported(Quality.AT_LEAST), HELD, NOW);
     assertEquals(18, view.messages().orElseThrow());
     assertEquals(
@@ -82,7 +83,7 @@ class BacklogViewTest {
   }
 
   @Test
-  void whatIsUnknownHasNoNumberAndSaysWhy() {
+  void unknownBacklogHasAReasonAndNoNumber() {
     BacklogView view = BacklogView.unknown("no answer", 3, Optional.of(NOW));
     assertFalse(view.isKnown());
     assertTrue(view.messages().isEmpty() && view.lanes().isEmpty());

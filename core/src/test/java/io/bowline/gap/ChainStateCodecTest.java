@@ -66,7 +66,7 @@ class ChainStateCodecTest {
   }
 
   @Test
-  void whatIsWrittenIsRead() {
+  void stateSurvivesARoundTrip() {
     assertEquals(PLAIN, ChainStateCodec.read(ChainStateCodec.write(PLAIN)));
     assertEquals(RICH, ChainStateCodec.read(ChainStateCodec.write(RICH)));
   }
@@ -114,7 +114,7 @@ class ChainStateCodecTest {
   }
 
   @Test
-  void whatIsCutOffIsRefused() {
+  void truncatedBytesAreRefused() {
     byte[] bytes = ChainStateCodec.write(RICH);
     int refused = 0;
     for (int length = 0; length < bytes.length; length++) {

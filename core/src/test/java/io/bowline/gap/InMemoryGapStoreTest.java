@@ -23,7 +23,7 @@ class InMemoryGapStoreTest {
   }
 
   @Test
-  void whatWasSavedLastComesWithTheNextClaim() {
+  void nextClaimReturnsTheLastSavedState() {
     Claim first = store.claim(LANE);
     assertEquals(List.of(), first.chains());
     assertTrue(store.save(first, List.of(state(7, 1), state(8, 5))));

@@ -65,7 +65,7 @@ class BlockIdsTest {
   }
 
   @Test
-  void nobodyWaitsForTheStoreWhileABlockIsLeft() {
+  void callersDoNotWaitForTheStoreWhileABlockIsLeft() {
     BlockIds ids = BlockIds.of(counter).blockSize(10).maxWait(SECOND).open();
     counter.answers.drainPermits();
     for (int i = 1; i <= 10; i++) {
@@ -86,7 +86,7 @@ class BlockIdsTest {
   }
 
   @Test
-  void whoComesTooEarlyWaitsForTheBlock() {
+  void earlyCallerWaitsForTheBlock() {
     BlockIds ids = BlockIds.of(counter).blockSize(1).open();
     counter.answers.drainPermits();
     assertEquals("1", ids.next());

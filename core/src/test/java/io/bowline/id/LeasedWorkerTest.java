@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.id.engine.LeasedWorker;
 import io.bowline.transport.Await;
 import java.time.Duration;
 import java.util.List;
@@ -56,7 +57,7 @@ class LeasedWorkerTest {
   }
 
   @Test
-  void whatIsRenewedLasts() {
+  void renewedLeaseStaysValid() {
     assertTrue(worker.step());
     for (int i = 0; i < 10; i++) {
       advance(20_000);
@@ -143,7 +144,7 @@ class LeasedWorkerTest {
   }
 
   @Test
-  void whatIsReturnedHasTheLastTimeThatWasUsed() {
+  void releasedLeaseHasTheLastUsedTime() {
     var kept = worker(new WorkerRange(3, 3));
     kept.open();
     SnowflakeIds closing = new SnowflakeIds(kept, clock.time(), SECOND);
@@ -155,7 +156,7 @@ class LeasedWorkerTest {
   }
 
   @Test
-  void whatWasNeverUsedIsGivenBackAsItWas() {
+  void unusedLeaseIsReleasedUnchanged() {
     var kept = worker(new WorkerRange(3, 3));
     kept.open();
     new SnowflakeIds(kept, clock.time(), SECOND).close();

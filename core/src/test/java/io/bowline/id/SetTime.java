@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.id;
 
+import io.bowline.id.engine.IdClocks;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -17,8 +18,8 @@ final class SetTime extends Clock {
   volatile Runnable onPause = () -> {};
 
   /** This clock for an id generator. */
-  SnowflakeIds.Time time() {
-    return new SnowflakeIds.Time(this, steadyNanos::get, this::pause);
+  IdClocks time() {
+    return new IdClocks(this, steadyNanos::get, this::pause);
   }
 
   private void pause(long nanos) {

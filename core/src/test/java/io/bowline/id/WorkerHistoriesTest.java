@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.bowline.Seed;
+import io.bowline.id.engine.LeasedWorker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -164,7 +164,7 @@ final class LeasedLocksTest {
   }
 
   @Test
-  void whoStoodStillKnowsItAtOnceAndGivesBackWhatNobodyTook() {
+  void pausedHolderSeesTheLossAtOnceAndReleasesAnUntakenLease() {
     HeldLock lock = taken("u1");
     now.addAndGet(LEASE.toNanos());
     assertFalse(lock.isHeld());
@@ -174,7 +174,7 @@ final class LeasedLocksTest {
   }
 
   @Test
-  void whatTheStoreForgotOrGaveToAnotherIsLost() {
+  void leaseThatTheStoreForgotOrReassignedIsLost() {
     HeldLock lock = taken("u1");
     store.forget();
     HeldLock next = taken("u1");
@@ -203,7 +203,7 @@ final class LeasedLocksTest {
   }
 
   @Test
-  void whoWaitsGetsItWhenItIsGivenBack() {
+  void waiterGetsTheLockWhenItIsReleased() {
     LeasedLocks swept = LeasedLocks.in(store, LEASE);
     HeldLock first = taken("u1");
     CompletableFuture<HeldLock> second = new CompletableFuture<>();
@@ -225,7 +225,7 @@ final class LeasedLocksTest {
   }
 
   @Test
-  void whoIsInterruptedHoldsNothing() {
+  void interruptedWaiterHoldsNoLock() {
     HeldLock first = taken("u1");
     Thread.currentThread().interrupt();
     assertThrows(InterruptedException.class, () -> locks.take("u1", Duration.ofMinutes(1)));
@@ -234,7 +234,7 @@ final class LeasedLocksTest {
   }
 
   @Test
-  void whoIsInterruptedWhileTheStoreAnswersGivesBackWhatItMayHave() {
+  void interruptDuringAStoreCallReleasesAPossibleLease() {
     store.interrupts = true;
     InterruptedException interrupted =
         assertThrows(InterruptedException.class, () -> locks.take("u1", Duration.ofMinutes(1)));

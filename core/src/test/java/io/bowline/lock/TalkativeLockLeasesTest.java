@@ -61,7 +61,7 @@ final class TalkativeLockLeasesTest {
   }
 
   @Test
-  void whatIsOverIsLostAtOnceAndNothingElse() throws InterruptedException {
+  void onlyTheEndedLeaseIsLostAtOnce() throws InterruptedException {
     HeldLock lock = taken("u1");
     HeldLock later = taken("u1");
     HeldLock other = taken("u2");

@@ -89,7 +89,7 @@ class CodecTest {
   }
 
   @Test
-  void whatIsUndecodableNamesMessageTypeAndPlaceButNoBody() {
+  void undecodableNamesMessageTypeAndPositionButNoBody() {
     byte[] body = "s3cret-\u00ff".getBytes(java.nio.charset.StandardCharsets.ISO_8859_1);
     Undecodable refused = assertThrows(Undecodable.class, () -> received(body).body(Codec.text()));
     assertEquals(

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Received.Origin;
+import io.bowline.message.engine.DerivedId;
+import io.bowline.message.engine.Digest;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

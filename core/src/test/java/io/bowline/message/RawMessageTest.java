@@ -60,7 +60,7 @@ final class RawMessageTest {
   }
 
   @Test
-  void whatIsChangedInTheCopyGoesOutAsText() {
+  void changedPartsOfACopyAreSentAsText() {
     Message changed = copy.key("k").header("twice", "3").text("body");
     RawMessage raw = changed.raw().orElseThrow();
     assertArrayEquals(new byte[] {'k'}, raw.key().orElseThrow());
@@ -77,7 +77,7 @@ final class RawMessageTest {
   }
 
   @Test
-  void whatIsLeftOutOfTheCopyDoesNotGoOut() {
+  void omittedPartsOfACopyAreNotSent() {
     assertEquals(
         List.of("twice", "twice"), names(copy.withoutHeaders(name -> name.startsWith("gr"))));
   }

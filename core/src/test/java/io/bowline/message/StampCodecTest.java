@@ -81,7 +81,7 @@ class StampCodecTest {
   }
 
   @Test
-  void whatIsNotPromisedAndWhatIsVoidedInTheLaneIsWritten() {
+  void unconfirmedAndVoidedLaneNumbersAreWritten() {
     golden(
         "1;i=a;s=b;e=ff;k=17;l=3;n=40961;u=12;d=3632233996",
         inLane(new LaneNumber(3, 40_961, 12, List.of(), 0, -1)));
@@ -164,7 +164,7 @@ class StampCodecTest {
         "1;i=a;s=b;e=ffffffffffffffffffff",
         "1;i=a;s=b;e=8000000000000000",
       })
-  void whatIsNoStampReadsAsNone(String text) {
+  void invalidStampReadsAsNone(String text) {
     assertEquals(Optional.empty(), StampCodec.read(text));
   }
 
@@ -188,7 +188,7 @@ class StampCodecTest {
         "1;i=a;s=b;e=1;k=5;w=-9223372036854775808-4",
         "1;i=a;s=b;e=1;k=one",
       })
-  void whatHasGarbledNumbersReadsAsNone(String text) {
+  void stampWithGarbledNumbersReadsAsNone(String text) {
     assertEquals(Optional.empty(), StampCodec.read(text));
   }
 
@@ -214,7 +214,7 @@ class StampCodecTest {
         "1;i=a;s=b;e=1;d=4294967296",
         "1;i=a;s=b;e=1;d=x",
       })
-  void whatHasGarbledNumbersOfItsLaneReadsAsNone(String text) {
+  void stampWithGarbledLaneNumbersReadsAsNone(String text) {
     assertEquals(Optional.empty(), StampCodec.read(text));
   }
 

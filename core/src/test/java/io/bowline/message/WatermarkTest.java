@@ -68,7 +68,7 @@ class WatermarkTest {
         "1;s=;e=1;l=0;n=2;t=30",
         "1;s=s;e=-1;l=0;n=2;t=30"
       })
-  void whatIsNoWatermarkIsNotRead(String text) {
+  void invalidWatermarkIsNotRead(String text) {
     assertEquals(Optional.empty(), Watermark.read(text));
     Received received = received(Map.of(Watermark.HEADER, text));
     assertTrue(Watermark.is(received), "it is passed over all the same");

@@ -110,7 +110,7 @@ class GapReportTest {
 
   /** A later epoch, and another source, begin with 1 too. */
   @Test
-  void whatOneChainCompletedAnotherOneDidNot() {
+  void completionInOneChainDoesNotCountForAnother() {
     sent("shop", 0, 10, NINE);
     sent.add(List.of(new SentMark(new SentChain("orders", 0, "shop", 0xabd), 5, NINE)));
     sent("mill", 0, 3, NINE);
@@ -138,7 +138,7 @@ class GapReportTest {
   }
 
   @Test
-  void whatIsMissingInSeveralLanesIsNamedInEach() {
+  void missingNumbersAreNamedForEachLane() {
     for (int lane : List.of(1, 0)) {
       sent("shop", lane, 10, NINE);
       Absent one = new Absent(lane + 3, lane + 3, 0, true, true, List.of());
@@ -154,13 +154,13 @@ class GapReportTest {
   }
 
   @Test
-  void whatAGroupNeverHeardOfIsOpen() {
+  void chainUnknownToTheGroupIsOpen() {
     sent("shop", 0, 10, NINE);
     assertEquals(new Counts(0, 0, 0, 10, 0, 0), report().sources().get(0).counts());
   }
 
   @Test
-  void whoSentNothingInTheTimeIsLeftOut() {
+  void sourceWithoutMessagesInThePeriodIsLeftOut() {
     sent("shop", 0, 10, NINE.minusSeconds(1));
     assertEquals(List.of(), report().sources());
     assertEquals(

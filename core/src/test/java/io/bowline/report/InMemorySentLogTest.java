@@ -25,7 +25,7 @@ class InMemorySentLogTest {
   }
 
   @Test
-  void whatIsReadBeginsWithTheLastMarkBefore() {
+  void readBeginsWithTheLastMarkBeforeThePeriod() {
     log.add(List.of(mark(CHAIN, 1), mark(CHAIN, 2), mark(CHAIN, 4), mark(CHAIN, 6)));
     assertEquals(List.of(2L, 4L), read(3, 5));
     assertEquals(List.of(1L, 2L, 4L), read(2, 4));

@@ -43,7 +43,7 @@ class BacklogTest {
   }
 
   @Test
-  void whatCannotBeIsRefused() {
+  void impossibleValuesAreRefused() {
     Optional<Duration> none = Optional.empty();
     assertThrows(
         IllegalArgumentException.class,
@@ -59,7 +59,7 @@ class BacklogTest {
   }
 
   @Test
-  void aTransportThatDoesNotTellRefusesAndSaysSo() {
+  void transportWithoutBacklogRefusesWithAReason() {
     BrokerAdmin silent = (topic, mode) -> new Provisioning(topic.topic(), topic.lanes(), List.of());
     TransportException refused =
         assertThrows(TransportException.class, () -> silent.backlog("orders", "billing"));

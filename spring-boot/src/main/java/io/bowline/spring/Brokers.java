@@ -2,7 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.Bowline;
-import io.bowline.LateStart;
+import io.bowline.engine.LateStart;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.Optional;

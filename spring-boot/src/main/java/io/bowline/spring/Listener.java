@@ -2,8 +2,8 @@
 package io.bowline.spring;
 
 import io.bowline.consumer.TypeRoutes;
+import io.bowline.engine.OncePerMinute;
 import io.bowline.message.Received;
-import io.bowline.transport.OncePerMinute;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Arrays;

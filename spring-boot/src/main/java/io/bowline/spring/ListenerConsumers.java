@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import io.bowline.LateStart;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcInbox;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import io.bowline.LateStart;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.LateStart;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

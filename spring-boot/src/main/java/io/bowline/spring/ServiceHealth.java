@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import io.bowline.LateStart;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.LateStart;
 import io.bowline.outbox.OutboxHealth;
 import java.util.LinkedHashMap;
 import java.util.List;

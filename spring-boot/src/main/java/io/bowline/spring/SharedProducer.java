@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
-import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.transport.OncePerMinute;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -2,9 +2,9 @@
 package io.bowline.spring;
 
 import io.bowline.Bowline;
-import io.bowline.LateStart;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.message.Message;

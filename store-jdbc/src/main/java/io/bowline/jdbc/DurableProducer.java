@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import io.bowline.LateStart;
+import io.bowline.engine.LateStart;
 import io.bowline.jdbc.engine.durable.BrokerLink;
 import io.bowline.jdbc.engine.durable.DurableWriter;
 import io.bowline.jdbc.engine.durable.H2File;

@@ -2,10 +2,10 @@
 package io.bowline.jdbc;
 
 import io.bowline.Bowline;
+import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.durable.BrokerLink;
 import io.bowline.jdbc.engine.durable.H2File;
 import io.bowline.jdbc.engine.outbox.OutboxBound;
-import io.bowline.message.Names;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
 import java.nio.file.Path;

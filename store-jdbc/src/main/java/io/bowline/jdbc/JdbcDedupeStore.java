@@ -10,7 +10,7 @@ import io.bowline.jdbc.engine.lease.LeaseOwner;
 import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transactions;
-import io.bowline.message.DerivedId;
+import io.bowline.message.engine.DerivedId;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.LockWait;
@@ -8,7 +9,6 @@ import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.lock.FencedOff;
 import io.bowline.lock.HeldLock;
-import io.bowline.message.Names;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

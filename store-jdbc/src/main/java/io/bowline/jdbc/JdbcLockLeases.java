@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.lease.LeaseOwner;
 import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.RowKey;
@@ -10,7 +11,6 @@ import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.lock.LeasedLocks;
 import io.bowline.lock.LockLease;
 import io.bowline.lock.LockLeases;
-import io.bowline.message.Names;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.Names;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.jdbc.engine.outbox.AppendObservations;
@@ -18,7 +19,6 @@ import io.bowline.jdbc.engine.sql.ShortName;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
-import io.bowline.message.Names;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
 import io.bowline.telemetry.Telemetry;

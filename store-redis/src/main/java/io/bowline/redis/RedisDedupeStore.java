@@ -4,7 +4,7 @@ package io.bowline.redis;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
-import io.bowline.message.DerivedId;
+import io.bowline.message.engine.DerivedId;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.redis;
 
+import io.bowline.engine.Names;
 import io.bowline.id.IdBlock;
 import io.bowline.id.IdBlocks;
-import io.bowline.message.Names;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.redis;
 
-import io.bowline.message.Names;
+import io.bowline.engine.Names;
 import io.bowline.sequence.KeySequences;
 import io.bowline.sequence.SequenceKey;
 import java.time.Duration;

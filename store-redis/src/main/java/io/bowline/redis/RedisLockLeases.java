@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.redis;
 
+import io.bowline.engine.Names;
 import io.bowline.lock.LeasedLocks;
 import io.bowline.lock.LockLease;
 import io.bowline.lock.LockLeases;
-import io.bowline.message.Names;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.zookeeper;
 
+import io.bowline.engine.Names;
 import io.bowline.lock.LeasedLocks;
 import io.bowline.lock.LockLease;
 import io.bowline.lock.LockLeases;
-import io.bowline.message.Names;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

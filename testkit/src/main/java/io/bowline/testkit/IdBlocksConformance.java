@@ -117,8 +117,8 @@ public abstract class IdBlocksConformance {
   final void theLargestBlockCanBeAskedFor() {
     IdBlocks store = open();
     List<IdBlock> all = new ArrayList<>();
-    all.add(reserve(store, BlockIdsBuilder.MOST_NUMBERS));
-    all.add(reserve(open(), BlockIdsBuilder.MOST_NUMBERS));
+    all.add(reserve(store, BlockIdsBuilder.MAX_BLOCK_SIZE));
+    all.add(reserve(open(), BlockIdsBuilder.MAX_BLOCK_SIZE));
     all.add(reserve(store, 1));
     assertApart(all);
   }

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.message.Digest;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
+import io.bowline.message.engine.Digest;
 import io.bowline.testkit.engine.broker.AcceptOnRevoke;
 import io.bowline.testkit.engine.broker.Arrival;
 import io.bowline.testkit.engine.broker.Environment.Place;

@@ -63,6 +63,7 @@ import org.junit.jupiter.api.Test;
  * deliveries of a lane sends before it subscribes, and holds at most six. The tests for sending,
  * settling, sharing, backlogs and copies are in the superclasses of this class.
  */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public abstract class TransportConformance extends CopyingConformance {
 
   /** For subclasses. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.kafka.KafkaVerdicts.Moment;
-import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.ReceiptFuture;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
-import io.bowline.transport.OncePerMinute;
+import io.bowline.engine.OncePerMinute;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

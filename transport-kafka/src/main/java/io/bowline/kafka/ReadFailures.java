@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
-import io.bowline.transport.OncePerMinute;
+import io.bowline.engine.OncePerMinute;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

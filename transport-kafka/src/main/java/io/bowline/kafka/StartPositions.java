@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.transport.Loss;
-import io.bowline.transport.OncePerMinute;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

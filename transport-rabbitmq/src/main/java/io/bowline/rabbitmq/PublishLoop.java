@@ -3,8 +3,8 @@ package io.bowline.rabbitmq;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.OncePerMinute;
 import io.bowline.rabbitmq.RabbitTopics.Topic;
-import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;

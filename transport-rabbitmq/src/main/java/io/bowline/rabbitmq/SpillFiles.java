@@ -8,7 +8,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.Envelope;
-import io.bowline.transport.OncePerMinute;
+import io.bowline.engine.OncePerMinute;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

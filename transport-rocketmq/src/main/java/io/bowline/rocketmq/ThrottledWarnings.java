@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
-import io.bowline.transport.OncePerMinute;
+import io.bowline.engine.OncePerMinute;
 import org.slf4j.Logger;
 
 /** Logs warnings, each cause at most once a minute. Thread-safe. */

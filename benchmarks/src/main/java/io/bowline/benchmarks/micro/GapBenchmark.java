@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.micro;
 
-import io.bowline.gap.GapDetector;
-import io.bowline.gap.Sight;
+import io.bowline.gap.engine.ArrivalKind;
+import io.bowline.gap.engine.GapDetector;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
@@ -91,7 +91,7 @@ public class GapBenchmark {
 
   /** One message. */
   @Benchmark
-  public Sight observe() {
+  public ArrivalKind observe() {
     if (next == MESSAGES) {
       next = 0;
       detector = fresh();

@@ -2,14 +2,14 @@
 package io.bowline.benchmarks.micro;
 
 import io.bowline.gap.BodyCheck;
-import io.bowline.gap.GapDetector;
-import io.bowline.gap.Sight;
-import io.bowline.message.Digest;
+import io.bowline.gap.engine.ArrivalKind;
+import io.bowline.gap.engine.GapDetector;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
+import io.bowline.message.engine.Digest;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -37,6 +37,7 @@ import org.openjdk.jmh.infra.Blackhole;
 @Fork(1)
 @Warmup(iterations = 3, time = 1)
 @Measurement(iterations = 5, time = 1)
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public class LossDetectionBenchmark {
   private static final int LANES = 8;
   private static final int KEYS = 10_000;
@@ -94,13 +95,13 @@ public class LossDetectionBenchmark {
 
   /** The stamp, and the work of the consumer. */
   @Benchmark
-  public Sight stampingAndDetection(Blackhole saved) {
+  public ArrivalKind stampingAndDetection(Blackhole saved) {
     long number = sent++;
     int lane = (int) (number % LANES);
     String key = keys[(int) (number % KEYS)];
     Received message = Received.of(origins[lane], key, stamped(number), bytes);
     saved.consume(check.look(message));
-    Sight sight = detector.arrived(lane, message, false, 1_000);
+    ArrivalKind sight = detector.arrived(lane, message, false, 1_000);
     detector.completed(lane, message, false);
     if (number % MESSAGES_A_SAVING == 0) {
       saved.consume(detector.takeChanged());

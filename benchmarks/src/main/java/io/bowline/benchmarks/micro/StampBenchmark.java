@@ -2,11 +2,11 @@
 package io.bowline.benchmarks.micro;
 
 import io.bowline.id.UuidV7Ids;
-import io.bowline.message.Digest;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
+import io.bowline.message.engine.Digest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;

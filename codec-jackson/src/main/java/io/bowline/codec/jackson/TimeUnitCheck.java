@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.codec.jackson;
 
+import io.bowline.engine.EpochNumbers;
 import java.time.DateTimeException;
 import java.util.Optional;
 import java.util.function.Supplier;

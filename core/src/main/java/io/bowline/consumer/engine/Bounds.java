@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
-import io.bowline.message.Names;
+import io.bowline.engine.Names;
 import java.time.Duration;
 
 /** Checks the values of settings. */

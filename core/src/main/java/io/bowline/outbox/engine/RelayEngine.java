@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.LeaseMargin;
+import io.bowline.engine.OncePerMinute;
 import io.bowline.machine.Machine;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxHealth;
@@ -12,9 +14,7 @@ import io.bowline.outbox.Standing;
 import io.bowline.producer.Order;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
-import io.bowline.retry.LeaseMargin;
 import io.bowline.retry.SteadyClock;
-import io.bowline.transport.OncePerMinute;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;

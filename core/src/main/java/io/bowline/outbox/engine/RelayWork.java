@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.NumberUsedException;
+import io.bowline.engine.OncePerMinute;
 import io.bowline.machine.Machine;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
@@ -11,8 +13,6 @@ import io.bowline.outbox.engine.LaneQueue.Refused;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.retry.SteadyClock;
-import io.bowline.sequence.NumberUsedException;
-import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Receipt;
 import java.util.List;
 import java.util.Map;

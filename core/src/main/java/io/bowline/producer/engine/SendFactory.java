@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine;
 
+import io.bowline.engine.Names;
 import io.bowline.message.Message;
-import io.bowline.message.Names;
 import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.metrics.SendObservation;
 import io.bowline.producer.engine.metrics.SendObservations;

@@ -121,7 +121,7 @@ class ReplayTest {
   /** More than a replay reads ahead, so only the first run can keep their order. */
   @Test
   void theOrderOfAKeySurvivesALimitAmongVeryManyLetters() {
-    int count = ReplayBuilder.MOST_LOOKED + 500;
+    int count = ReplayBuilder.MAX_DRY_RUN_LETTERS + 500;
     fixture.send(
         IntStream.range(0, count)
             .mapToObj(i -> dead("" + i, "k" + i % 200))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.memory;
 
-import io.bowline.message.Names;
+import io.bowline.engine.Names;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;

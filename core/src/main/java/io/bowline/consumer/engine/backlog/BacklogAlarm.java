@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.backlog;
 
-import io.bowline.backlog.BacklogAdvisor;
 import io.bowline.backlog.BacklogAlert;
 import io.bowline.backlog.BacklogLevel;
-import io.bowline.backlog.BacklogLevel.Change;
 import io.bowline.backlog.BacklogPolicy;
 import io.bowline.backlog.BacklogRates;
-import io.bowline.backlog.BacklogRates.Sample;
 import io.bowline.backlog.BacklogView;
 import io.bowline.backlog.Team;
-import io.bowline.transport.OncePerMinute;
+import io.bowline.backlog.engine.BacklogAdvisor;
+import io.bowline.engine.OncePerMinute;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -19,6 +17,7 @@ import org.slf4j.event.Level;
  * Notifies when the backlog crosses a threshold, with advice. Confined to the thread of {@link
  * BacklogMonitor}, except {@link #close}.
  */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class BacklogAlarm {
   private static final Logger log = LoggerFactory.getLogger(BacklogAlarm.class);
 
@@ -74,13 +73,13 @@ public final class BacklogAlarm {
       rates.restart(); // the rates of this member no longer apply
       owned = seen.owned();
     }
-    rates.add(new Sample(nanos, view.messages(), seen.acknowledged(), seen.work()));
-    Change change = level.next(view);
-    if (change == Change.NONE) {
+    rates.add(new BacklogRates.Sample(nanos, view.messages(), seen.acknowledged(), seen.work()));
+    BacklogLevel.Change change = level.next(view);
+    if (change == BacklogLevel.Change.NONE) {
       return;
     }
     Team team = teams.of(owned, view.lanes().size());
-    boolean high = change == Change.ROSE;
+    boolean high = change == BacklogLevel.Change.ROSE;
     BacklogAlert alert =
         new BacklogAlert(
             topic,

@@ -6,8 +6,8 @@ import io.bowline.backlog.BacklogView;
 import io.bowline.consumer.MessageShed;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.OncePerMinute;
 import io.bowline.message.Received;
-import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Receipt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  * decided once, before its first attempt. Switched on and off by {@link BacklogMonitor}, asked by
  * handler threads.
  */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class LoadShedder {
   private static final Logger log = LoggerFactory.getLogger(LoadShedder.class);
 

@@ -3,11 +3,11 @@ package io.bowline.consumer.engine.failure;
 
 import io.bowline.consumer.engine.handling.HandleObservations;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.OncePerMinute;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
-import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
 import java.time.Clock;

@@ -11,7 +11,7 @@ import io.bowline.consumer.engine.handling.QueueSteps;
 import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
-import io.bowline.transport.OncePerMinute;
+import io.bowline.engine.OncePerMinute;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.random.RandomGenerator;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.gap.BodyCheck;
-import io.bowline.gap.Sight;
+import io.bowline.gap.engine.ArrivalKind;
 import io.bowline.message.Received;
-import io.bowline.transport.OncePerMinute;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -12,6 +12,7 @@ import org.slf4j.LoggerFactory;
  * Warns of messages whose header, digest or lane is not as expected. Confined to the polling
  * thread.
  */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 final class ArrivalChecks {
   private static final Logger log = LoggerFactory.getLogger(ArrivalChecks.class);
 
@@ -61,14 +62,14 @@ final class ArrivalChecks {
   }
 
   /** Reports what the number of a message has shown. */
-  void saw(Sight sight, Received message) {
+  void saw(ArrivalKind sight, Received message) {
     meters.saw(sight);
-    if (sight == Sight.ZOMBIE && warnings.allows("zombie")) {
+    if (sight == ArrivalKind.ZOMBIE && warnings.allows("zombie")) {
       log.warn(
           "{} is new, but comes from a producer that another one has replaced: the old producer"
               + " should have been closed. Logged at most once a minute",
           message);
-    } else if (sight == Sight.OTHER_LANE && warnings.allows("lane")) {
+    } else if (sight == ArrivalKind.OTHER_LANE && warnings.allows("lane")) {
       log.warn(
           "{} is in another lane than its producer chose, so that its number cannot be checked: a"
               + " program moved it. Logged at most once a minute",

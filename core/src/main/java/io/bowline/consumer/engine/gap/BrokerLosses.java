@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapStore;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Loss;
-import io.bowline.transport.OncePerMinute;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

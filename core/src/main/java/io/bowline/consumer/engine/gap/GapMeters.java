@@ -3,8 +3,8 @@ package io.bowline.consumer.engine.gap;
 
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
-import io.bowline.gap.Sight;
-import io.bowline.telemetry.MeterSet;
+import io.bowline.gap.engine.ArrivalKind;
+import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tags;
@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The metrics of gaps. Without a registry each call only reads a field. Thread-safe. */
 public final class GapMeters {
-  private static final Set<Sight> COUNTED =
+  private static final Set<ArrivalKind> COUNTED =
       EnumSet.of(
-          Sight.LATE,
-          Sight.DUPLICATE,
-          Sight.BASELINE,
-          Sight.RESTARTED,
-          Sight.ZOMBIE,
-          Sight.OTHER_LANE);
+          ArrivalKind.LATE,
+          ArrivalKind.DUPLICATE,
+          ArrivalKind.BASELINE,
+          ArrivalKind.RESTARTED,
+          ArrivalKind.ZOMBIE,
+          ArrivalKind.OTHER_LANE);
 
   /** Without a registry. */
   public static final GapMeters NONE = new GapMeters();
@@ -33,7 +33,7 @@ public final class GapMeters {
   private final @Nullable MeterSet meters;
   private final Tags tags;
   private final Map<State, Counter> numbers = new EnumMap<>(State.class);
-  private final Map<Sight, Counter> counters = new EnumMap<>(Sight.class);
+  private final Map<ArrivalKind, Counter> counters = new EnumMap<>(ArrivalKind.class);
   private final @Nullable Counter garbled;
   private final @Nullable Counter mismatched;
 
@@ -54,7 +54,7 @@ public final class GapMeters {
         numbers.put(state, counter("bowline.consumer.gaps", what, tags.and("change", change)));
       }
     }
-    for (Sight sight : COUNTED) {
+    for (ArrivalKind sight : COUNTED) {
       String what = "Messages whose numbers are not simply the next ones of their lanes";
       String seen = sight.name().toLowerCase(Locale.ROOT).replace('_', ' ');
       counters.put(sight, counter("bowline.consumer.numbers", what, tags.and("seen", seen)));
@@ -103,7 +103,7 @@ public final class GapMeters {
   }
 
   /** A message arrived. */
-  void saw(Sight sight) {
+  void saw(ArrivalKind sight) {
     Counter counter = meters == null ? null : counters.get(sight);
     if (counter != null) {
       counter.increment();

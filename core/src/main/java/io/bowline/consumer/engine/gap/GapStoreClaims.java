@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.retry.SteadyClock;
-import io.bowline.transport.OncePerMinute;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

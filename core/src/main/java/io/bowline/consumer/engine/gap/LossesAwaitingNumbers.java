@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.gap;
 
 import io.bowline.gap.Gap;
-import io.bowline.gap.GapDetector;
+import io.bowline.gap.engine.GapDetector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;

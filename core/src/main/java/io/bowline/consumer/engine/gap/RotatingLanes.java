@@ -3,8 +3,8 @@ package io.bowline.consumer.engine.gap;
 
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.gap.GapDetector;
 import io.bowline.gap.GapStore.Claim;
+import io.bowline.gap.engine.GapDetector;
 import io.bowline.message.Watermark;
 import io.bowline.transport.Subscription;
 import java.util.HashSet;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.message.Watermark;
 import io.bowline.report.SentLog;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
-import io.bowline.transport.OncePerMinute;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -9,7 +9,7 @@ import io.bowline.consumer.HandleContext.Step;
 import io.bowline.consumer.Handler;
 import io.bowline.message.Received;
 import io.bowline.telemetry.Telemetry;
-import io.bowline.telemetry.Watched;
+import io.bowline.telemetry.engine.Watched;
 import io.bowline.transport.Receipt;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.handling;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
-import io.bowline.transport.OncePerMinute;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;

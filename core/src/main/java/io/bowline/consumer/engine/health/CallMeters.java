@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.health;
 
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.telemetry.MeterSet;
+import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;

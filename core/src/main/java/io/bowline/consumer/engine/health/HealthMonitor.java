@@ -11,7 +11,7 @@ import io.bowline.consumer.engine.health.HealthSnapshot.Flow;
 import io.bowline.consumer.engine.health.HealthSnapshot.Phase;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.transport.OncePerMinute;
+import io.bowline.engine.OncePerMinute;
 import io.bowline.transport.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;

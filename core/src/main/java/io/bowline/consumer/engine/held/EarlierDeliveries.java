@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.held;
 
-import io.bowline.message.Digest;
+import io.bowline.message.engine.Digest;
 import io.bowline.transport.Delivery;
 import java.util.Collections;
 import java.util.LinkedHashMap;

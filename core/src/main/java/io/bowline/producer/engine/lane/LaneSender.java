@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
-import io.bowline.message.Digest;
+import io.bowline.engine.NumberUsedException;
 import io.bowline.message.StampText;
+import io.bowline.message.engine.Digest;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.engine.flow.LaneFlow;
 import io.bowline.producer.engine.flow.ProducerFlow;
@@ -11,7 +12,6 @@ import io.bowline.producer.engine.lane.LaneSend.State;
 import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.producer.engine.send.SendAttempts.Next;
 import io.bowline.producer.engine.send.SendAttempts.Reason;
-import io.bowline.sequence.NumberUsedException;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.SendCallback;
 import io.bowline.transport.TransportException;
@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * confirms that arrive in order are applied by the next thread that has the lock, unless messages
  * wait for them. Thread-safe.
  */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class LaneSender implements UnconfirmedNumbers.Settling {
   private final LaneId laneId;
   private final SendDispatcher dispatcher;

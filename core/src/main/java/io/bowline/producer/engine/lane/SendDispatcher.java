@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.message.Watermark;
 import io.bowline.producer.engine.flow.ProducerFlow;
 import io.bowline.producer.engine.send.ProducerSettings;
@@ -9,7 +10,6 @@ import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
-import io.bowline.transport.OncePerMinute;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.SendCallback;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.producer.engine.send.ProducerSettings.SentTo;
 import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.retry.SteadyClock;
-import io.bowline.transport.OncePerMinute;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.metrics;
 
-import io.bowline.telemetry.MeterSet;
 import io.bowline.telemetry.Telemetry;
+import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;

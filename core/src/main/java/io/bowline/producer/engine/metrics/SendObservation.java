@@ -5,7 +5,7 @@ import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.SendContext;
 import io.bowline.producer.SendException;
-import io.bowline.telemetry.Watched;
+import io.bowline.telemetry.engine.Watched;
 import io.bowline.transport.Receipt;
 import io.micrometer.observation.Observation;
 import java.util.Map;

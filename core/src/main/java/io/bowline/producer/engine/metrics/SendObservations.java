@@ -4,7 +4,7 @@ package io.bowline.producer.engine.metrics;
 import io.bowline.message.Message;
 import io.bowline.producer.SendContext;
 import io.bowline.telemetry.Telemetry;
-import io.bowline.telemetry.Watched;
+import io.bowline.telemetry.engine.Watched;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import org.jspecify.annotations.Nullable;

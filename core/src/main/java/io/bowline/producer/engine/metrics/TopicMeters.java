@@ -2,7 +2,7 @@
 package io.bowline.producer.engine.metrics;
 
 import io.bowline.producer.Outcome;
-import io.bowline.telemetry.MeterSet;
+import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.util.Locale;

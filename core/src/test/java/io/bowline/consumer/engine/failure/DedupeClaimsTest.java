@@ -15,7 +15,7 @@ import io.bowline.consumer.engine.health.ClaimMeters;
 import io.bowline.consumer.engine.held.Arrivals;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.LaneMessages;
-import io.bowline.telemetry.MeterSet;
+import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

@@ -8,10 +8,10 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Numbers;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
-import io.bowline.gap.Sight;
-import io.bowline.message.Digest;
+import io.bowline.gap.engine.ArrivalKind;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
+import io.bowline.message.engine.Digest;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
@@ -147,7 +147,7 @@ class GapMetersTest {
   @Test
   void withoutARegistryNothingIsKept() {
     GapMeters.NONE.garbled();
-    GapMeters.NONE.saw(Sight.DUPLICATE);
+    GapMeters.NONE.saw(ArrivalKind.DUPLICATE);
     GapMeters.NONE.open(new GapView(Clock.systemUTC()));
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 1, 0);
     GapMeters.NONE.reported(new Gap(chain, 1, 1, List.of(), NOW, State.GAP));

@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.durable;
 
 import io.bowline.Bowline;
-import io.bowline.LateStart;
+import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.OutboxRelay;
 import java.util.Optional;

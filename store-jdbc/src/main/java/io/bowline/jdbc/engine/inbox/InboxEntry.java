@@ -2,8 +2,8 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.message.DerivedId;
 import io.bowline.message.Received;
+import io.bowline.message.engine.DerivedId;
 import java.util.Optional;
 
 /**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
-import io.bowline.dedupe.OfOneGroup;
+import io.bowline.engine.OfOneGroup;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;

@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.outbox;
 import io.bowline.message.Message;
 import io.bowline.telemetry.Messaging;
 import io.bowline.telemetry.Telemetry;
-import io.bowline.telemetry.Watched;
+import io.bowline.telemetry.engine.Watched;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.Kind;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxFull;
 import io.bowline.outbox.Pending;
-import io.bowline.transport.OncePerMinute;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;

@@ -3,8 +3,8 @@ package io.bowline.jdbc.engine.version;
 
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.message.Digest;
 import io.bowline.message.Received;
+import io.bowline.message.engine.Digest;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine;
+
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoField;
+import java.time.temporal.TemporalAccessor;
+import java.util.Calendar;
+import java.util.Date;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognises a time since 1970 that was written in one unit and read in another. Jackson reads such
+ * a number, quoted or not, as seconds for java.time, as milliseconds for a Date and as days for a
+ * LocalDate, so that 2026 may become 58142 or 1970. The result shows which unit was used, since a
+ * mapper or a format may have chosen another one.
+ */
+public final class EpochNumbers {
+  private static final Pattern NUMBER = Pattern.compile("[+-]?\\d+(?:\\.\\d*)?(?:[eE][+-]?\\d+)?");
+
+  /** The year 5138 in seconds, or 1973 in milliseconds. */
+  private static final double TOO_MANY_SECONDS = 1e11;
+
+  /** After the year 9999. */
+  private static final double TOO_MANY_DAYS = 3e6;
+
+  /** The years 2001 and 2100 in seconds. */
+  private static final double PRESENT_FROM = 1e9;
+
+  private static final double PRESENT_TO = 4.1e9;
+
+  /** Midnight in any zone is a multiple of it: a day of birth in early 1970 is no error. */
+  private static final double QUARTER_HOUR_MILLIS = 900_000;
+
+  private EpochNumbers() {}
+
+  /** Whether Jackson may read this type from a number since 1970. */
+  public static boolean isTime(Class<?> type) {
+    return Stream.of(
+            Instant.class,
+            OffsetDateTime.class,
+            ZonedDateTime.class,
+            LocalDate.class,
+            Date.class,
+            Calendar.class)
+        .anyMatch(time -> time.isAssignableFrom(type));
+  }
+
+  /** What is wrong with a time that was read from this text, without the text; empty if nothing. */
+  public static Optional<String> misreading(String text, @Nullable Object time) {
+    if (!NUMBER.matcher(text.strip()).matches()) {
+      return Optional.empty();
+    }
+    double number = Double.parseDouble(text.strip());
+    if (time instanceof LocalDate date) {
+      return Math.abs(number) > TOO_MANY_DAYS && isAbout(number, (double) date.toEpochDay())
+          ? Optional.of("a date as too large a number, where ISO 8601 or days are expected,")
+          : Optional.empty();
+    }
+    double seconds = seconds(time);
+    if (Math.abs(number) >= TOO_MANY_SECONDS && isAbout(number, seconds)) {
+      return Optional.of(
+          "a time as a number of milliseconds, where ISO 8601 or seconds are expected,");
+    }
+    if (isPresentButNotInMillis(number) && isAbout(number, seconds * 1e3)) {
+      return Optional.of(
+          "a time as a number of another unit, where ISO 8601 or milliseconds are expected,");
+    }
+    return Optional.empty();
+  }
+
+  private static boolean isPresentButNotInMillis(double number) {
+    return (isPresent(number) && number % QUARTER_HOUR_MILLIS != 0)
+        || isPresent(number / 1e6)
+        || isPresent(number / 1e9);
+  }
+
+  private static boolean isPresent(double seconds) {
+    return seconds >= PRESENT_FROM && seconds < PRESENT_TO;
+  }
+
+  private static boolean isAbout(double number, double read) {
+    return Math.abs(number / read - 1) < 0.1;
+  }
+
+  @SuppressWarnings("JavaUtilDate") // the type is the user's choice
+  private static double seconds(@Nullable Object time) {
+    if (time instanceof Date date) {
+      return date.getTime() / 1e3;
+    }
+    if (time instanceof Calendar calendar) {
+      return calendar.getTimeInMillis() / 1e3;
+    }
+    return time instanceof TemporalAccessor instant
+        ? (double) instant.getLong(ChronoField.INSTANT_SECONDS)
+        : Double.NaN;
+  }
+}

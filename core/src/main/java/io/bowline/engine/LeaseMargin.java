@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine;
+
+import java.time.Duration;
+
+/** The part of a lease that its holder may use. */
+public final class LeaseMargin {
+  private static final int UNUSED = 6;
+
+  private LeaseMargin() {}
+
+  /**
+   * How long a holder may rely on a lease, from before it asked the store: five sixths of it, in
+   * nanoseconds. The rest is for clocks that run at different speeds, so that a lease never ends
+   * later for its holder than in the store.
+   */
+  public static long usableNanos(Duration lease) {
+    return lease.minus(lease.dividedBy(UNUSED)).toNanos();
+  }
+}

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine;
+
+/**
+ * A handler that skips what one group has processed. If it served two groups of a topic, each would
+ * skip the messages of the other, so consumers announce themselves. Thread-safe.
+ */
+public interface OfOneGroup {
+
+  /**
+   * A consumer is about to start with this handler.
+   *
+   * @return what is called when that consumer has ended, or has failed to start; possibly twice
+   * @throws IllegalStateException if it must not start
+   */
+  Runnable serve(String topic, String group);
+}

@@ -1,0 +1,310 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.gap.engine;
+
+import io.bowline.gap.ChainState;
+import io.bowline.gap.Gap;
+import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.gap.Gap.State;
+import io.bowline.gap.Silence;
+import io.bowline.message.LaneNumber;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
+import io.bowline.message.Watermark;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects lost messages by missing numbers in what a group receives of a topic, and reports them
+ * after a grace period, in which they may still arrive. A number counts as missing only if a later
+ * message says that it was stored; so the retries of a producer cause no false alarm, however long
+ * they take. Pure: times are passed in, as milliseconds since 1970. Confined to one thread.
+ *
+ * <p>The state of a lane is kept while it is assigned. The first message after an assignment is the
+ * baseline, before which nothing is expected, unless the state was {@linkplain #restore restored}.
+ */
+public final class GapDetector {
+  /** How late a stored message may arrive before it is reported: 5 s. */
+  public static final Duration DEFAULT_GRACE = Duration.ofSeconds(5);
+
+  private final String topic;
+  private final String group;
+  private final long grace;
+  private final ChainTable chains = new ChainTable();
+  private final KeyTable keys = new KeyTable();
+  private final LaneKeys laneKeys = new LaneKeys(keys);
+  private final KeyGaps keyGaps = new KeyGaps(keys);
+  private final WatermarkDeadlines watermarkDeadlines = new WatermarkDeadlines();
+  private final OpenGaps open;
+  private final Set<Integer> kept = new HashSet<>();
+  private final Set<Integer> known = new HashSet<>();
+  private final List<LaneTrack> touched = new ArrayList<>();
+  private long tracks;
+
+  /** A detector for one group and topic. */
+  public GapDetector(String topic, String group, Duration grace) {
+    this.topic = topic;
+    this.group = group;
+    this.grace = grace.toMillis();
+    this.open = new OpenGaps(topic, group, this::touch);
+  }
+
+  /**
+   * Adds a message; returns what its number shows.
+   *
+   * @param again whether the broker says that it was delivered before, to this member or another
+   */
+  public ArrivalKind arrived(int lane, Received message, boolean again, long now) {
+    Stamp stamp = message.stamp().orElse(null);
+    if (stamp == null) {
+      return ArrivalKind.UNNUMBERED;
+    }
+    LaneNumber number = stamp.lane();
+    if (number == null) {
+      keyGaps.arrived(lane, message, stamp, now);
+      return ArrivalKind.UNNUMBERED;
+    }
+    if (number.lane() != lane) {
+      return ArrivalKind.OTHER_LANE;
+    }
+    LaneTrack chain = chains.find(number.lane(), stamp.source(), stamp.epoch());
+    if (chain == null) {
+      chain = began(number.lane(), stamp.source(), stamp.epoch());
+      if (kept.contains(lane) && number.sequence() == number.opens()) {
+        chain
+            .endProvisionalPhase(); // its first message: had a later one been finished, it would be
+        // saved
+      }
+      chain.arrived(number, again, now);
+      laneKeys.arrived(message, stamp.number(), number.sequence(), chain);
+      return supersedes(chain, number) ? ArrivalKind.RESTARTED : ArrivalKind.BASELINE;
+    }
+    ArrivalKind sight = chain.arrived(number, again, now);
+    laneKeys.arrived(message, stamp.number(), number.sequence(), chain);
+    return sight;
+  }
+
+  /**
+   * Adds a watermark: numbers that it covers and that have not arrived are missing.
+   *
+   * @param again as for a message
+   */
+  public void marked(int lane, Watermark mark, boolean again, long now) {
+    LaneNumber number = mark.lane();
+    if (number.lane() != lane) {
+      return; // it was moved to another lane
+    }
+    LaneTrack chain = chains.find(lane, mark.source(), mark.epoch());
+    if (chain == null) {
+      chain = began(lane, mark.source(), mark.epoch());
+      supersedes(chain, number);
+    }
+    chain.marked(number, again, now);
+    watermarkDeadlines.marked(chain, mark.withinMillis(), mark.last());
+    touch(chain);
+  }
+
+  /**
+   * Adds a message that arrived before its lane was restored. What it says about other numbers is
+   * ignored, as other members may be processing those.
+   */
+  public void arrivedEarlier(int lane, Received message, long now) {
+    LaneNumber number = number(message);
+    Stamp stamp = message.stamp().orElse(null);
+    if (number != null && stamp != null && number.lane() == lane) {
+      LaneTrack chain = chains.find(lane, stamp.source(), stamp.epoch());
+      chain = chain == null ? began(lane, stamp.source(), stamp.epoch()) : chain;
+      chain.arrived(number.promisingNothing(), true, now);
+    }
+  }
+
+  private LaneTrack began(int lane, String source, long epoch) {
+    LaneTrack chain = track(lane, source, epoch);
+    if (kept.contains(lane)) {
+      chain.keepCompleted();
+    }
+    if (known.contains(lane)) {
+      chain.endProvisionalPhase();
+    }
+    chains.add(chain);
+    return chain;
+  }
+
+  private boolean supersedes(LaneTrack chain, LaneNumber number) {
+    long before = number.previousEpoch();
+    LaneTrack previous =
+        before == LaneNumber.NOT_KNOWN ? null : chains.find(chain.lane, chain.source, before);
+    if (previous != null) {
+      previous.superseded = true;
+    }
+    return previous != null;
+  }
+
+  private LaneTrack track(int lane, String source, long epoch) {
+    return new LaneTrack(lane, source, epoch, ++tracks, open);
+  }
+
+  /**
+   * Stops expecting the numbers that would be reported next, because the broker removes messages on
+   * purpose. Gaps that were reported stay open.
+   */
+  public void expectNothing(long now) {
+    open.giveUpSuspects();
+    keyGaps.due(now, (id, range) -> {});
+  }
+
+  /** What to report now: each gap once, and changes of reported ones. */
+  public List<Gap> due(long now) {
+    open.reportOverdue(now - grace);
+    if (!keyGaps.isEmpty()) {
+      keyGaps.due(
+          now - grace,
+          (id, range) -> {
+            KeyNumbers missing = new KeyNumbers(id.key(), range.from(), range.to());
+            Gap.Chain chain = new Gap.Chain(topic, group, id.source(), id.epoch(), id.lane());
+            open.report(new Gap(chain, 0, 0, List.of(missing), range.since(), State.GAP));
+          });
+    }
+    return open.takeNews();
+  }
+
+  /**
+   * Producers that stopped without being closed, each once. Call this only after everything that
+   * the broker had until now has arrived.
+   */
+  public List<Silence> silent(long now) {
+    return silent(now, lane -> true);
+  }
+
+  /** Producers that stopped without being closed, in lanes that were read to their ends. */
+  public List<Silence> silent(long now, IntPredicate lanes) {
+    return watermarkDeadlines.due(now, lanes, this::name);
+  }
+
+  private Gap.Chain name(LaneTrack chain) {
+    return new Gap.Chain(topic, group, chain.source, chain.epoch, chain.lane);
+  }
+
+  /** What is missing now: reported gaps before suspected ones, the oldest first. */
+  public List<Gap> open() {
+    return open.all();
+  }
+
+  /** A counter that changes whenever {@linkplain #open the open gaps} may have changed. */
+  public long changes() {
+    return open.changes();
+  }
+
+  /** Removes numbers that were repaired or dismissed from a gap; whether any was open. */
+  public boolean explain(Gap gap, State why) {
+    LaneTrack chain = chains.find(gap.lane(), gap.source(), gap.epoch());
+    return chain != null && chain.explain(gap.from(), gap.to(), why);
+  }
+
+  /** Drops the state of revoked and lost lanes. */
+  public void forget(Set<Integer> lanes) {
+    Set<Integer> gone = new HashSet<>(lanes);
+    chains.removeIf(chain -> gone.contains(chain.lane));
+    open.forget(gone);
+    watermarkDeadlines.removeIf(chain -> gone.contains(chain.lane));
+    keyGaps.forget(gone);
+    kept.removeAll(gone);
+    known.removeAll(gone);
+    touched.removeIf(chain -> gone.contains(chain.lane));
+  }
+
+  /**
+   * Restores the saved state of an assigned lane. If it has any, sequences that are not in it are
+   * new. The grace period of missing numbers starts again, since messages of the previous owner may
+   * have to be redelivered first.
+   */
+  public void restore(int lane, List<ChainState> saved, long now) {
+    restore(lane, saved, now, false);
+  }
+
+  /**
+   * Restores a lane that the broker passes from member to member with nothing in flight: the grace
+   * period continues.
+   */
+  public void restoreInTurn(int lane, List<ChainState> saved, long now) {
+    restore(lane, saved, now, true);
+  }
+
+  private void restore(int lane, List<ChainState> saved, long now, boolean inTurn) {
+    kept.add(lane);
+    if (!saved.isEmpty()) {
+      known.add(lane);
+    }
+    for (ChainState state : saved) {
+      LaneTrack chain = track(lane, state.source(), state.epoch());
+      chain.restore(state, now, inTurn);
+      chain.lastSeen = now;
+      chains.add(chain);
+    }
+  }
+
+  /**
+   * Records a finished message, before it is acknowledged.
+   *
+   * @param setAside whether it was dead-lettered or diverted instead of processed
+   */
+  public void completed(int lane, Received message, boolean setAside) {
+    LaneTrack chain = chain(lane, message);
+    LaneNumber number = chain == null ? null : number(message);
+    if (chain != null && number != null) {
+      chain.completed(number.sequence(), setAside);
+      touch(chain);
+    }
+  }
+
+  private void touch(LaneTrack chain) {
+    if (!chain.listed && kept.contains(chain.lane)) {
+      chain.listed = true;
+      touched.add(chain);
+    }
+  }
+
+  /** The states that changed since the last call, by lane. */
+  public Map<Integer, List<ChainState>> takeChanged() {
+    if (touched.isEmpty()) {
+      return Map.of();
+    }
+    Map<Integer, List<ChainState>> changed = new HashMap<>();
+    for (LaneTrack chain : touched) {
+      chain.listed = false;
+      ChainState state = chain.unsaved ? chain.state() : null;
+      if (state != null) {
+        chain.unsaved = false;
+        changed.computeIfAbsent(chain.lane, lane -> new ArrayList<>()).add(state);
+      }
+    }
+    touched.clear();
+    return changed;
+  }
+
+  /** Whether a message was finished before, as far as the state of its lane is saved. */
+  public boolean isCompleted(int lane, Received message) {
+    LaneTrack chain = chain(lane, message);
+    LaneNumber number = chain == null ? null : number(message);
+    return chain != null && number != null && chain.isCompleted(number.sequence());
+  }
+
+  private static @Nullable LaneNumber number(Received message) {
+    Stamp stamp = message.stamp().orElse(null);
+    return stamp == null ? null : stamp.lane();
+  }
+
+  private @Nullable LaneTrack chain(int lane, Received message) {
+    Stamp stamp = message.stamp().orElse(null);
+    LaneNumber number = number(message);
+    return stamp == null || number == null || number.lane() != lane
+        ? null
+        : chains.find(number.lane(), stamp.source(), stamp.epoch());
+  }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.gap.engine;
+
+import io.bowline.gap.Gap.KeyNumbers;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The missing ranges of a chain in ascending order, both suspected and reported. Pure. */
+final class MissingRanges {
+  /** The maximum number of ranges of a chain; beyond it, the lowest are dropped. */
+  static final int MAX = 256;
+
+  private final List<Missing> ranges = new ArrayList<>(0);
+
+  /** Whether any range is unconfirmed, so that confirmations have to be checked. */
+  private boolean someNotPromised;
+
+  boolean isEmpty() {
+    return ranges.isEmpty();
+  }
+
+  /** Adds a range above all others. */
+  void add(Missing range) {
+    ranges.add(range);
+    someNotPromised |= !range.promised();
+  }
+
+  /** Marks all numbers up to this one as confirmed by the current arrival. */
+  void promise(long upTo, long now) {
+    if (!someNotPromised) {
+      return;
+    }
+    someNotPromised = false;
+    for (int i = 0; i < ranges.size(); i++) {
+      Missing range = ranges.get(i);
+      if (range.promised()) {
+        continue;
+      }
+      if (range.to() <= upTo) {
+        ranges.set(i, range.promisedAt(now));
+        continue;
+      }
+      someNotPromised = true;
+      if (range.from() <= upTo) {
+        ranges.set(i, range.part(upTo + 1, range.to()));
+        ranges.add(i, range.part(range.from(), upTo).promisedAt(now));
+      }
+      return; // those above are higher still
+    }
+  }
+
+  /** Removes these numbers; returns whether any was contained. */
+  boolean take(long from, long to, Consumer<Missing> taken) {
+    boolean any = false;
+    for (int i = ranges.size() - 1; i >= 0 && ranges.get(i).to() >= from; i--) {
+      Missing range = ranges.get(i);
+      if (range.from() > to) {
+        continue;
+      }
+      any = true;
+      ranges.remove(i);
+      if (to < range.to()) {
+        ranges.add(i, range.part(to + 1, range.to()));
+      }
+      if (range.from() < from) {
+        ranges.add(i, range.part(range.from(), from - 1));
+      }
+      taken.accept(range.part(Math.max(from, range.from()), Math.min(to, range.to())));
+    }
+    return any;
+  }
+
+  /** Adds a key with missing numbers between these two, both exclusive. */
+  void name(long after, long before, KeyNumbers key, Consumer<Missing> report) {
+    for (int i = 0; i < ranges.size(); i++) {
+      Missing range = ranges.get(i);
+      if (range.to() > after && range.from() < before) {
+        Missing named = range.named(key);
+        ranges.set(i, named);
+        if (named.reported() && named.keys().size() > range.keys().size()) {
+          report.accept(named);
+        }
+      }
+    }
+  }
+
+  /** Reports ranges that were confirmed by then, or are confirmed and beyond the limit. */
+  void due(long promisedBy, Consumer<Missing> report) {
+    int crowded = ranges.size() - MAX;
+    for (int i = 0; i < ranges.size(); i++) {
+      Missing range = ranges.get(i);
+      if (!range.reported()
+          && range.promised()
+          && (range.promisedAt() <= promisedBy || i < crowded)) {
+        Missing reported = range.asReported();
+        ranges.set(i, reported);
+        report.accept(reported);
+      }
+    }
+  }
+
+  /** Drops ranges beyond the limit; returns the last number dropped, or 0. */
+  long forgetCrowded() {
+    int crowded = ranges.size() - MAX;
+    if (crowded <= 0) {
+      return 0;
+    }
+    long last = ranges.get(crowded - 1).to();
+    ranges.subList(0, crowded).clear();
+    return last;
+  }
+
+  /** Whether there are unreported missing numbers. */
+  boolean suspects() {
+    for (int i = 0; i < ranges.size(); i++) {
+      if (!ranges.get(i).reported()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  List<Missing> all() {
+    return List.copyOf(ranges);
+  }
+}

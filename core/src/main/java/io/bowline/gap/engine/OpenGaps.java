@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.gap.engine;
+
+import io.bowline.gap.Gap;
+import io.bowline.gap.Gap.State;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** The chains with missing numbers, what to report about them, and the open gaps. Pure. */
+final class OpenGaps implements LaneTrack.Observer {
+  private static final Comparator<Gap> GAPS_FIRST =
+      Comparator.comparing((Gap gap) -> gap.state() != State.GAP).thenComparing(Gap::since);
+
+  private final String topic;
+  private final String group;
+  private final Consumer<LaneTrack> toBeSaved;
+
+  /** Chains with unreported missing numbers. */
+  private final Set<LaneTrack> suspicious = new HashSet<>();
+
+  /** Chains with missing numbers, and some that had them. */
+  private final Set<LaneTrack> lacking = new LinkedHashSet<>();
+
+  private List<Gap> unreported = new ArrayList<>();
+  private long changes;
+
+  OpenGaps(String topic, String group, Consumer<LaneTrack> toBeSaved) {
+    this.topic = topic;
+    this.group = group;
+    this.toBeSaved = toBeSaved;
+  }
+
+  @Override
+  public void report(LaneTrack chain, Missing range, State state) {
+    unreported.add(gap(chain, range, state));
+    toBeSaved.accept(chain);
+    changes++;
+  }
+
+  @Override
+  public void suspects(LaneTrack chain) {
+    suspicious.add(chain);
+    lacking.add(chain);
+    changes++;
+  }
+
+  @Override
+  public void suspectsLess(LaneTrack chain) {
+    changes++;
+  }
+
+  /** Adds a gap that does not belong to a chain. */
+  void report(Gap gap) {
+    unreported.add(gap);
+  }
+
+  /** Checks for confirmed numbers that are overdue. */
+  void reportOverdue(long promisedBy) {
+    if (!suspicious.isEmpty()) {
+      suspicious.removeIf(chain -> !chain.due(promisedBy));
+    }
+  }
+
+  /** Voids confirmed numbers that are missing and were not reported. */
+  void giveUpSuspects() {
+    for (LaneTrack chain : suspicious) {
+      for (Missing range : chain.missing()) {
+        if (range.promised() && !range.reported()) {
+          chain.explain(range.from(), range.to(), State.VOIDED);
+          toBeSaved.accept(chain);
+        }
+      }
+    }
+  }
+
+  /** Returns what to report, each once. */
+  List<Gap> takeNews() {
+    if (unreported.isEmpty()) {
+      return List.of();
+    }
+    List<Gap> taken = List.copyOf(unreported);
+    unreported = new ArrayList<>();
+    return taken;
+  }
+
+  private Gap gap(LaneTrack chain, Missing range, State state) {
+    return new Gap(
+        new Gap.Chain(topic, group, chain.source, chain.epoch, chain.lane),
+        range.from(),
+        range.to(),
+        range.keys(),
+        Instant.ofEpochMilli(range.since()),
+        state);
+  }
+
+  /** A counter that changes whenever the open gaps may have changed. */
+  long changes() {
+    return changes;
+  }
+
+  /** The missing numbers now: reported before suspected ones, the oldest first. */
+  List<Gap> all() {
+    lacking.removeIf(chain -> !chain.misses());
+    List<Gap> open = new ArrayList<>();
+    for (LaneTrack chain : lacking) {
+      for (Missing range : chain.missing()) {
+        open.add(gap(chain, range, range.reported() ? State.GAP : State.SUSPECT));
+      }
+    }
+    open.sort(GAPS_FIRST);
+    return open;
+  }
+
+  void forget(Set<Integer> lanes) {
+    suspicious.removeIf(chain -> lanes.contains(chain.lane));
+    if (lacking.removeIf(chain -> lanes.contains(chain.lane))) {
+      changes++;
+    }
+  }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.gap.engine;
+
+import io.bowline.gap.Gap.Chain;
+import io.bowline.gap.Silence;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+
+/**
+ * Tracks when the next watermark of each chain is due. A reported chain is not expected again until
+ * its next watermark. Times are milliseconds. Pure.
+ */
+final class WatermarkDeadlines {
+  /** A chain is silent after this many announced intervals. */
+  static final int PATIENCE = 2;
+
+  private final Map<LaneTrack, Long> expectedWithin = new HashMap<>();
+
+  /** Handles a watermark; {@code last} if none follows. */
+  void marked(LaneTrack chain, long withinMillis, boolean last) {
+    if (last) {
+      expectedWithin.remove(chain);
+    } else {
+      expectedWithin.put(chain, withinMillis);
+    }
+  }
+
+  /** Returns the chains of these lanes that are overdue. */
+  List<Silence> due(long now, IntPredicate lanes, Function<LaneTrack, Chain> name) {
+    List<Silence> due = new ArrayList<>();
+    Iterator<Map.Entry<LaneTrack, Long>> all = expectedWithin.entrySet().iterator();
+    while (all.hasNext()) {
+      Map.Entry<LaneTrack, Long> one = all.next();
+      LaneTrack chain = one.getKey();
+      long within = one.getValue();
+      if ((now - chain.lastSeen) / PATIENCE >= within && lanes.test(chain.lane)) {
+        Instant heard = Instant.ofEpochMilli(chain.lastSeen);
+        due.add(new Silence(name.apply(chain), heard, Duration.ofMillis(within)));
+        all.remove();
+      }
+    }
+    return due;
+  }
+
+  void removeIf(Predicate<LaneTrack> gone) {
+    expectedWithin.keySet().removeIf(gone);
+  }
+}

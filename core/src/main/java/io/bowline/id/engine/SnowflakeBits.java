@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.id.engine;
+
+/**
+ * Calculates Snowflake ids and their order. A <em>tick</em> combines a millisecond and the count
+ * within it in one number. Pure.
+ */
+public final class SnowflakeBits {
+  /** 2015-01-01T00:00:00Z, from which ids count their time. */
+  public static final long EPOCH_MILLIS = 1_420_070_400_000L;
+
+  public static final int WORKERS = 1 << 10;
+
+  /** The first millisecond whose ids would not fit into 63 bits. */
+  public static final long END_MILLIS = 1L << 41;
+
+  /** The tick before the first one. */
+  public static final long NONE = -1;
+
+  /** The result of {@link #after} if the clock must advance first. */
+  public static final long WAIT = -2;
+
+  private static final int COUNT_BITS = 12;
+  private static final int COUNT_MASK = (1 << COUNT_BITS) - 1;
+  private static final int WORKER_BITS = 10;
+
+  private SnowflakeBits() {}
+
+  /** The id of a worker at a tick. */
+  public static long id(long tick, int worker) {
+    long millis = tick >>> COUNT_BITS;
+    return (millis << (WORKER_BITS + COUNT_BITS))
+        | ((long) worker << COUNT_BITS)
+        | (tick & COUNT_MASK);
+  }
+
+  /** The milliseconds since the epoch in an id. */
+  public static long millisOf(long id) {
+    return id >>> (WORKER_BITS + COUNT_BITS);
+  }
+
+  public static int workerOf(long id) {
+    return (int) (id >>> COUNT_BITS) & (WORKERS - 1);
+  }
+
+  /** The millisecond of a tick; -1 for {@link #NONE}. */
+  static long millis(long tick) {
+    return tick >> COUNT_BITS;
+  }
+
+  /** The last tick before a millisecond. */
+  static long before(long millis) {
+    return (millis << COUNT_BITS) - 1;
+  }
+
+  /** The tick after the last one at this time: always a higher one, or {@link #WAIT}. */
+  public static long after(long last, long now) {
+    long lastMillis = millis(last);
+    if (now > lastMillis) {
+      return now << COUNT_BITS;
+    }
+    return now == lastMillis && (last & COUNT_MASK) != COUNT_MASK ? last + 1 : WAIT;
+  }
+
+  /** The number of milliseconds until there is a tick after the last one. */
+  public static long behind(long last, long now) {
+    return millis(last + 1) - now;
+  }
+}

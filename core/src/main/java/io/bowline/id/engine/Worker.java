@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.id.engine;
+
+import io.bowline.id.IdsUnavailable;
+
+/** The source of the worker id for Snowflake ids. Thread-safe. */
+public interface Worker {
+
+  /**
+   * The current worker id, to use while it {@linkplain #lasts lasts}.
+   *
+   * @throws IdsUnavailable if there is none
+   */
+  WorkerHold hold();
+
+  /** Whether it is still leased; call this after reading the clock. */
+  boolean lasts(WorkerHold hold);
+
+  /** Reports a problem with the last worker id: another one is needed as soon as possible. */
+  void hurry();
+
+  /** Returns the worker id. No ids were generated after this tick. */
+  void close(long last);
+
+  /** A fixed worker id without a lease. */
+  record ByHand(WorkerHold hold) implements Worker {
+    public ByHand(int worker) {
+      this(new WorkerHold(worker, SnowflakeBits.NONE, SnowflakeBits.END_MILLIS - 1, 0));
+    }
+
+    @Override
+    public boolean lasts(WorkerHold hold) {
+      return true;
+    }
+
+    @Override
+    public void hurry() {}
+
+    @Override
+    public void close(long last) {}
+  }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.message.engine;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.message.Received;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of an id that Bowline derived, because the id that a message carries may belong to
+ * other messages too: see {@link Received#id}. Its text is {@code base~timestamp.fingerprint}. Only
+ * stores need this, to find what earlier versions recorded under the base. Immutable.
+ *
+ * @param base the id in the stamp or the broker's id, by which earlier versions knew the message
+ * @param timestamp the broker's timestamp of the message, in milliseconds since 1970; 0 if it has
+ *     none
+ */
+public record DerivedId(String base, long timestamp) {
+  /** How far the clock of a sender may be ahead of the clock of a store: 1 s. */
+  private static final long SKEW_MILLIS = 1_000;
+
+  private static final int FINGERPRINT_BYTES = 8;
+  private static final Pattern SUFFIX = Pattern.compile("~(\\d{1,18})\\.[0-9a-f]{16}");
+  private static final long LATEST = 999_999_999_999_999_999L;
+
+  /** The parts of an id; empty if it is not a derived one. */
+  public static Optional<DerivedId> in(String id) {
+    int at = id.lastIndexOf('~');
+    if (at < 1) {
+      return Optional.empty();
+    }
+    Matcher suffix = SUFFIX.matcher(id).region(at, id.length());
+    return suffix.matches()
+        ? Optional.of(new DerivedId(id.substring(0, at), Long.parseLong(suffix.group(1))))
+        : Optional.empty();
+  }
+
+  /**
+   * Whether the message was written more than a second after this time, in milliseconds since 1970:
+   * what was recorded then under the base was another message.
+   */
+  public boolean isNewerThan(long recordedAt) {
+    return timestamp - SKEW_MILLIS > recordedAt;
+  }
+
+  /**
+   * Derives an id. Stores keep it, so the result for the same message must never change.
+   *
+   * @param place what the broker knows the message by at each delivery; may be empty
+   */
+  public static String of(
+      String base,
+      long timestamp,
+      String place,
+      @Nullable String key,
+      Map<String, String> headers,
+      byte[] body) {
+    MessageDigest digest = sha256();
+    add(digest, place);
+    add(digest, key == null ? "" : "=" + key);
+    add(digest, body);
+    new TreeMap<>(headers)
+        .forEach(
+            (name, value) -> {
+              add(digest, name);
+              add(digest, value);
+            });
+    String fingerprint = HexFormat.of().formatHex(digest.digest(), 0, FINGERPRINT_BYTES);
+    return base + "~" + Math.max(0, Math.min(timestamp, LATEST)) + "." + fingerprint;
+  }
+
+  private static void add(MessageDigest digest, String text) {
+    add(digest, text.getBytes(UTF_8));
+  }
+
+  private static void add(MessageDigest digest, byte[] bytes) {
+    digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());
+    digest.update(bytes);
+  }
+
+  private static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("Every Java has SHA-256", e);
+    }
+  }
+}

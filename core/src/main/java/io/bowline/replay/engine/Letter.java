@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.message.Received;
+import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.transport.Delivery;
+
+/** A dead letter during a replay. Confined to the replaying thread. */
+final class Letter {
+  final Delivery delivery;
+  final Received received;
+
+  /** The decision for it. */
+  Fate fate;
+
+  /** Whether its send is in flight. */
+  boolean begun;
+
+  /** Whether its lane was lost, so that it can no longer be acknowledged. */
+  boolean lost;
+
+  /** Whether it goes back to the dead letters without a result, because the run has ended. */
+  boolean kept;
+
+  Letter(Delivery delivery, Received received, Fate fate) {
+    this.delivery = delivery;
+    this.received = received;
+    this.fate = fate;
+  }
+
+  boolean goesToOrigin() {
+    return fate == Fate.REPLAYED && !kept;
+  }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The dead letters in the memory of a replay. Of each key only one is sent at a time, in the order
+ * of arrival; those without a key are sent concurrently. Pure; confined to the replaying thread.
+ */
+final class ReplayQueues {
+  /** The most keys with refused letters. */
+  static final int MOST_BLOCKED = 10_000;
+
+  private final Map<String, Deque<Letter>> keyed = new HashMap<>();
+  private final List<Letter> unkeyed = new ArrayList<>();
+  private final Set<String> blocked = new HashSet<>();
+  private int letters;
+  private long bytes;
+
+  /** Adds a letter; returns whether it can be sent at once. */
+  boolean add(Letter letter) {
+    letters++;
+    bytes += letter.delivery.body().length;
+    String key = letter.delivery.key();
+    if (key == null) {
+      unkeyed.add(letter);
+      return true;
+    }
+    Deque<Letter> line = keyed.computeIfAbsent(key, fresh -> new ArrayDeque<>());
+    line.add(letter);
+    return line.size() == 1;
+  }
+
+  /** Removes a letter that was sent; returns the next one of its key, if any waits. */
+  Optional<Letter> done(Letter letter) {
+    letters--;
+    bytes -= letter.delivery.body().length;
+    String key = letter.delivery.key();
+    if (key == null) {
+      unkeyed.remove(letter);
+      return Optional.empty();
+    }
+    Deque<Letter> line = keyed.getOrDefault(key, new ArrayDeque<>());
+    line.remove(letter);
+    if (line.isEmpty()) {
+      keyed.remove(key);
+    }
+    return Optional.ofNullable(line.peek());
+  }
+
+  /** Blocks later letters of its key; false if there are too many such keys already. */
+  boolean block(Letter letter) {
+    String key = letter.delivery.key();
+    if (key == null || blocked.contains(key)) {
+      return true;
+    }
+    return blocked.size() < MOST_BLOCKED && blocked.add(key);
+  }
+
+  /** Whether an earlier letter of its key blocks it. */
+  boolean isBlocked(Letter letter) {
+    String key = letter.delivery.key();
+    return key != null && blocked.contains(key);
+  }
+
+  int size() {
+    return letters;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  /** How many of the held letters have a send in flight. */
+  int inFlight() {
+    return (int) all().stream().filter(letter -> letter.begun).count();
+  }
+
+  /** All letters of these lanes. */
+  List<Letter> of(Collection<Integer> lanes) {
+    return all().stream().filter(letter -> lanes.contains(letter.delivery.lane())).toList();
+  }
+
+  /** The lanes of which letters are held. */
+  Set<Integer> lanes() {
+    return all().stream().map(letter -> letter.delivery.lane()).collect(Collectors.toSet());
+  }
+
+  /** The letters that wait for no other one. */
+  List<Letter> heads() {
+    List<Letter> heads = new ArrayList<>(unkeyed);
+    keyed.values().forEach(line -> heads.add(line.getFirst()));
+    return heads;
+  }
+
+  List<Letter> all() {
+    List<Letter> all = new ArrayList<>(unkeyed);
+    keyed.values().forEach(all::addAll);
+    return all;
+  }
+}

@@ -1,0 +1,498 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.machine.Machine;
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.SendException;
+import io.bowline.replay.ReplayReport;
+import io.bowline.replay.ReplayReport.End;
+import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.replay.engine.UnreadLetters.Unread;
+import io.bowline.retry.SteadyClock;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One pass over the dead letters. Each one is sent to its topic or back to the end of the dead
+ * letters, and accepted when that is confirmed. So the accepted letters of a lane have no gaps, and
+ * later passes do not see what this one replayed. The end of a lane is reached when a letter
+ * arrives that this pass has sent itself.
+ *
+ * <p>Two steps keep the order of a key. A pass that ends early completes its {@link Rotation}.
+ * Since a crash prevents that, a pass first reads ahead and sorts its {@link UnreadLetters}.
+ *
+ * <p>Confined to one thread, except for the completion of sends.
+ */
+public final class ReplayRun implements LaneListener {
+  private static final Logger log = LoggerFactory.getLogger(ReplayRun.class);
+
+  /** The most letters being sent, which is also how many may be replayed twice after a crash. */
+  static final int WINDOW = 100;
+
+  private static final long WINDOW_BYTES = 16L << 20;
+  private static final long READ_AHEAD_BYTES = 32L << 20;
+
+  /** After this silence the broker is assumed to deliver no more without acknowledgements. */
+  private static final Duration READ_AHEAD_PAUSE = Duration.ofSeconds(3);
+
+  private static final Duration IDLE_WAIT = Duration.ofMillis(100);
+  private static final Duration BUSY_WAIT = Duration.ofMillis(10);
+  private static final Duration LAST_WORDS = Duration.ofSeconds(5);
+
+  private final ReplayLimits limits;
+  private final Selection selection;
+  private final ReliableProducer producer;
+  private final Machine machine;
+  private final SteadyClock clock;
+  private final BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
+  private final UnreadLetters unread;
+  private final ReplayQueues lines = new ReplayQueues();
+  private final ReplayTally tally = new ReplayTally();
+  private final Rotation rotation = new Rotation();
+  private final int lanes;
+  private final int readAhead;
+  private final Subscription subscription;
+  private long lastProgress;
+  private boolean heard;
+  private boolean completing;
+  private boolean givenUp;
+  private boolean interrupted;
+  private boolean closing;
+  private int chosen;
+  private int looked;
+  private @Nullable End end;
+  private @Nullable String trouble;
+
+  /** The result of a send: a receipt or a failure. */
+  private record Sent(
+      Letter letter, boolean toOrigin, @Nullable Receipt receipt, @Nullable Throwable failure) {}
+
+  public ReplayRun(
+      Connected broker, ReplayLimits limits, Selection selection, ReliableProducer producer) {
+    Transport transport = broker.transport();
+    this.machine = broker.machine();
+    this.clock = machine.clock();
+    this.limits = limits;
+    this.selection = selection;
+    this.producer = producer;
+    this.unread = new UnreadLetters(selection);
+    this.lanes = transport.lanes(selection.topic());
+    String reader = TopicSpec.replayGroup(selection.group());
+    long backlog = limits.dryRun() ? 0 : backlog(transport, selection.topic(), reader);
+    this.readAhead = backlog > limits.mostLooked() ? 0 : (int) backlog;
+    // The copies that arrive at the end of a lane stay unsettled, and must leave room for others.
+    int unsettled =
+        limits.dryRun() ? limits.mostLooked() : Math.max(readAhead, WINDOW * (1 + lanes));
+    this.subscription =
+        transport.subscribe(new SubscriptionSpec(selection.topic(), reader, unsettled), this);
+    this.lastProgress = clock.nanos();
+    if (limits.dryRun()) {
+      announceDryRun();
+    }
+  }
+
+  private void announceDryRun() {
+    try {
+      subscription.onlyLooks();
+    } catch (RuntimeException refused) {
+      closing = true;
+      subscription.close();
+      throw refused;
+    }
+  }
+
+  private static long backlog(Transport transport, String topic, String reader) {
+    try {
+      return transport.admin().backlog(topic, reader).messages();
+    } catch (TransportException uncounted) {
+      log.info(
+          "The dead letters of {} cannot be counted, so none are read ahead", topic, uncounted);
+      return 0;
+    }
+  }
+
+  public ReplayReport run(Duration timeout) {
+    long deadline = clock.nanos() + SteadyClock.nanos(timeout);
+    try {
+      readAhead(deadline - SteadyClock.nanos(timeout) / 2);
+      while (end == null) {
+        turn();
+        end = end == null ? over(deadline) : end;
+      }
+      drain(deadline);
+      completeRotation();
+    } catch (RuntimeException broken) {
+      stop("the run broke: " + broken, broken);
+      reportIncomplete();
+    } finally {
+      close();
+    }
+    return tally.report(limits.dryRun(), end == null ? End.TROUBLE : end, trouble);
+  }
+
+  /** Reads the whole backlog without acknowledging, if the broker allows it, and sorts it. */
+  private void readAhead(long until) {
+    while (unread.size() < readAhead
+        && unread.bytes() < READ_AHEAD_BYTES
+        && !(unread.isEmpty() ? isQuiet() : isSilentFor(READ_AHEAD_PAUSE))
+        && mayWait(until)
+        && end == null) {
+      int before = unread.size();
+      poll(Math.min(WINDOW, readAhead - before), IDLE_WAIT);
+      if (unread.size() > before) {
+        progressed();
+      }
+    }
+    rotation.begin(unread.sort());
+  }
+
+  private void turn() {
+    settle(sent.poll());
+    if (room() == 0) {
+      settle(await(IDLE_WAIT));
+    }
+    int wanted = unread.isEmpty() ? room() : 0;
+    poll(wanted, wanted == 0 ? Duration.ZERO : lines.size() > 0 ? BUSY_WAIT : IDLE_WAIT);
+    noteInterrupt();
+    while (!unread.isEmpty() && room() > 0 && (end == null || completing)) {
+      takeFirst();
+    }
+  }
+
+  private int room() {
+    return lines.bytes() < WINDOW_BYTES ? WINDOW - lines.size() : 0;
+  }
+
+  private void poll(int most, Duration wait) {
+    for (Delivery delivery : subscription.poll(most, wait)) {
+      unread.add(delivery);
+    }
+  }
+
+  private @Nullable End over(long deadline) {
+    if (clock.nanos() - deadline >= 0) {
+      return End.TIMEOUT;
+    }
+    if (lines.size() > 0 || !unread.isEmpty()) {
+      return null;
+    }
+    return isQuiet() || rotation.lanesAtEnd() >= lanes ? End.DONE : null;
+  }
+
+  private boolean isQuiet() {
+    return isSilentFor(heard && !awaitsOwnCopy() ? limits.quiet() : limits.firstSign());
+  }
+
+  private boolean awaitsOwnCopy() {
+    return rotation.awaitsOwnCopy(subscription.handsOutAfterSettling());
+  }
+
+  private boolean isSilentFor(Duration span) {
+    return clock.nanos() - lastProgress >= SteadyClock.nanos(span);
+  }
+
+  private void takeFirst() {
+    Unread first = unread.first();
+    int lane = first.delivery().lane();
+    if (selection.isOfThisRun(first.received())) {
+      rotation.reachedEnd(lane);
+    }
+    boolean needless = completing && !rotation.isBegun(lane) && subscription.holdsLanesAlone();
+    if (rotation.isAtEnd(lane) || needless) {
+      unread.removeFirst(); // left as it is, for a later run
+      return;
+    }
+    progressed();
+    Fate fate;
+    try {
+      fate = completing ? Fate.NOT_SELECTED : selection.fate(first.received());
+    } catch (RuntimeException ofUser) {
+      stop("the selection failed: " + ofUser, ofUser);
+      return;
+    }
+    unread.removeFirst();
+    take(first, fate);
+    if (end == null && isLast(fate)) {
+      end = End.LIMIT;
+    }
+  }
+
+  private void take(Unread next, Fate fate) {
+    Letter letter = new Letter(next.delivery(), next.received(), fate);
+    letter.kept = completing;
+    if (limits.dryRun()) {
+      tally.add(letter.received, fate);
+    } else if (selection.isOfOtherGroup(letter.received)) {
+      accepted(letter);
+    } else {
+      checkOrder(next);
+      if (lines.add(letter)) {
+        begin(letter);
+      }
+    }
+  }
+
+  private void checkOrder(Unread letter) {
+    if (unread.wasOvertaken(letter) && tally.outOfOrder()) {
+      log.warn(
+          "Dead letter {} of {} for {} in lane {} follows a newer one of its key: an earlier replay"
+              + " wrote it back and did not complete, or ran while the key failed. Check the state"
+              + " of that key. The report counts further such letters",
+          letter.received().id(),
+          selection.topic(),
+          selection.group(),
+          letter.delivery().lane());
+    }
+  }
+
+  private boolean isLast(Fate fate) {
+    looked++;
+    chosen += fate == Fate.REPLAYED ? 1 : 0;
+    return chosen >= limits.limit() || (limits.dryRun() && looked >= limits.mostLooked());
+  }
+
+  private void progressed() {
+    heard = true;
+    lastProgress = clock.nanos();
+  }
+
+  /** Sends the next letters, unless the run is ending. */
+  private void begin(Letter letter) {
+    if (letter.lost) {
+      tally.comesAgain();
+      next(letter);
+      return;
+    }
+    noteInterrupt();
+    if (completing ? givenUp : end == End.TIMEOUT || end == End.TROUBLE) {
+      return;
+    }
+    if (letter.goesToOrigin() && lines.isBlocked(letter)) {
+      letter.fate = Fate.KEY_WAITS;
+    }
+    letter.begun = true;
+    boolean toOrigin = letter.goesToOrigin();
+    Message message =
+        toOrigin ? selection.toOrigin(letter.received) : selection.toTheEnd(letter.received);
+    var unused =
+        producer
+            .send(message)
+            .whenComplete(
+                (receipt, failure) -> sent.add(new Sent(letter, toOrigin, receipt, failure)));
+  }
+
+  private void settle(@Nullable Sent first) {
+    for (Sent next = first; next != null; next = sent.poll()) {
+      if (next.toOrigin && next.letter.kept) {
+        continue; // too late: it is being written back
+      }
+      next.letter.begun = false;
+      progressed();
+      if (next.receipt == null) {
+        failed(next.letter, next.failure);
+      } else {
+        confirmed(next.letter, next.receipt);
+      }
+    }
+  }
+
+  private void confirmed(Letter letter, Receipt receipt) {
+    if (!letter.goesToOrigin() && letter.delivery.key() != null) {
+      rotation.wroteBack(letter.delivery.lane(), receipt.lane());
+    }
+    accepted(letter);
+    next(letter);
+  }
+
+  private void accepted(Letter letter) {
+    if (!letter.kept) {
+      tally.add(letter.received, letter.fate);
+    }
+    if (letter.lost || !subscription.accept(letter.delivery)) {
+      tally.comesAgain();
+    }
+  }
+
+  private void next(Letter letter) {
+    lines.done(letter).ifPresent(this::begin);
+  }
+
+  /**
+   * A letter that its topic refuses permanently is sent back; after any other failure the run
+   * stops.
+   */
+  private void failed(Letter letter, @Nullable Throwable failure) {
+    boolean refused = failure instanceof SendException send && send.isRefused();
+    if (!letter.goesToOrigin() || !refused || !lines.block(letter)) {
+      stop("message " + letter.received.id() + " was not confirmed: " + failure, failure);
+      givenUp |= completing;
+      return;
+    }
+    letter.fate = Fate.REFUSED;
+    begin(letter);
+  }
+
+  private void stop(String why, @Nullable Throwable cause) {
+    if (end != End.TROUBLE) {
+      end = End.TROUBLE;
+      trouble = why;
+      log.warn(
+          "The replay of {} for {} stops; the remaining dead letters stay",
+          selection.topic(),
+          selection.group(),
+          cause);
+    }
+  }
+
+  /** Clears the flag until the end, since sends and acknowledgements must still be completed. */
+  private void noteInterrupt() {
+    if (Thread.interrupted()) {
+      givenUp |= interrupted;
+      interrupted = true;
+      stop("the thread that replays was interrupted", null);
+    }
+  }
+
+  /** Waits for sends in flight and, after a limit was reached, for the letters before it. */
+  private void drain(long deadline) {
+    long until = clock.nanos() + LAST_WORDS.toNanos();
+    while (left() > 0 && mayWait(end == End.LIMIT ? Math.max(until, deadline) : until)) {
+      settle(await(BUSY_WAIT));
+      poll(0, Duration.ZERO);
+    }
+  }
+
+  /** Writes back the rest of each lane that was begun, however long that takes with progress. */
+  private void completeRotation() {
+    if (end == End.DONE || rotation.incomplete(lines.lanes()).isEmpty()) {
+      if (awaitsOwnCopy()) {
+        reportIncomplete();
+      }
+      return;
+    }
+    log.info("The replay of {} writes back the rest, to keep the order of keys", selection.topic());
+    completing = true;
+    progressed();
+    keepHeldLetters();
+    while (!givenUp && !isRotated() && !isSilentFor(limits.firstSign())) {
+      turn();
+    }
+    if (!isRotated() || awaitsOwnCopy()) {
+      reportIncomplete();
+    }
+  }
+
+  /** A send to the original topic may never end, so it is no longer waited for. */
+  private void keepHeldLetters() {
+    rotation.begin(lines.lanes());
+    List<Letter> idle =
+        lines.heads().stream().filter(head -> !head.begun || head.goesToOrigin()).toList();
+    lines.all().forEach(letter -> letter.kept = letter.goesToOrigin());
+    idle.forEach(letter -> letter.begun = false);
+    idle.forEach(this::begin);
+  }
+
+  private boolean isRotated() {
+    return lines.size() == 0
+        && (rotation.incomplete(Set.of()).isEmpty() || (unread.isEmpty() && isQuiet()));
+  }
+
+  private void reportIncomplete() {
+    Set<Integer> incomplete = rotation.incomplete(lines.lanes());
+    if (incomplete.isEmpty()) {
+      return;
+    }
+    String split =
+        ("lanes %s were written back only in part, so older dead letters of a key may follow newer"
+                + " ones. The next replay restores their order as far as it can read ahead, and"
+                + " counts the others as out of order")
+            .formatted(incomplete);
+    log.warn("The replay of {} for {} ended, but {}", selection.topic(), selection.group(), split);
+    trouble = trouble == null ? split : trouble + "; " + split;
+    end = End.TROUBLE;
+  }
+
+  private boolean mayWait(long until) {
+    noteInterrupt();
+    return clock.nanos() - until < 0 && !givenUp;
+  }
+
+  private int left() {
+    return end == End.LIMIT ? lines.size() : lines.inFlight();
+  }
+
+  private @Nullable Sent await(Duration longest) {
+    try {
+      return machine.poll(sent, longest);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return sent.poll();
+    }
+  }
+
+  private void close() {
+    closing = true;
+    try {
+      subscription.close();
+    } finally {
+      producer.close(Duration.ZERO);
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  @Override
+  public void assigned(Set<Integer> fresh) {
+    progressed();
+  }
+
+  @Override
+  public void revoking(Set<Integer> leaving) {
+    List<Letter> held = lines.of(leaving);
+    held.stream().filter(letter -> !letter.begun).forEach(letter -> letter.lost = true);
+    long until = clock.nanos() + (closing ? 0 : LAST_WORDS.toNanos());
+    while (held.stream().anyMatch(letter -> letter.begun) && mayWait(until)) {
+      settle(await(BUSY_WAIT));
+    }
+    lost(leaving);
+  }
+
+  @Override
+  public void lost(Set<Integer> gone) {
+    lines.of(gone).forEach(letter -> letter.lost = true);
+    unread.drop(gone);
+    rotation.lost(gone);
+  }
+
+  @Override
+  public void missed(Loss loss) {
+    if (tally.missed(loss)) {
+      log.warn(
+          "Dead letters of {} for {} are lost in lane {} ({}, {}): {}",
+          selection.topic(),
+          selection.group(),
+          loss.lane(),
+          loss.cause(),
+          loss.messages() == 0 ? "their number is unknown" : "at most " + loss.messages(),
+          loss.detail());
+    }
+  }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
+import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.message.StampCodec;
+import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.transport.TopicSpec;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Decides about a dead letter, and creates the message to send for it. Pure.
+ *
+ * @param run the id of this run, which all its messages contain
+ * @param topic the topic of the dead letters
+ * @param group the group whose dead letters are replayed
+ * @param selected the selected dead letters
+ * @param maxReplays how often one may be replayed in total
+ */
+public record Selection(
+    String run, String topic, String group, Predicate<Received> selected, int maxReplays) {
+
+  /**
+   * Whether this run has sent the message, or its replayed message was dead-lettered again: then
+   * all dead letters that existed when the run began are before it in its lane.
+   */
+  boolean isOfThisRun(Received letter) {
+    return run.equals(letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
+  }
+
+  /** The earlier run of this group that wrote the letter back; empty if a consumer wrote it. */
+  Optional<String> writtenBackBy(Received letter) {
+    return letter
+        .stamp()
+        .filter(stamp -> stamp.source().equals(TopicSpec.replayGroup(group)))
+        .map(stamp -> letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
+  }
+
+  /** Whether it names another group, whose replay reads the topic from a position of its own. */
+  boolean isOfOtherGroup(Received letter) {
+    return !letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group).equals(group);
+  }
+
+  /** The decision for a letter that this run did not send. */
+  Fate fate(Received letter) {
+    Map<String, String> headers = letter.headers();
+    if (isOfOtherGroup(letter)) {
+      return Fate.OTHER_GROUP;
+    }
+    String origin = headers.get(DeadLetterHeaders.TOPIC);
+    if (origin == null || origin.isBlank() || origin.equals(topic)) {
+      return Fate.NO_ORIGIN;
+    }
+    if (!selected.test(letter)) {
+      return Fate.NOT_SELECTED;
+    }
+    return replays(letter) < maxReplays ? Fate.REPLAYED : Fate.REPLAYED_TOO_OFTEN;
+  }
+
+  /** The message for its original topic, without the headers of the dead letter. */
+  Message toOrigin(Received letter) {
+    String origin = letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, topic);
+    Message message =
+        Message.copyOf(letter, origin)
+            .withoutHeaders(name -> name.startsWith(DeadLetterHeaders.PREFIX))
+            .header(DeadLetterHeaders.REPLAYS, Integer.toString(replays(letter) + 1))
+            .header(DeadLetterHeaders.REPLAY_RUN, run);
+    Optional<String> first =
+        letter.headers().containsKey(DeadLetterHeaders.REPLAYED_STAMP)
+            ? Optional.empty()
+            : stampOfOriginal(letter);
+    return first
+        .map(stamp -> message.header(DeadLetterHeaders.REPLAYED_STAMP, stamp))
+        .orElse(message);
+  }
+
+  /** The dead letter for the end of the dead-letter topic. */
+  Message toTheEnd(Received letter) {
+    return Message.copyOf(letter, topic).header(DeadLetterHeaders.REPLAY_RUN, run);
+  }
+
+  /** An unreadable count is treated as missing; this replay writes a correct one. */
+  private static int replays(Received letter) {
+    try {
+      String count = letter.headers().getOrDefault(DeadLetterHeaders.REPLAYS, "0");
+      return Math.max(0, Integer.parseInt(count));
+    } catch (NumberFormatException garbled) {
+      return 0;
+    }
+  }
+
+  private static Optional<String> stampOfOriginal(Received letter) {
+    Map<String, String> headers = letter.headers();
+    String source = headers.get(DeadLetterHeaders.SOURCE);
+    String epoch = headers.get(DeadLetterHeaders.EPOCH);
+    String number = headers.get(DeadLetterHeaders.NUMBER);
+    if (source == null || epoch == null) {
+      return Optional.empty();
+    }
+    try {
+      KeyNumber of = number == null ? null : new KeyNumber(Long.parseLong(number), 0, false);
+      Stamp stamp = new Stamp(letter.id(), source, Long.parseLong(epoch, 16), of);
+      return Optional.of(StampCodec.write(stamp));
+    } catch (IllegalArgumentException garbled) { // another client wrote these headers
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.message.Received;
+import io.bowline.transport.Delivery;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The dead letters that were polled and not yet decided, and their true order. Pure; confined to
+ * the replaying thread.
+ *
+ * <p>A replay writes back the oldest letters of a key first. So the copies of a run are older than
+ * all that it did not reach, and than all that was dead-lettered while it ran, wherever they are in
+ * the lane. The true order of a key is therefore: the copies of the last run, those of the run
+ * before it, and so on, then the letters that were never written back. No clock is needed for it.
+ */
+final class UnreadLetters {
+  /** The most keys whose order is checked, and the most earlier runs that are distinguished. */
+  static final int MOST_REMEMBERED = 100_000;
+
+  /**
+   * A polled letter.
+   *
+   * @param rank higher for older letters; 0 if it was never written back
+   */
+  record Unread(Delivery delivery, Received received, int rank) {
+    private InLane key() {
+      return new InLane(delivery.lane(), delivery.key());
+    }
+
+    private long bytes() {
+      long headers =
+          delivery.headers().entrySet().stream()
+              .mapToLong(header -> header.getKey().length() + (long) header.getValue().length())
+              .sum();
+      return headers + delivery.body().length;
+    }
+  }
+
+  /** A key, or a run. */
+  private record InLane(int lane, @Nullable String name) {}
+
+  private final Selection selection;
+  private final Deque<Unread> letters = new ArrayDeque<>();
+  private final Map<InLane, Integer> ranksOfRuns = new HashMap<>();
+  private final Map<InLane, Integer> lowestRanksOfKeys = new LinkedHashMap<>(16, 0.75f, true);
+  private long bytes;
+
+  UnreadLetters(Selection selection) {
+    this.selection = selection;
+  }
+
+  void add(Delivery delivery) {
+    Received received = delivery.asReceived();
+    int rank =
+        selection
+            .writtenBackBy(received)
+            .map(run -> rank(new InLane(delivery.lane(), run)))
+            .orElse(0);
+    Unread letter = new Unread(delivery, received, rank);
+    letters.add(letter);
+    bytes += letter.bytes();
+  }
+
+  /** Runs appear in a lane in the order in which they ran. */
+  private int rank(InLane run) {
+    if (ranksOfRuns.size() < MOST_REMEMBERED) {
+      ranksOfRuns.putIfAbsent(run, ranksOfRuns.size() + 1);
+    }
+    return ranksOfRuns.getOrDefault(run, 0);
+  }
+
+  /** Puts the letters of each key into their true order; returns the lanes in which any moved. */
+  Set<Integer> sort() {
+    List<Unread> polled = new ArrayList<>(letters);
+    Map<InLane, Queue<Unread>> ofKeys = new HashMap<>();
+    polled.stream()
+        .sorted(Comparator.comparingInt(Unread::rank).reversed())
+        .forEach(one -> ofKeys.computeIfAbsent(one.key(), key -> new ArrayDeque<>()).add(one));
+    Set<Integer> moved = new HashSet<>();
+    letters.clear();
+    for (Unread place : polled) {
+      Queue<Unread> ofKey = ofKeys.get(place.key());
+      Unread letter = ofKey == null || place.delivery.key() == null ? place : ofKey.remove();
+      letters.add(letter);
+      if (letter.rank != place.rank) {
+        moved.add(place.delivery.lane());
+      }
+    }
+    return moved;
+  }
+
+  /** The next letter, which must exist. */
+  Unread first() {
+    return letters.getFirst();
+  }
+
+  void removeFirst() {
+    bytes -= letters.removeFirst().bytes();
+  }
+
+  /** Notes that it is this letter's turn; returns whether a newer one of its key came before. */
+  boolean wasOvertaken(Unread letter) {
+    if (letter.delivery.key() == null) {
+      return false;
+    }
+    int lowest = lowestRanksOfKeys.merge(letter.key(), letter.rank, Math::min);
+    if (lowestRanksOfKeys.size() > MOST_REMEMBERED) {
+      lowestRanksOfKeys.remove(lowestRanksOfKeys.keySet().iterator().next());
+    }
+    return lowest < letter.rank;
+  }
+
+  /** Forgets lanes, whose letters the broker delivers again. */
+  void drop(Set<Integer> lanes) {
+    letters.removeIf(letter -> lanes.contains(letter.delivery.lane()));
+    lowestRanksOfKeys.keySet().removeIf(key -> lanes.contains(key.lane));
+    bytes = letters.stream().mapToLong(Unread::bytes).sum();
+  }
+
+  boolean isEmpty() {
+    return letters.isEmpty();
+  }
+
+  int size() {
+    return letters.size();
+  }
+
+  /** Of bodies and headers. */
+  long bytes() {
+    return bytes;
+  }
+}

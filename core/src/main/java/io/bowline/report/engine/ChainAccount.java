@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.report.engine;
+
+import io.bowline.gap.ChainState;
+import io.bowline.gap.ChainState.Absent;
+import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.message.LaneNumber.Range;
+import io.bowline.message.engine.NumberSet;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The numbers of one chain that were sent during a time, by their state in the group. Each number
+ * is in exactly one of the sets. Pure.
+ */
+public record ChainAccount(
+    NumberSet unverified,
+    NumberSet voided,
+    NumberSet processed,
+    NumberSet setAside,
+    NumberSet missing,
+    NumberSet open,
+    long duplicates,
+    List<KeyNumbers> keys) {
+
+  /**
+   * Compares these numbers with the state of a group.
+   *
+   * @param state what it has completed of the chain; null if it is unknown
+   */
+  public static ChainAccount of(NumberSet sent, @Nullable ChainState state) {
+    if (state == null) {
+      NumberSet none = new NumberSet();
+      return new ChainAccount(none, none, none, none, none, sent, 0, List.of());
+    }
+    NumberSet unverified = sent.and(NumberSet.between(1, state.extent().base() - 1));
+    NumberSet asked = sent.without(unverified);
+    NumberSet voided = asked.and(NumberSet.of(state.explained()));
+    List<Range> absent = new ArrayList<>();
+    List<Range> reported = new ArrayList<>();
+    List<KeyNumbers> keys = new ArrayList<>();
+    for (Absent range : state.missing()) {
+      Range numbers = new Range(range.from(), range.to());
+      absent.add(numbers);
+      if (range.told() && asked.and(NumberSet.of(List.of(numbers))).cardinality() > 0) {
+        reported.add(numbers);
+        keys.addAll(range.keys());
+      }
+    }
+    NumberSet missing = asked.and(NumberSet.of(reported));
+    NumberSet completed =
+        asked
+            .and(completed(state))
+            .without(voided)
+            .without(NumberSet.of(absent))
+            .without(NumberSet.of(state.holes()));
+    NumberSet setAside = completed.and(NumberSet.of(state.counts().setAside()));
+    return new ChainAccount(
+        unverified,
+        voided,
+        completed.without(setAside),
+        setAside,
+        missing,
+        asked.without(voided).without(completed).without(missing),
+        state.counts().duplicates(),
+        List.copyOf(keys));
+  }
+
+  /**
+   * Completed numbers: up to the watermark all except the exceptions, above it those with a bit.
+   */
+  private static NumberSet completed(ChainState state) {
+    long watermark = state.extent().watermark();
+    List<Range> ranges = new ArrayList<>(NumberSet.between(1, watermark).ranges());
+    for (int i = 0; i < state.window().size() * Long.SIZE; i++) {
+      if (((state.window().get(i / Long.SIZE) >>> i) & 1) != 0) {
+        ranges.add(new Range(watermark + 1 + i, watermark + 1 + i));
+      }
+    }
+    return NumberSet.of(ranges);
+  }
+}

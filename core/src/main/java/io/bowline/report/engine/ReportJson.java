@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.report.engine;
+
+import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.report.GapReport;
+import io.bowline.report.GapReport.Scope;
+import io.bowline.report.SourceReport;
+import io.bowline.report.SourceReport.Counts;
+import io.bowline.report.SourceReport.Missing;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** A report as JSON, on one line. Pure. */
+public final class ReportJson {
+  private ReportJson() {}
+
+  public static String of(GapReport report) {
+    Scope scope = report.scope();
+    return json(
+        "{'topic':%s,'group':%s,'from':'%s','to':'%s','sources':%s}",
+        text(scope.topic()),
+        text(scope.group()),
+        scope.from(),
+        scope.to(),
+        list(report.sources(), ReportJson::source));
+  }
+
+  private static String source(SourceReport source) {
+    Counts counts = source.counts();
+    return json(
+        "{'source':%s,'sent':%d,'completed':%d,'deadLettered':%d,'duplicates':%d,'open':%d,"
+            + "'unverified':%d,'missing':%d,'named':%s}",
+        text(source.source()),
+        source.sent(),
+        counts.completed(),
+        counts.deadLettered(),
+        counts.duplicates(),
+        counts.open(),
+        counts.unverified(),
+        counts.missing(),
+        list(source.missing(), ReportJson::missing));
+  }
+
+  private static String missing(Missing missing) {
+    return json(
+        "{'epoch':'%x','lane':%d,'numbers':%s,'keys':%s}",
+        missing.epoch(),
+        missing.lane(),
+        list(missing.numbers(), range -> json("[%d,%d]", range.from(), range.to())),
+        list(missing.keys(), ReportJson::key));
+  }
+
+  private static String key(KeyNumbers key) {
+    return json("{'key':%s,'from':%d,'to':%d}", text(key.key()), key.from(), key.to());
+  }
+
+  /** Fills a template whose single quotes stand for double ones. */
+  private static String json(String template, Object... values) {
+    return String.format(Locale.ROOT, template.replace('\'', '"'), values);
+  }
+
+  private static <T> String list(List<T> items, Function<T, String> json) {
+    return items.stream().map(json).collect(Collectors.joining(",", "[", "]"));
+  }
+
+  private static String text(String any) {
+    StringBuilder text = new StringBuilder("\"");
+    for (int i = 0; i < any.length(); i++) {
+      char c = any.charAt(i);
+      if (c == '"' || c == '\\') {
+        text.append('\\').append(c);
+      } else if (c < ' ' || Character.isSurrogate(c)) {
+        text.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
+      } else {
+        text.append(c);
+      }
+    }
+    return text.append('"').toString();
+  }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport.engine;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.Transports;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/**
+ * Recognises a broker of another kind behind an address, for the error of a client that only sees
+ * silence or a closed connection there. Sends no secret.
+ */
+public final class OtherBroker {
+  private static final int PATIENCE_MILLIS = 1_000;
+  private static final int ENOUGH_BYTES = 8;
+
+  /** The start of every AMQP connection. */
+  private static final byte[] AMQP = "AMQP\0\0\u0009\u0001".getBytes(US_ASCII);
+
+  private static final byte AMQP_METHOD = 1;
+  private static final byte HTTP2_SETTINGS = 4;
+
+  /** ApiVersions, which Kafka answers without a login. */
+  private static final short API_VERSIONS = 18;
+
+  private static final int CORRELATION = 0x626f776c;
+
+  private OtherBroker() {}
+
+  /**
+   * What to change, if the first host of this address belongs to another kind of broker. Only that
+   * one is asked, and only if it has a port: each silent host would take two seconds more.
+   */
+  public static Optional<String> remark(BrokerAddress address) {
+    String host = address.hosts(0).get(0);
+    int colon = host.lastIndexOf(':');
+    int port = Integer.parseInt(host.substring(colon + 1));
+    String name = host.substring(0, colon).replace("[", "").replace("]", "");
+    String scheme = port == 0 ? "" : scheme(new InetSocketAddress(name, port));
+    return scheme.isEmpty() || scheme.equals(Transports.system(address))
+        ? Optional.empty()
+        : Optional.of(
+            "%s is a %s port: use the address %s://%s".formatted(host, scheme, scheme, host));
+  }
+
+  private static String scheme(InetSocketAddress at) {
+    ByteBuffer amqp = answer(at, AMQP);
+    if (amqp.remaining() > 0 && amqp.get(0) == AMQP_METHOD) {
+      return "rabbitmq";
+    }
+    ByteBuffer question = ByteBuffer.allocate(14);
+    question.putInt(10).putShort(API_VERSIONS).putShort((short) 0).putInt(CORRELATION);
+    question.putShort((short) -1);
+    ByteBuffer kafka = answer(at, question.array());
+    if (kafka.remaining() == ENOUGH_BYTES && kafka.getInt(4) == CORRELATION) {
+      return "kafka";
+    }
+    // To AMQP's eight bytes a RocketMQ proxy says nothing: it waits for more.
+    boolean http2 = kafka.remaining() > 3 && kafka.get(0) == 0 && kafka.get(3) == HTTP2_SETTINGS;
+    return http2 ? "rocketmq" : "";
+  }
+
+  /** The first bytes that come back; none if nothing does. */
+  private static ByteBuffer answer(InetSocketAddress at, byte[] question) {
+    ByteBuffer answer = ByteBuffer.allocate(ENOUGH_BYTES);
+    try (Socket socket = new Socket()) {
+      socket.setSoTimeout(PATIENCE_MILLIS);
+      socket.connect(at, PATIENCE_MILLIS);
+      socket.getOutputStream().write(question);
+      InputStream in = socket.getInputStream();
+      for (int next = in.read(); next >= 0; next = in.read()) {
+        answer.put((byte) next);
+        if (!answer.hasRemaining()) {
+          break;
+        }
+      }
+    } catch (IOException closedOrSilent) {
+      return answer.flip();
+    }
+    return answer.flip();
+  }
+}
