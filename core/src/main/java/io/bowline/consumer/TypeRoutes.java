@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import io.bowline.engine.UserText;
 import io.bowline.engine.Names;
 import io.bowline.message.Received;
 import java.util.Map;
@@ -82,10 +83,6 @@ public final class TypeRoutes<H> {
   }
 
   private static String shown(@Nullable String type) {
-    if (type == null) {
-      return "no type header";
-    }
-    String start = type.length() > LONGEST_SHOWN ? type.substring(0, LONGEST_SHOWN) + "…" : type;
-    return "the type '" + start.replaceAll("\\p{Cntrl}", "?") + "'";
+return type == null ? "no type header" : "the type '" + UserText.shown(type, LONGEST_SHOWN) + "'";
   }
 }

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.telemetry.engine;
 
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.noop.NoopCounter;
+import io.micrometer.core.instrument.noop.NoopTimer;
+import static java.util.Objects.requireNonNull;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -33,7 +39,9 @@ public final class MeterSet implements AutoCloseable {
   /** Guarded by itself. Weak, so that an unused registry is not kept. */
   private static final Map<MeterRegistry, Map<Meter.Id, Shared>> USED = new WeakHashMap<>();
 
-  private final MeterRegistry registry;
+  private static final Meter.Id UNUSED = new Meter.Id("unused", Tags.empty(), null, null, Meter.Type.OTHER);
+
+  private final @Nullable MeterRegistry registry;
   private final List<Use> uses = new ArrayList<>();
   private boolean closed;
   private boolean warned;
@@ -56,9 +64,27 @@ public final class MeterSet implements AutoCloseable {
 
   private record Use(Meter.Id id, @Nullable DoubleSupplier part) {}
 
-  /** A set without meters, in this registry. */
-  public MeterSet(MeterRegistry registry) {
+  /** A set without meters, in this registry; without one its meters do nothing. */
+  public MeterSet(@Nullable MeterRegistry registry) {
     this.registry = registry;
+  }
+
+  /** Whether there is a registry; if not, values need not be computed. */
+  public boolean on() {
+    return registry != null;
+  }
+
+  public Counter counter(String name, String description, Tags tags) {
+    return on() ? add(Counter.builder(name).description(description).tags(tags)::register) : new NoopCounter(UNUSED);
+  }
+
+  public Timer timer(String name, String description, Tags tags) {
+    return on() ? add(Timer.builder(name).description(description).tags(tags)::register) : new NoopTimer(UNUSED);
+  }
+
+  /** The id of a gauge, for {@link #addGauge} and {@link #addLargest}. */
+  public static Meter.Id gauge(String name, @Nullable String unit, String description, Tags tags) {
+    return new Meter.Id(name, tags, unit, description, Meter.Type.GAUGE);
   }
 
   /**
@@ -71,7 +97,7 @@ public final class MeterSet implements AutoCloseable {
   public <M extends Meter> M add(Function<MeterRegistry, M> register) {
     synchronized (USED) {
       try {
-        M meter = register.apply(registry);
+        M meter = register.apply(requireNonNull(registry));
         use(meter.getId(), null, first -> new Shared(meter));
         return meter;
       } catch (RuntimeException refused) {
@@ -104,7 +130,9 @@ public final class MeterSet implements AutoCloseable {
   private void add(Meter.Id gauge, DoubleSupplier part, ToDoubleFunction<DoubleStream> together) {
     synchronized (USED) {
       try {
-        use(gauge, part, id -> gauge(id, together));
+if (on()) {
+use(gauge, part, id -> register(id, together));
+}
       } catch (RuntimeException refused) {
         warn(gauge, refused);
       }
@@ -112,7 +140,7 @@ public final class MeterSet implements AutoCloseable {
   }
 
   /** Registered once only: Micrometer ignores a gauge that comes again, and warns of it. */
-  private Shared gauge(Meter.Id id, ToDoubleFunction<DoubleStream> together) {
+  private Shared register(Meter.Id id, ToDoubleFunction<DoubleStream> together) {
     List<DoubleSupplier> parts = new CopyOnWriteArrayList<>();
     Supplier<Number> value =
         () -> together.applyAsDouble(parts.stream().mapToDouble(DoubleSupplier::getAsDouble));
@@ -122,7 +150,7 @@ public final class MeterSet implements AutoCloseable {
             .baseUnit(id.getBaseUnit())
             .description(id.getDescription())
             .strongReference(true)
-            .register(registry);
+            .register(requireNonNull(registry));
     return new Shared(gauge, parts);
   }
 
@@ -147,7 +175,7 @@ public final class MeterSet implements AutoCloseable {
   }
 
   private Map<Meter.Id, Shared> used() {
-    return USED.computeIfAbsent(registry, first -> new HashMap<>());
+    return USED.computeIfAbsent(requireNonNull(registry), first -> new HashMap<>());
   }
 
   private void leave(Use use) {
@@ -161,7 +189,7 @@ public final class MeterSet implements AutoCloseable {
     shared.users--;
     if (shared.users == 0) {
       used().remove(use.id);
-      registry.remove(shared.meter);
+      requireNonNull(registry).remove(shared.meter);
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport.engine;
 
+import io.micrometer.core.instrument.Tags;
 import io.bowline.telemetry.engine.MeterSet;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.BrokerState;
@@ -72,37 +73,25 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
   }
 
   private Connection connection(String name) {
-    return connections.computeIfAbsent(
-        bounded(connections, name),
-        known ->
-            new Connection(
-                meters.add(
-                    Counter.builder("bowline.connection.lost")
-                            .description("Connections to the broker that were lost")
-                            .tags("broker", broker, "connection", known)
-                        ::register),
-                meters.add(
-                    Counter.builder("bowline.connection.restored")
-                            .description("Lost connections to the broker that were restored")
-                            .tags("broker", broker, "connection", known)
-                        ::register)));
+    return connections.computeIfAbsent(bounded(connections, name), this::newConnection);
+  }
+
+  private Connection newConnection(String name) {
+    Tags tags = Tags.of("broker", broker, "connection", name);
+    return new Connection(
+        meters.counter("bowline.connection.lost", "Connections to the broker that were lost", tags),
+        meters.counter("bowline.connection.restored", "Lost connections to the broker that were restored", tags));
   }
 
   private Cause cause(String name) {
-    return causes.computeIfAbsent(
-        bounded(causes, name),
-        known ->
-            new Cause(
-                meters.add(
-                    LongTaskTimer.builder("bowline.broker.blocked.active")
-                            .description("How long the broker has been refusing messages")
-                            .tags("broker", broker, "cause", known)
-                        ::register),
-                meters.add(
-                    Timer.builder("bowline.broker.blocked")
-                            .description("How long the broker refused messages, for each such time")
-                            .tags("broker", broker, "cause", known)
-                        ::register)));
+    return causes.computeIfAbsent(bounded(causes, name), this::newCause);
+  }
+
+  private Cause newCause(String name) {
+    Tags tags = Tags.of("broker", broker, "cause", name);
+    return new Cause(
+        meters.add(LongTaskTimer.builder("bowline.broker.blocked.active").description("How long the broker has been refusing messages").tags(tags)::register),
+        meters.timer("bowline.broker.blocked", "How long the broker refused messages, for each such time", tags));
   }
 
   private static String bounded(Map<String, ?> known, String name) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import io.micrometer.core.instrument.Tags;
+import io.bowline.telemetry.engine.MeterSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.consumer.engine.failure.FailureHandler;
@@ -45,7 +47,7 @@ class KeyQueueRunnerTest {
     HealthMonitor monitor =
         new HealthMonitor("test", Long.MAX_VALUE, 0, 4, System::nanoTime, gate, List::of);
     CallHooks watch =
-        new CallHooks(gate, monitor, CallMeters.NONE, null, null, new EarlierDeliveries());
+        new CallHooks(gate, monitor, new CallMeters(new MeterSet(null), Tags.empty()), null, null, new EarlierDeliveries());
     KeyQueueRunner.Rules rules =
         new KeyQueueRunner.Rules(
             4, new FailureHandler.Rules(handling, null, null, null, new Random(1)), null, watch);

@@ -76,10 +76,10 @@ public final class DedupeClaims {
       return true;
     }
     if (answer instanceof Answer.Busy busy) {
-      meters.busy();
+      meters.busy().increment();
       throw new ClaimBusy(busy.left());
     }
-    meters.done();
+    meters.done().increment();
     log.debug("{} was processed before, and is not handled again", inFlight.message);
     return false;
   }
@@ -117,7 +117,7 @@ public final class DedupeClaims {
     }
     held.remove(inFlight);
     if (!ours) {
-      meters.doubtful();
+      meters.doubtful().increment();
       logDoubt(inFlight);
     }
     return null;

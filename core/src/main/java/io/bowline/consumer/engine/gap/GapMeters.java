@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
+import static io.bowline.telemetry.engine.MeterSet.gauge;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.engine.ArrivalKind;
@@ -16,7 +17,7 @@ import java.util.Set;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The metrics of gaps. Without a registry each call only reads a field. Thread-safe. */
+/** The metrics of gaps. Thread-safe. */
 public final class GapMeters {
   private static final Set<ArrivalKind> COUNTED =
       EnumSet.of(
@@ -27,22 +28,12 @@ public final class GapMeters {
           ArrivalKind.ZOMBIE,
           ArrivalKind.OTHER_LANE);
 
-  /** Without a registry. */
-  public static final GapMeters NONE = new GapMeters();
-
-  private final @Nullable MeterSet meters;
+  private final MeterSet meters;
   private final Tags tags;
   private final Map<State, Counter> numbers = new EnumMap<>(State.class);
   private final Map<ArrivalKind, Counter> counters = new EnumMap<>(ArrivalKind.class);
-  private final @Nullable Counter garbled;
-  private final @Nullable Counter mismatched;
-
-  private GapMeters() {
-    meters = null;
-    tags = Tags.empty();
-    garbled = null;
-    mismatched = null;
-  }
+  private final Counter garbled;
+  private final Counter mismatched;
 
   public GapMeters(MeterSet meters, Tags tags) {
     this.meters = meters;
@@ -51,47 +42,28 @@ public final class GapMeters {
       if (state != State.SUSPECT) {
         String change = state == State.GAP ? "found" : state.name().toLowerCase(Locale.ROOT);
         String what = "Numbers of lanes that were missed, and what became of them";
-        numbers.put(state, counter("bowline.consumer.gaps", what, tags.and("change", change)));
+        numbers.put(state, meters.counter("bowline.consumer.gaps", what, tags.and("change", change)));
       }
     }
     for (ArrivalKind sight : COUNTED) {
       String what = "Messages whose numbers are not simply the next ones of their lanes";
       String seen = sight.name().toLowerCase(Locale.ROOT).replace('_', ' ');
-      counters.put(sight, counter("bowline.consumer.numbers", what, tags.and("seen", seen)));
+      counters.put(sight, meters.counter("bowline.consumer.numbers", what, tags.and("seen", seen)));
     }
     garbled =
-        counter("bowline.consumer.stamps.garbled", "Messages whose stamp cannot be read", tags);
+        meters.counter("bowline.consumer.stamps.garbled", "Messages whose stamp cannot be read", tags);
     String ofAnother = "Messages whose stamp was written for another body or topic";
-    mismatched = counter("bowline.consumer.stamps.mismatched", ofAnother, tags);
-  }
-
-  private Counter counter(String name, String what, Tags by) {
-    MeterSet set = meters;
-    if (set == null) {
-      throw new IllegalStateException("Without a registry nothing is counted: " + name);
-    }
-    return set.add(Counter.builder(name).description(what).tags(by)::register);
+    mismatched = meters.counter("bowline.consumer.stamps.mismatched", ofAnother, tags);
   }
 
   /** Registers gauges for open gaps. */
   public void open(GapView view) {
-    gauge("bowline.consumer.gaps.suspect", "Numbers that may still come", view::suspects);
-    gauge("bowline.consumer.gaps.open", "Numbers that are missing", view::missing);
-    if (meters != null) {
-      Meter.Id age =
-          id("bowline.consumer.gaps.age", "seconds", "How long the oldest gap has been missed");
-      meters.addLargest(age, view::oldestSeconds);
-    }
-  }
-
-  private void gauge(String name, String what, DoubleSupplier value) {
-    if (meters != null) {
-      meters.addGauge(id(name, "numbers", what), value);
-    }
-  }
-
-  private Meter.Id id(String name, String unit, String what) {
-    return new Meter.Id(name, tags, unit, what, Meter.Type.GAUGE);
+    String suspect = "Numbers that may still come";
+    meters.addGauge(gauge("bowline.consumer.gaps.suspect", "numbers", suspect, tags), view::suspects);
+    String open = "Numbers that are missing";
+    meters.addGauge(gauge("bowline.consumer.gaps.open", "numbers", open, tags), view::missing);
+    String age = "How long the oldest gap has been missed";
+    meters.addLargest(gauge("bowline.consumer.gaps.age", "seconds", age, tags), view::oldestSeconds);
   }
 
   /** Counts a gap, or a change of one. */
@@ -104,7 +76,7 @@ public final class GapMeters {
 
   /** A message arrived. */
   void saw(ArrivalKind sight) {
-    Counter counter = meters == null ? null : counters.get(sight);
+    Counter counter = counters.get(sight);
     if (counter != null) {
       counter.increment();
     }
@@ -112,15 +84,11 @@ public final class GapMeters {
 
   /** A message with a stamp that cannot be read arrived. */
   void garbled() {
-    if (garbled != null) {
       garbled.increment();
-    }
   }
 
   /** A message with the stamp of another one arrived. */
   void mismatched() {
-    if (mismatched != null) {
       mismatched.increment();
-    }
   }
 }

@@ -38,26 +38,8 @@ public final class HandleObservations {
 
   /** The handler with an observation for each call; unchanged without a registry. */
   public Handler around(Handler handler) {
-    return registry == null ? handler : message -> handle(registry, handler, message);
-  }
-
-  private void handle(ObservationRegistry to, Handler handler, Received message) throws Exception {
-    Watched watched = begin(to, message, Step.PROCESS);
-    if (watched == null) {
-      handler.handle(message);
-      return;
-    }
-    Throwable thrown = null;
-    Watched.Scope scope = watched.open();
-    try {
-      handler.handle(message);
-    } catch (Throwable failure) {
-      thrown = failure;
-      throw failure;
-    } finally {
-      scope.close();
-      watched.stop(thrown);
-    }
+    BatchHandler ofOne = messages -> handler.handle(messages.get(0));
+    return registry == null ? handler : message -> handleAll(registry, ofOne, List.of(message));
   }
 
   /** The handler with an observation for each call, until its stage ends. */

@@ -11,49 +11,26 @@ import org.jspecify.annotations.Nullable;
 
 /** The metrics of handler calls. Thread-safe; allocates nothing. */
 public final class CallMeters {
-  /** Without a registry. */
-  public static final CallMeters NONE = new CallMeters();
+  private final boolean on;
+  private final Timer succeeded;
+  private final Timer failed;
+  private final Timer queue;
+  private final Counter retries;
 
-  private final @Nullable Timer succeeded;
-  private final @Nullable Timer failed;
-  private final @Nullable Timer queue;
-  private final @Nullable Counter retries;
-
-  private CallMeters() {
-    succeeded = null;
-    failed = null;
-    queue = null;
-    retries = null;
-  }
-
-  CallMeters(MeterSet meters, Tags tags) {
-    succeeded = calls(meters, tags.and("outcome", "succeeded"));
-    failed = calls(meters, tags.and("outcome", "failed"));
-    queue =
-        meters.add(
-            Timer.builder("bowline.consumer.queue")
-                    .description("From a message's arrival to the first call of its handler")
-                    .tags(tags)
-                ::register);
-    retries =
-        meters.add(
-            Counter.builder("bowline.consumer.retries")
-                    .description("Calls of the handler for messages that it failed on before")
-                    .tags(tags)
-                ::register);
-  }
-
-  private static Timer calls(MeterSet meters, Tags tags) {
-    return meters.add(
-        Timer.builder("bowline.consumer.calls")
-                .description("Calls of the handler, from their beginning to their end")
-                .tags(tags)
-            ::register);
+  public CallMeters(MeterSet meters, Tags tags) {
+    on = meters.on();
+    String calls = "Calls of the handler, from their beginning to their end";
+    succeeded = meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "succeeded"));
+    failed = meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "failed"));
+    String waiting = "From a message's arrival to the first call of its handler";
+    queue = meters.timer("bowline.consumer.queue", waiting, tags);
+    String repeated = "Calls of the handler for messages that it failed on before";
+    retries = meters.counter("bowline.consumer.retries", repeated, tags);
   }
 
   /** A call starts. */
   public void began(InFlightMessage inFlight) {
-    if (queue == null || retries == null) {
+    if (!on) {
       return;
     }
     inFlight.callBegan = System.nanoTime();
@@ -65,10 +42,10 @@ public final class CallMeters {
   }
 
   /** The call has ended. */
-  public void ended(InFlightMessage inFlight, boolean well) {
-    Timer timer = well ? succeeded : failed;
-    if (timer != null) {
-      timer.record(System.nanoTime() - inFlight.callBegan, TimeUnit.NANOSECONDS);
+  public void ended(InFlightMessage inFlight, boolean success) {
+    if (on) {
+      long nanos = System.nanoTime() - inFlight.callBegan;
+      (success ? succeeded : failed).record(nanos, TimeUnit.NANOSECONDS);
     }
   }
 }

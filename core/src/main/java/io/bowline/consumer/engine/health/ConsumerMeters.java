@@ -18,76 +18,64 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics of a consumer; names and tags are in {@code docs/observability.md}. Without a
- * registry each call only reads a field. Thread-safe.
+ * The metrics of a consumer; names and tags are in {@code docs/observability.md}.
+ * Thread-safe.
  */
 public final class ConsumerMeters implements AutoCloseable {
-  private final @Nullable MeterSet meters;
+  private final MeterSet meters;
   private final Tags tags;
   private final CallMeters calls;
   private final GapMeters gaps;
   private final ClaimMeters claims;
-  private final @Nullable Counter acknowledged;
-  private final @Nullable Counter lost;
-  private final @Nullable Counter deadLettered;
-  private final @Nullable Counter parked;
-  private final @Nullable Counter shed;
-  private final @Nullable Counter redelivered;
-  private final @Nullable Counter lanesAssigned;
-  private final @Nullable Counter lanesRevoked;
-  private final @Nullable Counter lanesLost;
+  private final Counter acknowledged;
+  private final Counter lost;
+  private final Counter deadLettered;
+  private final Counter parked;
+  private final Counter shed;
+  private final Counter redelivered;
+  private final Counter lanesAssigned;
+  private final Counter lanesRevoked;
+  private final Counter lanesLost;
   private @Nullable OldestMessageAge age;
 
   public ConsumerMeters(Telemetry telemetry, String group, String topic) {
-    meters = telemetry.meters().map(MeterSet::new).orElse(null);
+    meters = new MeterSet(telemetry.meters().orElse(null));
     tags = Tags.of("group", group, "topic", topic);
-    calls = meters == null ? CallMeters.NONE : new CallMeters(meters, tags);
-    gaps = meters == null ? GapMeters.NONE : new GapMeters(meters, tags);
-    claims = meters == null ? ClaimMeters.NONE : new ClaimMeters(meters, tags);
+    calls = new CallMeters(meters, tags);
+    gaps = new GapMeters(meters, tags);
+    claims = new ClaimMeters(meters, tags);
     acknowledged =
-        counter("bowline.consumer.acknowledged", "Messages processed and acknowledged", tags);
+        meters.counter("bowline.consumer.acknowledged", "Messages processed and acknowledged", tags);
     lost =
-        counter(
+        meters.counter(
             "bowline.consumer.acknowledgements.lost",
             "Messages processed that were no longer ours, and so come again",
             tags);
     deadLettered =
-        counter(
+        meters.counter(
             "bowline.consumer.deadlettered", "Messages acknowledged after their dead letter", tags);
     parked =
-        counter(
+        meters.counter(
             "bowline.consumer.parked.messages",
             "Of these, those that followed an earlier one of their key",
             tags);
     shed =
-        counter("bowline.consumer.shed", "Messages acknowledged after their copy was parked", tags);
+        meters.counter("bowline.consumer.shed", "Messages acknowledged after their copy was parked", tags);
     redelivered =
-        counter("bowline.consumer.redelivered", "Arrivals that are not the first one", tags);
+        meters.counter("bowline.consumer.redelivered", "Arrivals that are not the first one", tags);
     lanesAssigned = lanes("assigned");
     lanesRevoked = lanes("revoked");
     lanesLost = lanes("lost");
   }
 
-  private @Nullable Counter lanes(String change) {
-    return counter(
+  private Counter lanes(String change) {
+    return meters.counter(
         "bowline.consumer.lanes", "Lanes that came and went", tags.and("change", change));
-  }
-
-  private @Nullable Counter counter(String name, String what, Tags by) {
-    return meters == null
-        ? null
-        : meters.add(Counter.builder(name).description(what).tags(by)::register);
-  }
-
-  private static void count(@Nullable Counter counter, int times) {
-    if (counter != null && times > 0) {
-      counter.increment(times);
-    }
   }
 
   /** Whether there is a registry. */
   public boolean on() {
-    return meters != null;
+    return meters.on();
   }
 
   /** The metrics of handler calls. */
@@ -118,32 +106,26 @@ public final class ConsumerMeters implements AutoCloseable {
   }
 
   private void gauge(String name, String unit, DoubleSupplier value) {
-    if (meters != null) {
       String what = name.contains("held") ? "In memory, not settled: " : "The most in memory: ";
       meters.addGauge(id(name, unit, what + unit), value);
-    }
   }
 
   private Meter.Id id(String name, String unit, String what) {
-    return new Meter.Id(name, tags, unit, what, Meter.Type.GAUGE);
+    return MeterSet.gauge(name, unit, what, tags);
   }
 
   /** Registers a gauge for the age of the oldest message in memory. */
   public void age(Clock clock) {
-    if (meters != null) {
-      OldestMessageAge looked = new OldestMessageAge(clock);
-      age = looked;
-      meters.addLargest(
-          id("bowline.consumer.held.age", "seconds", "Age of the oldest message in memory"),
-          looked::seconds);
+    if (on()) {
+      age = new OldestMessageAge(clock);
+      String what = "Age of the oldest message in memory";
+      meters.addLargest(id("bowline.consumer.held.age", "seconds", what), age::seconds);
     }
   }
 
   /** Registers a gauge for the parked keys. */
   public void parkedKeys(DoubleSupplier keys) {
-    if (meters != null) {
       meters.addGauge(id("bowline.consumer.parked.keys", "keys", "Keys that are parked"), keys);
-    }
   }
 
   /**
@@ -151,23 +133,16 @@ public final class ConsumerMeters implements AutoCloseable {
    * must not be added.
    */
   public void lag(DoubleSupplier messages) {
-    if (meters != null) {
       meters.addLargest(
           id("bowline.consumer.lag", "messages", "Messages that the group has not acknowledged"),
           messages);
-    }
   }
 
   /** Registers a gauge for each status, which is 1 for the current one. */
   public void health(Supplier<Health> health) {
-    if (meters == null) {
-      return;
-    }
     for (Status status : Status.values()) {
       Tags by = tags.and("status", status.name().toLowerCase(Locale.ROOT));
-      Meter.Id id =
-          new Meter.Id(
-              "bowline.consumer.health", by, null, "Consumers of a status", Meter.Type.GAUGE);
+Meter.Id id = MeterSet.gauge("bowline.consumer.health", null, "Consumers of a status", by);
       meters.addGauge(id, () -> health.get().status() == status ? 1 : 0);
     }
   }
@@ -175,9 +150,9 @@ public final class ConsumerMeters implements AutoCloseable {
   /** A message was acknowledged, perhaps after its dead letter. */
   public void acknowledged(InFlightMessage inFlight) {
     boolean diverted = inFlight.shedding == InFlightMessage.Shedding.SHED && !inFlight.failedLast;
-    count(diverted ? shed : inFlight.failedLast ? deadLettered : acknowledged, 1);
+    (diverted ? shed : inFlight.failedLast ? deadLettered : acknowledged).increment();
     if (inFlight.followed) {
-      count(parked, 1);
+      parked.increment();
     }
   }
 
@@ -190,7 +165,7 @@ public final class ConsumerMeters implements AutoCloseable {
 
   /** Counts a message that was processed after its lane was lost. */
   public void lost() {
-    count(lost, 1);
+    lost.increment();
   }
 
   /**
@@ -200,27 +175,25 @@ public final class ConsumerMeters implements AutoCloseable {
    */
   public void arrived(int attempt) {
     if (attempt > 1) {
-      count(redelivered, 1);
+      redelivered.increment();
     }
   }
 
   public void lanesAssigned(int lanes) {
-    count(lanesAssigned, lanes);
+    lanesAssigned.increment(lanes);
   }
 
   public void lanesRevoked(int lanes) {
-    count(lanesRevoked, lanes);
+    lanesRevoked.increment(lanes);
   }
 
   public void lanesLost(int lanes) {
-    count(lanesLost, lanes);
+    lanesLost.increment(lanes);
   }
 
   /** Removes the meters from the registry. */
   @Override
   public void close() {
-    if (meters != null) {
       meters.close();
-    }
   }
 }

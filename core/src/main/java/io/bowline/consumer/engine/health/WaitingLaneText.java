@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.health;
 
+import io.bowline.engine.UserText;
 import io.bowline.consumer.engine.health.HealthSnapshot.WaitingLane;
 import java.util.List;
 import java.util.Locale;
@@ -26,7 +27,7 @@ final class WaitingLaneText {
   }
 
   private static String of(WaitingLane lane, long now) {
-    String id = shown(lane.id());
+    String id = UserText.shown(lane.id(), LONGEST);
     String span = HealthSnapshot.span(now - lane.since());
     String cause =
         switch (lane.cause()) {
@@ -66,20 +67,7 @@ final class WaitingLaneText {
   }
 
   private static String key(@Nullable String key) {
-    return key == null ? "messages without a key" : "key '" + shown(key) + "'";
+    return key == null ? "messages without a key" : "key '" + UserText.shown(key, LONGEST) + "'";
   }
 
-  /** Users' text, cut and on one line. */
-  private static String shown(String text) {
-    String start =
-        text.codePoints()
-            .limit(LONGEST)
-            .mapToObj(
-                point ->
-                    Character.isISOControl(point)
-                        ? String.format(Locale.ROOT, "\\u%04x", point)
-                        : Character.toString(point))
-            .collect(Collectors.joining());
-    return text.codePointCount(0, text.length()) > LONGEST ? start + "…" : start;
-  }
 }

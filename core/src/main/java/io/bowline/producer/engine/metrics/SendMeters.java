@@ -25,28 +25,19 @@ public final class SendMeters implements AutoCloseable {
   static final String OTHER = "(other)";
 
   private final Map<String, TopicMeters> topics = new ConcurrentHashMap<>();
-  private final String source;
-  private final @Nullable MeterSet meters;
-  private final @Nullable Timer waits;
+  private final Tags tags;
+  private final MeterSet meters;
+  private final Timer waits;
 
   public SendMeters(Telemetry telemetry, String source) {
-    this.source = source;
-    this.meters = telemetry.meters().map(MeterSet::new).orElse(null);
-    this.waits =
-        meters == null
-            ? null
-            : meters.add(
-                Timer.builder("bowline.producer.window.wait")
-                        .description(
-                            "How long sends waited for room or for a blocked broker, if they had"
-                                + " to")
-                        .tag("source", source)
-                    ::register);
+    this.tags = Tags.of("source", source);
+    this.meters = new MeterSet(telemetry.meters().orElse(null));
+this.waits = meters.timer("bowline.producer.window.wait", "How long sends waited for room or for a blocked broker, if they had to", tags);
   }
 
   /** Whether there is a registry; if not, values need not be computed. */
   public boolean on() {
-    return meters != null;
+    return meters.on();
   }
 
   /** Registers gauges for the messages in flight and the bytes of their bodies. */
@@ -78,38 +69,31 @@ public final class SendMeters implements AutoCloseable {
   }
 
   private void gauge(String name, String unit, String what, DoubleSupplier value) {
-    if (meters != null) {
-      Tags tags = Tags.of("source", source);
-      meters.addGauge(new Meter.Id(name, tags, unit, what, Meter.Type.GAUGE), value);
-    }
+meters.addGauge(MeterSet.gauge(name, unit, what, tags), value);
   }
 
   /** Records how long a send waited for room or for a blocked broker. */
   public void waited(long nanos) {
-    if (waits != null) {
       waits.record(nanos, TimeUnit.NANOSECONDS);
-    }
   }
 
   /** The metrics of a topic. */
   public TopicMeters topic(String topic) {
-    if (meters == null) {
+    if (!on()) {
       return TopicMeters.NONE;
     }
     TopicMeters known = topics.get(topic);
-    return known == null ? register(topic, meters) : known;
+    return known == null ? register(topic) : known;
   }
 
-  private synchronized TopicMeters register(String topic, MeterSet meters) {
+  private synchronized TopicMeters register(String topic) {
     String name = topics.containsKey(topic) || topics.size() < MAX_TOPICS ? topic : OTHER;
-    return topics.computeIfAbsent(name, first -> new TopicMeters(meters, source, first));
+    return topics.computeIfAbsent(name, first -> new TopicMeters(meters, tags.and("topic", first)));
   }
 
   /** Removes the meters from the registry. */
   @Override
   public void close() {
-    if (meters != null) {
       meters.close();
-    }
   }
 }

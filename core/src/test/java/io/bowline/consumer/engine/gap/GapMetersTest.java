@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
+import io.micrometer.core.instrument.Tags;
+import io.bowline.telemetry.engine.MeterSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -146,11 +148,12 @@ class GapMetersTest {
 
   @Test
   void withoutARegistryNothingIsKept() {
-    GapMeters.NONE.garbled();
-    GapMeters.NONE.saw(ArrivalKind.DUPLICATE);
-    GapMeters.NONE.open(new GapView(Clock.systemUTC()));
+GapMeters none = new GapMeters(new MeterSet(null), Tags.empty());
+none.garbled();
+    none.saw(ArrivalKind.DUPLICATE);
+    none.open(new GapView(Clock.systemUTC()));
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 1, 0);
-    GapMeters.NONE.reported(new Gap(chain, 1, 1, List.of(), NOW, State.GAP));
+    none.reported(new Gap(chain, 1, 1, List.of(), NOW, State.GAP));
     assertEquals(List.of(), registry.getMeters());
   }
 }

@@ -221,7 +221,6 @@ class ConsumerMetersTest {
   void withoutARegistryNothingIsKept() {
     ConsumerMeters none = new ConsumerMeters(Telemetry.NONE, "other", "orders");
     assertFalse(none.on());
-    assertSame(CallMeters.NONE, none.calls());
     none.held(() -> 1, () -> 1);
     none.bound(1, 1);
     none.health(consumer::health);
