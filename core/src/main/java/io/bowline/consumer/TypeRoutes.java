@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import io.bowline.engine.UserText;
 import io.bowline.engine.Names;
+import io.bowline.engine.UserText;
 import io.bowline.message.Received;
 import java.util.Map;
 import java.util.Objects;
@@ -83,6 +83,8 @@ public final class TypeRoutes<H> {
   }
 
   private static String shown(@Nullable String type) {
-return type == null ? "no type header" : "the type '" + UserText.shown(type, LONGEST_SHOWN) + "'";
+    return type == null
+        ? "no type header"
+        : "the type '" + UserText.shown(type, LONGEST_SHOWN) + "'";
   }
 }

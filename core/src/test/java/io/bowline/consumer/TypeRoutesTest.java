@@ -46,7 +46,8 @@ class TypeRoutesTest {
     String said = assertThrows(Unprocessable.class, () -> routes.of(unknown)).toString();
     assertTrue(
         said.contains(
-            "'java.lang.ProcessBuilder\\u000a', and there are handlers only for [cancelled, placed]"),
+            "'java.lang.ProcessBuilder\\u000a', and there are handlers only for [cancelled,"
+                + " placed]"),
         said);
     assertThrows(Unprocessable.class, () -> routes.of(with(Map.of())));
     assertEquals("skip", routes.otherwise("skip").of(unknown));

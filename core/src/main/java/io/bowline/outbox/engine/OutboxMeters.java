@@ -3,7 +3,6 @@ package io.bowline.outbox.engine;
 
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.function.DoubleSupplier;
@@ -29,15 +28,15 @@ final class OutboxMeters implements AutoCloseable {
   }
 
   void sent() {
-      sent.increment();
+    sent.increment();
   }
 
   void parked() {
-      refused.increment();
+    refused.increment();
   }
 
   @Override
   public void close() {
-      meters.close();
+    meters.close();
   }
 }

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.telemetry.engine;
 
-import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.Timer;
-import io.micrometer.core.instrument.Tags;
-import io.micrometer.core.instrument.noop.NoopCounter;
-import io.micrometer.core.instrument.noop.NoopTimer;
 import static java.util.Objects.requireNonNull;
+
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import io.micrometer.core.instrument.noop.NoopCounter;
+import io.micrometer.core.instrument.noop.NoopTimer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -39,7 +40,8 @@ public final class MeterSet implements AutoCloseable {
   /** Guarded by itself. Weak, so that an unused registry is not kept. */
   private static final Map<MeterRegistry, Map<Meter.Id, Shared>> USED = new WeakHashMap<>();
 
-  private static final Meter.Id UNUSED = new Meter.Id("unused", Tags.empty(), null, null, Meter.Type.OTHER);
+  private static final Meter.Id UNUSED =
+      new Meter.Id("unused", Tags.empty(), null, null, Meter.Type.OTHER);
 
   private final @Nullable MeterRegistry registry;
   private final List<Use> uses = new ArrayList<>();
@@ -75,11 +77,15 @@ public final class MeterSet implements AutoCloseable {
   }
 
   public Counter counter(String name, String description, Tags tags) {
-    return on() ? add(Counter.builder(name).description(description).tags(tags)::register) : new NoopCounter(UNUSED);
+    return on()
+        ? add(Counter.builder(name).description(description).tags(tags)::register)
+        : new NoopCounter(UNUSED);
   }
 
   public Timer timer(String name, String description, Tags tags) {
-    return on() ? add(Timer.builder(name).description(description).tags(tags)::register) : new NoopTimer(UNUSED);
+    return on()
+        ? add(Timer.builder(name).description(description).tags(tags)::register)
+        : new NoopTimer(UNUSED);
   }
 
   /** The id of a gauge, for {@link #addGauge} and {@link #addLargest}. */
@@ -130,9 +136,9 @@ public final class MeterSet implements AutoCloseable {
   private void add(Meter.Id gauge, DoubleSupplier part, ToDoubleFunction<DoubleStream> together) {
     synchronized (USED) {
       try {
-if (on()) {
-use(gauge, part, id -> register(id, together));
-}
+        if (on()) {
+          use(gauge, part, id -> register(id, together));
+        }
       } catch (RuntimeException refused) {
         warn(gauge, refused);
       }

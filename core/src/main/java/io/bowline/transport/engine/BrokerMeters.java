@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport.engine;
 
-import io.micrometer.core.instrument.Tags;
 import io.bowline.telemetry.engine.MeterSet;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.BrokerState;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.LongTaskTimer;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.util.HashMap;
 import java.util.Map;
@@ -80,7 +80,10 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
     Tags tags = Tags.of("broker", broker, "connection", name);
     return new Connection(
         meters.counter("bowline.connection.lost", "Connections to the broker that were lost", tags),
-        meters.counter("bowline.connection.restored", "Lost connections to the broker that were restored", tags));
+        meters.counter(
+            "bowline.connection.restored",
+            "Lost connections to the broker that were restored",
+            tags));
   }
 
   private Cause cause(String name) {
@@ -90,8 +93,15 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
   private Cause newCause(String name) {
     Tags tags = Tags.of("broker", broker, "cause", name);
     return new Cause(
-        meters.add(LongTaskTimer.builder("bowline.broker.blocked.active").description("How long the broker has been refusing messages").tags(tags)::register),
-        meters.timer("bowline.broker.blocked", "How long the broker refused messages, for each such time", tags));
+        meters.add(
+            LongTaskTimer.builder("bowline.broker.blocked.active")
+                    .description("How long the broker has been refusing messages")
+                    .tags(tags)
+                ::register),
+        meters.timer(
+            "bowline.broker.blocked",
+            "How long the broker refused messages, for each such time",
+            tags));
   }
 
   private static String bounded(Map<String, ?> known, String name) {

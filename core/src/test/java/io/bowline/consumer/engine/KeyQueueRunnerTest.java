@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
-import io.micrometer.core.instrument.Tags;
-import io.bowline.telemetry.engine.MeterSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.consumer.engine.failure.FailureHandler;
@@ -19,7 +17,9 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.machine.Machine;
 import io.bowline.retry.Retry;
+import io.bowline.telemetry.engine.MeterSet;
 import io.bowline.transport.Await;
+import io.micrometer.core.instrument.Tags;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -47,7 +47,13 @@ class KeyQueueRunnerTest {
     HealthMonitor monitor =
         new HealthMonitor("test", Long.MAX_VALUE, 0, 4, System::nanoTime, gate, List::of);
     CallHooks watch =
-        new CallHooks(gate, monitor, new CallMeters(new MeterSet(null), Tags.empty()), null, null, new EarlierDeliveries());
+        new CallHooks(
+            gate,
+            monitor,
+            new CallMeters(new MeterSet(null), Tags.empty()),
+            null,
+            null,
+            new EarlierDeliveries());
     KeyQueueRunner.Rules rules =
         new KeyQueueRunner.Rules(
             4, new FailureHandler.Rules(handling, null, null, null, new Random(1)), null, watch);

@@ -2,20 +2,18 @@
 package io.bowline.consumer.engine.gap;
 
 import static io.bowline.telemetry.engine.MeterSet.gauge;
+
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.engine.ArrivalKind;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tags;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.DoubleSupplier;
-import org.jspecify.annotations.Nullable;
 
 /** The metrics of gaps. Thread-safe. */
 public final class GapMeters {
@@ -42,7 +40,8 @@ public final class GapMeters {
       if (state != State.SUSPECT) {
         String change = state == State.GAP ? "found" : state.name().toLowerCase(Locale.ROOT);
         String what = "Numbers of lanes that were missed, and what became of them";
-        numbers.put(state, meters.counter("bowline.consumer.gaps", what, tags.and("change", change)));
+        numbers.put(
+            state, meters.counter("bowline.consumer.gaps", what, tags.and("change", change)));
       }
     }
     for (ArrivalKind sight : COUNTED) {
@@ -51,7 +50,8 @@ public final class GapMeters {
       counters.put(sight, meters.counter("bowline.consumer.numbers", what, tags.and("seen", seen)));
     }
     garbled =
-        meters.counter("bowline.consumer.stamps.garbled", "Messages whose stamp cannot be read", tags);
+        meters.counter(
+            "bowline.consumer.stamps.garbled", "Messages whose stamp cannot be read", tags);
     String ofAnother = "Messages whose stamp was written for another body or topic";
     mismatched = meters.counter("bowline.consumer.stamps.mismatched", ofAnother, tags);
   }
@@ -59,11 +59,13 @@ public final class GapMeters {
   /** Registers gauges for open gaps. */
   public void open(GapView view) {
     String suspect = "Numbers that may still come";
-    meters.addGauge(gauge("bowline.consumer.gaps.suspect", "numbers", suspect, tags), view::suspects);
+    meters.addGauge(
+        gauge("bowline.consumer.gaps.suspect", "numbers", suspect, tags), view::suspects);
     String open = "Numbers that are missing";
     meters.addGauge(gauge("bowline.consumer.gaps.open", "numbers", open, tags), view::missing);
     String age = "How long the oldest gap has been missed";
-    meters.addLargest(gauge("bowline.consumer.gaps.age", "seconds", age, tags), view::oldestSeconds);
+    meters.addLargest(
+        gauge("bowline.consumer.gaps.age", "seconds", age, tags), view::oldestSeconds);
   }
 
   /** Counts a gap, or a change of one. */
@@ -84,11 +86,11 @@ public final class GapMeters {
 
   /** A message with a stamp that cannot be read arrived. */
   void garbled() {
-      garbled.increment();
+    garbled.increment();
   }
 
   /** A message with the stamp of another one arrived. */
   void mismatched() {
-      mismatched.increment();
+    mismatched.increment();
   }
 }

@@ -4,7 +4,6 @@ package io.bowline.consumer.engine.health;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Tags;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The metrics of messages that a dedupe store knew already. Thread-safe.

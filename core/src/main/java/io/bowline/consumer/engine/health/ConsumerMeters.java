@@ -17,10 +17,7 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The metrics of a consumer; names and tags are in {@code docs/observability.md}.
- * Thread-safe.
- */
+/** The metrics of a consumer; names and tags are in {@code docs/observability.md}. Thread-safe. */
 public final class ConsumerMeters implements AutoCloseable {
   private final MeterSet meters;
   private final Tags tags;
@@ -45,7 +42,8 @@ public final class ConsumerMeters implements AutoCloseable {
     gaps = new GapMeters(meters, tags);
     claims = new ClaimMeters(meters, tags);
     acknowledged =
-        meters.counter("bowline.consumer.acknowledged", "Messages processed and acknowledged", tags);
+        meters.counter(
+            "bowline.consumer.acknowledged", "Messages processed and acknowledged", tags);
     lost =
         meters.counter(
             "bowline.consumer.acknowledgements.lost",
@@ -60,7 +58,8 @@ public final class ConsumerMeters implements AutoCloseable {
             "Of these, those that followed an earlier one of their key",
             tags);
     shed =
-        meters.counter("bowline.consumer.shed", "Messages acknowledged after their copy was parked", tags);
+        meters.counter(
+            "bowline.consumer.shed", "Messages acknowledged after their copy was parked", tags);
     redelivered =
         meters.counter("bowline.consumer.redelivered", "Arrivals that are not the first one", tags);
     lanesAssigned = lanes("assigned");
@@ -106,8 +105,8 @@ public final class ConsumerMeters implements AutoCloseable {
   }
 
   private void gauge(String name, String unit, DoubleSupplier value) {
-      String what = name.contains("held") ? "In memory, not settled: " : "The most in memory: ";
-      meters.addGauge(id(name, unit, what + unit), value);
+    String what = name.contains("held") ? "In memory, not settled: " : "The most in memory: ";
+    meters.addGauge(id(name, unit, what + unit), value);
   }
 
   private Meter.Id id(String name, String unit, String what) {
@@ -125,7 +124,7 @@ public final class ConsumerMeters implements AutoCloseable {
 
   /** Registers a gauge for the parked keys. */
   public void parkedKeys(DoubleSupplier keys) {
-      meters.addGauge(id("bowline.consumer.parked.keys", "keys", "Keys that are parked"), keys);
+    meters.addGauge(id("bowline.consumer.parked.keys", "keys", "Keys that are parked"), keys);
   }
 
   /**
@@ -133,16 +132,16 @@ public final class ConsumerMeters implements AutoCloseable {
    * must not be added.
    */
   public void lag(DoubleSupplier messages) {
-      meters.addLargest(
-          id("bowline.consumer.lag", "messages", "Messages that the group has not acknowledged"),
-          messages);
+    meters.addLargest(
+        id("bowline.consumer.lag", "messages", "Messages that the group has not acknowledged"),
+        messages);
   }
 
   /** Registers a gauge for each status, which is 1 for the current one. */
   public void health(Supplier<Health> health) {
     for (Status status : Status.values()) {
       Tags by = tags.and("status", status.name().toLowerCase(Locale.ROOT));
-Meter.Id id = MeterSet.gauge("bowline.consumer.health", null, "Consumers of a status", by);
+      Meter.Id id = MeterSet.gauge("bowline.consumer.health", null, "Consumers of a status", by);
       meters.addGauge(id, () -> health.get().status() == status ? 1 : 0);
     }
   }
@@ -194,6 +193,6 @@ Meter.Id id = MeterSet.gauge("bowline.consumer.health", null, "Consumers of a st
   /** Removes the meters from the registry. */
   @Override
   public void close() {
-      meters.close();
+    meters.close();
   }
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.health;
 
-import io.bowline.engine.UserText;
 import io.bowline.consumer.engine.health.HealthSnapshot.WaitingLane;
+import io.bowline.engine.UserText;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Says of lanes that wait for a key: the lane, the key, the cause, and what to do. Pure. */
@@ -69,5 +68,4 @@ final class WaitingLaneText {
   private static String key(@Nullable String key) {
     return key == null ? "messages without a key" : "key '" + UserText.shown(key, LONGEST) + "'";
   }
-
 }

@@ -3,14 +3,12 @@ package io.bowline.producer.engine.metrics;
 
 import io.bowline.telemetry.Telemetry;
 import io.bowline.telemetry.engine.MeterSet;
-import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The metrics of a producer; names and tags are in {@code docs/observability.md}. Without a
@@ -32,7 +30,11 @@ public final class SendMeters implements AutoCloseable {
   public SendMeters(Telemetry telemetry, String source) {
     this.tags = Tags.of("source", source);
     this.meters = new MeterSet(telemetry.meters().orElse(null));
-this.waits = meters.timer("bowline.producer.window.wait", "How long sends waited for room or for a blocked broker, if they had to", tags);
+    this.waits =
+        meters.timer(
+            "bowline.producer.window.wait",
+            "How long sends waited for room or for a blocked broker, if they had to",
+            tags);
   }
 
   /** Whether there is a registry; if not, values need not be computed. */
@@ -69,12 +71,12 @@ this.waits = meters.timer("bowline.producer.window.wait", "How long sends waited
   }
 
   private void gauge(String name, String unit, String what, DoubleSupplier value) {
-meters.addGauge(MeterSet.gauge(name, unit, what, tags), value);
+    meters.addGauge(MeterSet.gauge(name, unit, what, tags), value);
   }
 
   /** Records how long a send waited for room or for a blocked broker. */
   public void waited(long nanos) {
-      waits.record(nanos, TimeUnit.NANOSECONDS);
+    waits.record(nanos, TimeUnit.NANOSECONDS);
   }
 
   /** The metrics of a topic. */
@@ -94,6 +96,6 @@ meters.addGauge(MeterSet.gauge(name, unit, what, tags), value);
   /** Removes the meters from the registry. */
   @Override
   public void close() {
-      meters.close();
+    meters.close();
   }
 }

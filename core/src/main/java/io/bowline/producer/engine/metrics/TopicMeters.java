@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.metrics;
 
-import io.micrometer.core.instrument.Tags;
 import io.bowline.producer.Outcome;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** The metrics of one producer for one topic. Thread-safe; allocates nothing. */
 public final class TopicMeters {
@@ -26,7 +25,9 @@ public final class TopicMeters {
     rejected = sends(meters, tags, Outcome.REJECTED);
     unknown = sends(meters, tags, Outcome.UNKNOWN);
     retries = meters.counter("bowline.producer.retries", "Tries of sends after the first", tags);
-    reordered = meters.counter("bowline.producer.reordered", "Messages confirmed after later ones of their key", tags);
+    reordered =
+        meters.counter(
+            "bowline.producer.reordered", "Messages confirmed after later ones of their key", tags);
   }
 
   private static Timer sends(MeterSet meters, Tags tags, Outcome outcome) {
@@ -47,16 +48,16 @@ public final class TopicMeters {
           case REJECTED -> rejected;
           case UNKNOWN -> unknown;
         };
-      timer.record(nanos, TimeUnit.NANOSECONDS);
+    timer.record(nanos, TimeUnit.NANOSECONDS);
   }
 
   /** Counts a retry. */
   public void retried() {
-      retries.increment();
+    retries.increment();
   }
 
   /** A message was confirmed after later ones of its key. */
   public void reordered() {
-      reordered.increment();
+    reordered.increment();
   }
 }

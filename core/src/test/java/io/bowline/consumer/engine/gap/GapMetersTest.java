@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.micrometer.core.instrument.Tags;
-import io.bowline.telemetry.engine.MeterSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,9 +13,11 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.message.engine.Digest;
 import io.bowline.telemetry.Telemetry;
+import io.bowline.telemetry.engine.MeterSet;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Clock;
 import java.time.Duration;
@@ -148,8 +148,8 @@ class GapMetersTest {
 
   @Test
   void withoutARegistryNothingIsKept() {
-GapMeters none = new GapMeters(new MeterSet(null), Tags.empty());
-none.garbled();
+    GapMeters none = new GapMeters(new MeterSet(null), Tags.empty());
+    none.garbled();
     none.saw(ArrivalKind.DUPLICATE);
     none.open(new GapView(Clock.systemUTC()));
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 1, 0);
