@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What a user can call says what he gets. */
+/** Rules for Javadoc: public API has it, and it stands alone. */
 final class DocRules {
   private static final String ADVICE = "Say what the caller gets: shape, unit, default, errors";
 
@@ -30,6 +30,23 @@ final class DocRules {
 
   private static Finding atAuthor(SourceFile file, Comment comment) {
     return file.finding(comment, "an author tag", "Remove it: the history knows who wrote what");
+  }
+
+  /** A tooltip shows one comment, without the one above it. */
+  static Stream<Finding> references(SourceFile file) {
+    return file.isJava()
+        ? file.tree().getAllComments().stream()
+            .filter(
+                comment ->
+                    comment.isJavadocComment()
+                        && comment.getContent().matches("(?s)[\\s*]*The same\\b.*"))
+            .map(
+                comment ->
+                    file.finding(
+                        comment,
+                        "Javadoc that begins with \"The same\"",
+                        "Write a comment that stands alone"))
+        : Stream.empty();
   }
 
   static Stream<Finding> publicTypes(SourceFile file) {

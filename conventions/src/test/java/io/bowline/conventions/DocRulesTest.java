@@ -16,6 +16,12 @@ final class DocRulesTest {
   }
 
   @Test
+  void javadocThatRefersToTheOneAboveIsFound() {
+    finds(DocRules::references, CORE, "/**\n * The same, but waits.\n */\nclass A {}\n", 1);
+    finds(DocRules::references, CORE, "/** Equal for the same keys. */\nclass A {}\n");
+  }
+
+  @Test
   void aPublicTypeWithoutJavadocIsFound() {
     String text =
         """

@@ -3,6 +3,7 @@ package io.bowline.conventions;
 
 import com.github.javaparser.ast.PackageDeclaration;
 import com.github.javaparser.ast.body.ClassOrInterfaceDeclaration;
+import com.github.javaparser.ast.body.MethodDeclaration;
 import com.github.javaparser.ast.body.TypeDeclaration;
 import java.util.Arrays;
 import java.util.List;
@@ -19,7 +20,50 @@ final class NameRules {
   private static final Pattern HUNGARIAN = Pattern.compile("I[A-Z][a-z].*");
   private static final String ADVICE = "Name it after what it is, or does, in the domain";
 
+  private static final Set<String> METAPHORS =
+      Set.of("Scene", "Story", "World", "Turmoil", "Venue", "Door");
+  private static final Pattern RIDDLE = Pattern.compile("(what|whatever|who|whose|whoever)[A-Z].*");
+
+  /** Subclasses of these released kits skip tests by name, so the names cannot change. */
+  private static final Pattern TRANSPORT_KITS =
+      Pattern.compile(
+          "((Backlog|Copying|DeadLetter|Flow|Gap|Sharing)Conformance|HandlerFaults)[.]java");
+
   private NameRules() {}
+
+  /** A deprecated type may keep the name under which it was released. */
+  static Stream<Finding> metaphors(SourceFile file) {
+    return file.all(TypeDeclaration.class)
+        .filter(
+            type -> !type.isAnnotationPresent("Deprecated") && isMetaphor(type.getNameAsString()))
+        .map(
+            type ->
+                file.finding(
+                    type,
+                    "the name " + type.getNameAsString(),
+                    "Call it a fixture, scenario, environment or model"));
+  }
+
+  private static boolean isMetaphor(String name) {
+    return name.matches(".*Stage")
+        || Arrays.stream(name.split("(?=[A-Z])")).anyMatch(METAPHORS::contains);
+  }
+
+  static Stream<Finding> riddles(SourceFile file) {
+    return file.all(MethodDeclaration.class)
+        .filter(
+            method ->
+                method.getAnnotations().stream()
+                    .anyMatch(one -> one.getNameAsString().matches(".*Test(Factory)?")))
+        .filter(method -> RIDDLE.matcher(method.getNameAsString()).matches())
+        .filter(method -> !TRANSPORT_KITS.matcher(file.name()).matches())
+        .map(
+            method ->
+                file.finding(
+                    method,
+                    "the test name " + method.getNameAsString(),
+                    "Begin it with its subject, as a noun"));
+  }
 
   static Stream<Finding> types(SourceFile file) {
     return file.all(TypeDeclaration.class)

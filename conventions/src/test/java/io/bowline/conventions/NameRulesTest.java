@@ -10,6 +10,33 @@ import org.junit.jupiter.api.Test;
 final class NameRulesTest {
 
   @Test
+  void aMetaphorIsFound() {
+    String text =
+        """
+        class SendScene {}
+        class Stage {}
+        class History {}
+        class StageEnd {}
+        @Deprecated enum KafkaDoor {}
+        """;
+    finds(NameRules::metaphors, CORE, text, 1, 2);
+  }
+
+  @Test
+  void aTestNameWithoutASubjectIsFound() {
+    String text =
+        """
+        class A {
+          @Test void whatIsSentArrives() {}
+          @ParameterizedTest void whoIsAwayIsMissed() {}
+          @Test void wholeBodiesArrive() {}
+          void whatIsLeft() {}
+        }
+        """;
+    finds(NameRules::riddles, CORE, text, 2, 3);
+  }
+
+  @Test
   void anEmptyNameIsFound() {
     finds(
         NameRules::types,

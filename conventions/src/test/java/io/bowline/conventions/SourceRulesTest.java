@@ -33,6 +33,11 @@ final class SourceRulesTest {
   }
 
   @Test
+  void noTypeIsNamedByAMetaphor() {
+    holds(NameRules::metaphors);
+  }
+
+  @Test
   void coreTakesTimeAndChanceFromOutside() {
     holds(CallRules::timeAndChance);
   }
