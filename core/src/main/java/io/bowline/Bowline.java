@@ -9,6 +9,7 @@ import io.bowline.audit.TopicAudit;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.SilentLog;
+import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.RecentEpochs;
 import io.bowline.producer.ReliableProducer;
@@ -230,8 +231,9 @@ public final class Bowline implements AutoCloseable {
   }
 
   /**
-   * Closes the consumers, then the producers, each with the timeout of its own {@code close()}, and
-   * disconnects. Closing twice does nothing.
+   * Closes the consumers, then the outbox relays that were started on its producers, then the other
+   * producers, each with the timeout of its own {@code close()}, and disconnects. Closing twice
+   * does nothing.
    */
   @Override
   public void close() {
@@ -242,7 +244,14 @@ public final class Bowline implements AutoCloseable {
     }
     // A handler may send, so consumers are closed first.
     all.stream().filter(ReliableConsumer.class::isInstance).forEach(this::end);
-    all.stream().filter(ReliableProducer.class::isInstance).forEach(this::end);
+    List<ReliableProducer> producers =
+        all.stream()
+            .filter(ReliableProducer.class::isInstance)
+            .map(ReliableProducer.class::cast)
+            .toList();
+    // The sends of a relay have no deadline, so closing its producer first could wait for ever.
+    producers.forEach(producer -> OutboxRelay.sendingBy(producer).ifPresent(this::end));
+    producers.forEach(this::end);
     broker.transport().close();
     meters.ifPresent(BrokerMeters::close);
   }

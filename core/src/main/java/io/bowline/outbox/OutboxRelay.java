@@ -5,6 +5,7 @@ import io.bowline.outbox.engine.RelayEngine;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Sends the messages of an outbox, and deletes each after the broker has confirmed it. Any number
@@ -19,8 +20,8 @@ import java.time.Duration;
  *
  * <p>Each message is sent at least once, always under its own id, whatever crashes meanwhile. The
  * first copies of the messages of a key arrive in the order of their ids in the outbox. {@code
- * docs/outbox.md} explains why. Close the relay before its {@code Bowline}, which waits without
- * limit for sends that have no deadline. Thread-safe.
+ * docs/outbox.md} explains why. Closing its {@code Bowline} closes the relay too, so close the
+ * database after that. Thread-safe.
  */
 public final class OutboxRelay implements AutoCloseable {
   /** How often waiting messages are counted: 10 s. */
@@ -43,6 +44,16 @@ public final class OutboxRelay implements AutoCloseable {
    */
   public static OutboxRelayBuilder of(OutboxStore outbox, ProducerBuilder producer) {
     return new OutboxRelayBuilder(outbox, producer);
+  }
+
+  /**
+   * The running relay that sends by this producer.
+   *
+   * @hidden for {@code Bowline}, which closes it
+   */
+  @SuppressWarnings("InvalidBlockTag")
+  public static Optional<OutboxRelay> sendingBy(ReliableProducer producer) {
+    return RelayEngine.of(producer).map(OutboxRelay::new);
   }
 
   /**

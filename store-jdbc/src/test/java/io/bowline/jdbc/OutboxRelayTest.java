@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -31,6 +32,7 @@ import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Relays between an outbox in H2 and a broker in memory. */
@@ -290,5 +292,38 @@ final class OutboxRelayTest {
         "it is counted", () -> figures.get("bowline.outbox.sent").counter().count() == 1.0);
     relay.close();
     assertFalse(figures.getMeters().stream().anyMatch(m -> m.getId().getName().contains("outbox")));
+  }
+
+  @Test
+  void closingTheConnectionClosesItsRelaysOnly() throws Exception {
+    OutboxRelay own = relay(outbox);
+    try (Bowline other = Bowline.connect(broker.address());
+        OutboxRelay foreign = OutboxRelay.of(outbox, other.producer("trades")).start()) {
+      bowline.close();
+      assertEquals(OutboxHealth.Status.CLOSED, own.health().status());
+      assertNotEquals(OutboxHealth.Status.CLOSED, foreign.health().status());
+      append(outbox, message("k", "1"));
+      awaitEmpty();
+    }
+  }
+
+  /** It takes 30 s: after the relay, the transport waits for its confirm timeout. */
+  @Test
+  @Tag("long")
+  void closingTheConnectionGivesUpUnansweredSendsOfARelay() throws Exception {
+    OutboxRelay relay =
+        OutboxRelay.of(outbox, bowline.producer("trades")).warnAfter(Duration.ZERO).start();
+    relays.add(relay);
+    append(outbox, message("k", "1"));
+    awaitEmpty();
+    broker.pause();
+    append(outbox, message("k", "2"));
+    Patience.until(
+        "the send is reported",
+        () -> relay.health().reasons().stream().anyMatch(reason -> reason.contains("have waited")));
+    Thread closing = new Thread(bowline::close);
+    closing.start();
+    Patience.until("the connection is closed", () -> !closing.isAlive());
+    assertEquals(1, outbox.pending().rows());
   }
 }

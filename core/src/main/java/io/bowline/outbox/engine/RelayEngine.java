@@ -27,6 +27,7 @@ import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -70,6 +71,9 @@ public final class RelayEngine {
   private static final Duration NO_DEADLINE = Duration.ofDays(3_650);
 
   private static final Pending NOTHING = new Pending(0, Duration.ZERO, 0);
+
+  /** The relays that are not closed, by their producers: a connection knows only those. */
+  private static final Map<ReliableProducer, RelayEngine> RUNNING = new ConcurrentHashMap<>();
 
   private final OutboxStore store;
   private final ReliableProducer producer;
@@ -133,7 +137,13 @@ public final class RelayEngine {
     ProducerBuilder ready = settings.store().numbered() ? producer.keySequences(numbers) : producer;
     RelayEngine engine = new RelayEngine(settings, ready.open(), numbers);
     engine.start();
+    RUNNING.put(engine.producer, engine);
     return engine;
+  }
+
+  /** The running relay that sends by this producer. */
+  public static Optional<RelayEngine> of(ReliableProducer producer) {
+    return Optional.ofNullable(RUNNING.get(producer));
   }
 
   private void start() {
@@ -345,6 +355,7 @@ public final class RelayEngine {
     if (!closed.compareAndSet(false, true)) {
       return true;
     }
+    RUNNING.remove(producer);
     long begun = clock.nanos();
     closing = true;
     if (listening != null) {
