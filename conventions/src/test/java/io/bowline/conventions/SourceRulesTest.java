@@ -38,6 +38,16 @@ final class SourceRulesTest {
   }
 
   @Test
+  void testNamesBeginWithTheirSubject() {
+    holds(NameRules::riddles);
+  }
+
+  @Test
+  void javadocStandsAlone() {
+    holds(DocRules::references);
+  }
+
+  @Test
   void coreTakesTimeAndChanceFromOutside() {
     holds(CallRules::timeAndChance);
   }
