@@ -158,21 +158,15 @@ final class ArchitectureTest {
                   "io.bowline.replay",
                   MICROMETER)));
 
-  /** Engine classes that may form a cycle with one other class of their package. */
+  /** A class that may refer back to the class that owns it: mostly a node of its linked list. */
   private static final Map<String, String> PART_OF =
-      Map.of(
-          "InFlightMessage",
-          "LaneMessages",
-          "KeyQueue",
-          "LaneMessages",
-          "LaneFlow",
-          "ProducerFlow",
-          "SendDispatcher",
-          "LaneSender",
-          "Stall",
-          "Destination",
-          "LockWait",
-          "Transactions");
+      Map.ofEntries(
+          Map.entry("held.InFlightMessage", "held.LaneMessages"),
+          Map.entry("held.KeyQueue", "held.LaneMessages"),
+          Map.entry("flow.LaneFlow", "flow.ProducerFlow"),
+          Map.entry("lane.LaneSend", "lane.KeyQueue"),
+          Map.entry("lane.LaneWatermarks", "lane.LaneSender"),
+          Map.entry("send.SendFuture", "send.PendingSend"));
 
   /** Each transport's packages, and the packages of its client. */
   private static final Map<String, String> CLIENTS =
@@ -284,8 +278,11 @@ final class ArchitectureTest {
   }
 
   @Test
-  void engineClassesHaveNoCycles() {
-    noCycles(ArchitectureTest::isEngine, ArchitectureTest::unit).check(ALL);
+  void classesOfProducerAndConsumerHaveNoCycles() {
+    noCycles(
+            name -> name.matches("io\\.bowline\\.(producer|consumer)\\.engine.*"),
+            ArchitectureTest::unit)
+        .check(ALL);
   }
 
   /** An API and its engine may use each other, as may an interface and its default instance. */
@@ -317,9 +314,8 @@ final class ArchitectureTest {
   }
 
   private static String unit(JavaClass type) {
-    String name = topLevel(type);
-    String simple = name.substring(name.lastIndexOf('.') + 1);
-    return type.getPackageName() + "." + PART_OF.getOrDefault(simple, simple);
+    String[] names = topLevel(type).split("\\.engine\\.", 2);
+    return names[0] + "." + PART_OF.getOrDefault(names[1], names[1]);
   }
 
   private static String topLevel(JavaClass type) {

@@ -5,6 +5,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.DurationText;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.engine.inbox.InboxRun;
@@ -12,7 +13,6 @@ import io.bowline.jdbc.engine.inbox.ServedGroups;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.jdbc.engine.version.NumberRanges;
-import io.bowline.jdbc.engine.version.Spans;
 import io.bowline.jdbc.engine.version.VersionClaim;
 import io.bowline.jdbc.engine.version.VersionProofs;
 import io.bowline.jdbc.engine.version.VersionPurge;
@@ -244,7 +244,7 @@ public final class JdbcVersionGuard {
             + " processed: either the number was assigned twice, as after a restore of the"
             + " sender's database, or this is a duplicate of a message that was processed more"
             + " than %s ago (remembers)")
-        .formatted(claim.described(), claim.state().last(), Spans.words(proofs.remembers()));
+        .formatted(claim.described(), claim.state().last(), DurationText.words(proofs.remembers()));
   }
 
   private static String waits(VersionClaim claim) {

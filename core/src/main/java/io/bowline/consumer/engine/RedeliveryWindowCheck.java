@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import static io.bowline.engine.DurationText.words;
+
 import io.bowline.dedupe.Remembers;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.StringJoiner;
 
 /**
  * Checks that a processed message is remembered for as long as it may be delivered again. It may
@@ -76,23 +77,5 @@ record RedeliveryWindowCheck(
                 ends() ? retry.limit() : 1,
                 words(longestCall),
                 words(waits()));
-  }
-
-  private static String words(Duration span) {
-    StringJoiner words = new StringJoiner(" ");
-    add(words, span.toDays(), "d");
-    add(words, span.toHoursPart(), "h");
-    add(words, span.toMinutesPart(), "min");
-    if (words.length() == 0 || span.toSecondsPart() > 0 || span.toMillisPart() > 0) {
-      String millis = span.toMillisPart() == 0 ? "" : ".%03d".formatted(span.toMillisPart());
-      words.add(span.toSecondsPart() + millis + " s");
-    }
-    return words.toString();
-  }
-
-  private static void add(StringJoiner words, long count, String unit) {
-    if (count > 0) {
-      words.add(count + " " + unit);
-    }
   }
 }

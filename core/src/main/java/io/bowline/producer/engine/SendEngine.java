@@ -149,13 +149,13 @@ public final class SendEngine implements ReliableProducer {
     if (found != Admitted.YES) {
       return found;
     }
-    if (full.contains(send.lane())) {
+    if (full.contains(LaneSender.of(send))) {
       refused(send, EARLIER);
       return Admitted.NOT_IN_LANE;
     }
     Admitted entered = sequencing == null ? enter(send, start) : join(run, send, start, sequencing);
     if (entered == Admitted.NOT_IN_LANE) {
-      full.add(send.lane());
+      full.add(LaneSender.of(send));
     }
     return entered;
   }
@@ -215,7 +215,7 @@ public final class SendEngine implements ReliableProducer {
       if (sequencing != null && send.key != null) {
         sequencing.offer(List.of(send), start);
       } else {
-        send.lane().offer(send);
+        LaneSender.of(send).offer(send);
       }
     }
     return entered;
@@ -307,6 +307,6 @@ public final class SendEngine implements ReliableProducer {
    * Ends the send before it asks for the state, so that its lane cannot hand it over in between.
    */
   private void abandon(LaneSend send) {
-    outcomes.failed(send, () -> send.failure(send.lane().abandoned(send), CLOSED, null));
+    outcomes.failed(send, () -> send.failure(LaneSender.of(send).abandoned(send), CLOSED, null));
   }
 }

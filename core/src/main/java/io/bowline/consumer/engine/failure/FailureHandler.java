@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.failure;
 
+import static io.bowline.engine.DurationText.words;
+
 import io.bowline.consumer.AttemptsExhausted;
 import io.bowline.consumer.KeyParked;
 import io.bowline.consumer.OutOfTurn;
@@ -76,7 +78,10 @@ public final class FailureHandler {
       SafeLogging.run(
           () ->
               log.debug(
-                  "{} failed and is tried again in {}", inFlight.about(), later.delay(), failure));
+                  "{} failed and is tried again in {}",
+                  inFlight.about(),
+                  words(later.delay()),
+                  failure));
     } else if (next instanceof Next.Hold later) {
       steps.pause(queue, inFlight, later.delay());
       SafeLogging.run(
@@ -86,7 +91,7 @@ public final class FailureHandler {
                       + " {}, and later messages of its key wait. Fix the cause, or set"
                       + " deadLetters(topic)",
                   inFlight.about(),
-                  later.delay(),
+                  words(later.delay()),
                   failure));
     } else if (next instanceof Next.TakeApart) {
       takeApart(queue, inFlight, failure);
@@ -125,7 +130,7 @@ public final class FailureHandler {
                   "{} is deferred without using up an attempt, and later messages of its key wait:"
                       + " retried in {}. Logged at most once a minute",
                   inFlight.about(),
-                  delay,
+                  words(delay),
                   failure));
     }
   }
@@ -182,7 +187,7 @@ public final class FailureHandler {
                       + " minute",
                   inFlight.about(),
                   rules.parked == null ? 0 : rules.parked.most(),
-                  delay,
+                  words(delay),
                   failure));
     }
   }
@@ -234,7 +239,7 @@ public final class FailureHandler {
                       + " minute",
                   inFlight.about(),
                   deadLetters.topic(),
-                  delay,
+                  words(delay),
                   refused));
     }
   }

@@ -4,7 +4,6 @@ package io.bowline.consumer.engine.failure;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 public final class ParkedKeys {
   private final int most;
   private final Map<String, String> parked = new ConcurrentHashMap<>();
-  private final ReentrantLock lock = new ReentrantLock();
 
   /**
    * @param most how many keys can be parked at once
@@ -24,17 +22,12 @@ public final class ParkedKeys {
   }
 
   /** Parks a key for this message; false if the limit is reached and this key is not parked. */
-  boolean park(String key, String id) {
-    lock.lock();
-    try {
-      if (parked.size() >= most && !parked.containsKey(key)) {
-        return false;
-      }
-      parked.putIfAbsent(key, id);
-      return true;
-    } finally {
-      lock.unlock();
+  synchronized boolean park(String key, String id) {
+    if (parked.size() >= most && !parked.containsKey(key)) {
+      return false;
     }
+    parked.putIfAbsent(key, id);
+    return true;
   }
 
   /** The id of the message that the key was parked for; null if it is not parked. */

@@ -4,6 +4,7 @@ package io.bowline.producer.engine.lane;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.producer.engine.flow.WindowShare;
 import io.bowline.producer.engine.send.PendingSend;
 import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.transport.Outgoing;
@@ -64,7 +65,14 @@ public final class LaneSend extends PendingSend implements SendCallback {
   private volatile int counted;
 
   /** Null until its lane is known; written before it enters the window. */
-  private @Nullable LaneSender lane;
+  private @Nullable Lane lane;
+
+  /** Receives the results of attempts, on the client's thread. */
+  interface Lane {
+    void attemptConfirmed(LaneSend send, int attempt, Receipt receipt);
+
+    void attemptFailed(LaneSend send, int attempt, TransportException failure);
+  }
 
   /** The state of a message in the queue of its key; after a closing it may be outdated. */
   enum State {
@@ -82,12 +90,12 @@ public final class LaneSend extends PendingSend implements SendCallback {
     super(message, id, attempts, began);
   }
 
-  void goesTo(LaneSender chosen) {
+  void goesTo(Lane chosen, WindowShare ofLane) {
     lane = chosen;
-    share = chosen.share;
+    share = ofLane;
   }
 
-  public LaneSender lane() {
+  Lane lane() {
     return Objects.requireNonNull(lane);
   }
 

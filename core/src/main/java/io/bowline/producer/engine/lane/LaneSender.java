@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * wait for them. Thread-safe.
  */
 @SuppressWarnings("deprecation") // uses types that are deprecated only for users
-public final class LaneSender implements UnconfirmedNumbers.Settling {
+public final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final LaneId laneId;
   private final SendDispatcher dispatcher;
   private final KeyQueues queues;
@@ -70,6 +70,15 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
     this.chain = new LaneChain(laneId.lane(), dispatcher.stamping.instance.previous());
     this.digests = new Digest(laneId.topic());
     this.watermarks = new LaneWatermarks(laneId, this, chain, dispatcher);
+  }
+
+  /** The lane that {@link #adopt adopted} a send. */
+  public static LaneSender of(LaneSend send) {
+    return (LaneSender) send.lane();
+  }
+
+  void adopt(LaneSend send) {
+    send.goesTo(this, share);
   }
 
   /** Locks, and applies confirms that arrived. */
@@ -346,7 +355,8 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
    * Called by a client's thread, which must not wait. A confirm that it cannot apply goes to the
    * progress thread; later confirms of the lane follow it there, so that their order is kept.
    */
-  void attemptConfirmed(LaneSend send, int attempt, Receipt receipt) {
+  @Override
+  public void attemptConfirmed(LaneSend send, int attempt, Receipt receipt) {
     flow.noteConfirm();
     int counted = send.stopCounting();
     if (counted == attempt) {
@@ -455,7 +465,8 @@ public final class LaneSender implements UnconfirmedNumbers.Settling {
    * Called by a client's thread; the progress thread handles the failure. A pipelined key is
    * stopped at once, and the caller waits briefly for a hand-over that began before the stop.
    */
-  void attemptFailed(LaneSend send, int attempt, TransportException failure) {
+  @Override
+  public void attemptFailed(LaneSend send, int attempt, TransportException failure) {
     KeyQueue stopped = send.queue != null && send.queue.pipelined() ? send.queue : null;
     if (stopped != null) {
       stopped.failureReported();

@@ -55,7 +55,7 @@ public final class SendChecks {
     Set<LaneSender> lanes = new LinkedHashSet<>(topics.used().toList());
     long next = interval;
     for (LaneSend send : dispatcher.outcomes.open()) {
-      LaneSender lane = send.lane();
+      LaneSender lane = LaneSender.of(send);
       lanes.add(lane); // its topic may have fewer lanes by now
       next = Math.min(next, lane.check(send, progress, now));
     }

@@ -78,7 +78,7 @@ public final class TopicLanes {
     if (lookup == null || !isKnown(lookup)) {
       return false;
     }
-    send.goesTo(lane(send, lookup.join()));
+    lane(send, lookup.join()).adopt(send);
     return true;
   }
 
@@ -88,7 +88,7 @@ public final class TopicLanes {
    * @throws TransportException if the number of lanes is unknown
    */
   public void route(LaneSend send, Duration longest) throws InterruptedException {
-    send.goesTo(lane(send, topic(send.message.topic(), longest)));
+    lane(send, topic(send.message.topic(), longest)).adopt(send);
   }
 
   private static boolean isKnown(CompletableFuture<Topic> lookup) {

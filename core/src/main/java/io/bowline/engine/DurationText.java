@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc.engine.version;
+package io.bowline.engine;
 
 import java.time.Duration;
 import java.util.StringJoiner;
 
-/** Formats lengths of time for error messages. Pure. */
-public final class Spans {
-  private Spans() {}
+/** Durations for logs and errors. */
+public final class DurationText {
+  private DurationText() {}
 
-  /** Such as {@code 15 d} or {@code 1 h 30 min}, for at least 1 ms. */
+  /** Returns a text such as {@code 1 h 5 min 2.500 s}. */
   public static String words(Duration span) {
     StringJoiner words = new StringJoiner(" ");
     add(words, span.toDays(), "d");
     add(words, span.toHoursPart(), "h");
     add(words, span.toMinutesPart(), "min");
-    add(words, span.toSecondsPart(), "s");
-    add(words, span.toMillisPart(), "ms");
+    if (words.length() == 0 || span.toSecondsPart() > 0 || span.toMillisPart() > 0) {
+      String millis = span.toMillisPart() == 0 ? "" : ".%03d".formatted(span.toMillisPart());
+      words.add(span.toSecondsPart() + millis + " s");
+    }
     return words.toString();
   }
 
