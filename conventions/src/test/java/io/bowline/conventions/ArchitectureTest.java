@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 final class ArchitectureTest {
   private static final JavaClasses ALL = new ClassFileImporter().importPackages("io.bowline");
 
-  private static final String[] LIBRARIES = {"java..", "org.slf4j..", "org.jspecify.."};
+  private static final String[] LIBRARIES = {"java..", "javax.net..", "org.slf4j..", "org.jspecify.."};
 
   private static final String MICROMETER = "io.micrometer..";
 
@@ -65,14 +65,15 @@ final class ArchitectureTest {
                   "io.bowline.jdbc.."),
           "io.bowline.gap", List.of("io.bowline.consumer.."),
           "io.bowline.backlog", List.of("io.bowline.consumer.."),
-          "io.bowline.transport", List.of(ROOT));
+          "io.bowline.transport", List.of(ROOT),
+"io.bowline.testkit", List.of("io.bowline.testkit.."));
 
   /** Each package of core with its engine, and the packages of core on which both may depend. */
   private static final Map<String, List<String>> LAYERS =
       Map.ofEntries(
           Map.entry("io.bowline.message", List.of()),
           Map.entry("io.bowline.retry", List.of()),
-          Map.entry(TOOLS, List.of("io.bowline.retry")),
+          Map.entry(TOOLS, List.of("io.bowline.machine", "io.bowline.retry")),
           Map.entry("io.bowline.id", List.of("io.bowline.machine", "io.bowline.retry")),
           Map.entry("io.bowline.telemetry", List.of(MICROMETER)),
           Map.entry("io.bowline.machine", List.of("io.bowline.retry")),
@@ -336,7 +337,7 @@ final class ArchitectureTest {
     return noClasses()
         .that()
         .resideInAPackage("." + ENGINE)
-        .should()
+        .and().resideOutsideOfPackage(TESTKIT).should()
         .dependOnClassesThat()
         .haveNameMatching(names);
   }

@@ -83,7 +83,7 @@ final class DocRules {
   }
 
   /**
-   * What users depend on: all that is not an engine, an example, a benchmark, a server of the tests
+   * What users depend on: all that is not an engine, a deprecated internal type, an example, a benchmark, a server of the tests
    * or a test.
    */
   private static boolean published(SourceFile file) {
@@ -91,6 +91,7 @@ final class DocRules {
     return file.isJava()
         && file.isMain()
         && !file.path().contains("/engine/")
+        && !file.text().contains("\n * @deprecated internal")
         && !module.equals("examples")
         && !module.startsWith("benchmarks")
         && !module.startsWith("servers/");

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadLocalRandom;
+import io.bowline.machine.Machine;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +98,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
         if (!closing && warnings.allows("start")) {
           log.warn("The {} does not start, and is tried again. Logged once a minute", what, thrown);
         }
-        await(RETRY.delayAfter(attempt, ThreadLocalRandom.current()));
+        await(RETRY.delayAfter(attempt, Machine.REAL.random()));
       }
     }
     triesOver.countDown();
