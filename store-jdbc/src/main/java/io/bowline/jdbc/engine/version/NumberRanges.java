@@ -1,28 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.version;
 
+import io.bowline.message.LaneNumber.Range;
+import io.bowline.message.engine.NumberSet;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A set of positive numbers, as a few ranges. Immutable and pure. */
-public final class NumberRanges {
+/**
+ * A set of positive numbers as a version guard stores it. Immutable and pure.
+ *
+ * @param ranges ascending, with gaps between them
+ */
+public record NumberRanges(List<Range> ranges) {
   /** The most ranges: 32. */
   static final int MOST = 32;
 
   static final NumberRanges NONE = new NumberRanges(List.of());
-
-  private final List<Range> ranges;
-
-  private record Range(long from, long to) {}
-
-  /**
-   * @param ranges ascending, with gaps between them
-   */
-  private NumberRanges(List<Range> ranges) {
-    this.ranges = ranges;
-  }
 
   /** Reads what {@link #text} returned. */
   static NumberRanges read(String text) {
@@ -40,22 +35,22 @@ public final class NumberRanges {
   /** Such as {@code 3-4,9-9}: at most 1,279 characters. */
   String text() {
     return ranges.stream()
-        .map(range -> range.from + "-" + range.to)
+        .map(range -> range.from() + "-" + range.to())
         .collect(Collectors.joining(","));
   }
 
   boolean has(long number) {
-    return ranges.stream().anyMatch(range -> range.from <= number && number <= range.to);
+    return ranges.stream().anyMatch(range -> range.from() <= number && number <= range.to());
   }
 
   /** Whether it contains all numbers from one to another; true if there are none. */
   boolean hasAll(long from, long to) {
-    return from > to || ranges.stream().anyMatch(range -> range.from <= from && to <= range.to);
+    return from > to || ranges.stream().anyMatch(range -> range.from() <= from && to <= range.to());
   }
 
   /** Whether it contains a number above this one. */
   boolean hasAbove(long number) {
-    return !ranges.isEmpty() && ranges.get(ranges.size() - 1).to > number;
+    return !ranges.isEmpty() && ranges.get(ranges.size() - 1).to() > number;
   }
 
   /** Adds all numbers from one to another, if there are any. */
@@ -63,41 +58,16 @@ public final class NumberRanges {
     if (from > to) {
       return this;
     }
-    List<Range> all = new ArrayList<>();
-    Range added = new Range(from, to);
-    for (Range range : ranges) {
-      if (range.to < added.from - 1) {
-        all.add(range);
-      } else if (range.from > added.to + 1) {
-        all.add(added);
-        added = range;
-      } else {
-        added = new Range(Math.min(range.from, added.from), Math.max(range.to, added.to));
-      }
-    }
-    all.add(added);
-    return new NumberRanges(List.copyOf(all));
+    NumberSet set = NumberSet.of(ranges);
+    set.add(from, to);
+    return new NumberRanges(set.ranges());
   }
 
   /** Removes a number. */
   NumberRanges without(long number) {
-    if (!has(number)) {
-      return this;
-    }
-    List<Range> all = new ArrayList<>();
-    for (Range range : ranges) {
-      if (number < range.from || range.to < number) {
-        all.add(range);
-        continue;
-      }
-      if (range.from < number) {
-        all.add(new Range(range.from, number - 1));
-      }
-      if (number < range.to) {
-        all.add(new Range(number + 1, range.to));
-      }
-    }
-    return new NumberRanges(List.copyOf(all));
+    NumberSet set = NumberSet.of(ranges);
+    set.remove(number, number);
+    return new NumberRanges(set.ranges());
   }
 
   /**
@@ -107,9 +77,9 @@ public final class NumberRanges {
   NumberRanges bounded(long last) {
     List<Range> all = new ArrayList<>(ranges);
     while (all.size() > MOST) {
-      if (all.get(1).to <= last) {
+      if (all.get(1).to() <= last) {
         Range lowest = all.remove(0);
-        all.set(0, new Range(lowest.from, all.get(0).to));
+        all.set(0, new Range(lowest.from(), all.get(0).to()));
       } else {
         all.remove(all.size() - 1);
       }
@@ -117,18 +87,4 @@ public final class NumberRanges {
     return new NumberRanges(List.copyOf(all));
   }
 
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof NumberRanges that && ranges.equals(that.ranges);
-  }
-
-  @Override
-  public int hashCode() {
-    return ranges.hashCode();
-  }
-
-  @Override
-  public String toString() {
-    return text();
-  }
 }
