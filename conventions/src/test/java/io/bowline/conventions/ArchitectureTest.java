@@ -32,7 +32,9 @@ import org.junit.jupiter.api.Test;
 final class ArchitectureTest {
   private static final JavaClasses ALL = new ClassFileImporter().importPackages("io.bowline");
 
-  private static final String[] LIBRARIES = {"java..", "javax.net..", "org.slf4j..", "org.jspecify.."};
+  private static final String[] LIBRARIES = {
+    "java..", "javax.net..", "org.slf4j..", "org.jspecify.."
+  };
 
   private static final String MICROMETER = "io.micrometer..";
 
@@ -48,25 +50,29 @@ final class ArchitectureTest {
   private static final Map<String, List<String>> ENGINE_USERS =
       Map.of(
           "io.bowline.message",
-              List.of(
-                  "io.bowline.gap..",
-                  "io.bowline.report..",
-                  "io.bowline.producer..",
-                  "io.bowline.consumer..",
-                  "io.bowline.jdbc..",
-                  "io.bowline.redis..",
-                  "io.bowline.testkit.."),
+          List.of(
+              "io.bowline.gap..",
+              "io.bowline.report..",
+              "io.bowline.producer..",
+              "io.bowline.consumer..",
+              "io.bowline.jdbc..",
+              "io.bowline.redis..",
+              "io.bowline.testkit.."),
           "io.bowline.telemetry",
-              List.of(
-                  "io.bowline.transport..",
-                  "io.bowline.producer..",
-                  "io.bowline.consumer..",
-                  "io.bowline.outbox..",
-                  "io.bowline.jdbc.."),
-          "io.bowline.gap", List.of("io.bowline.consumer.."),
-          "io.bowline.backlog", List.of("io.bowline.consumer.."),
-          "io.bowline.transport", List.of(ROOT),
-"io.bowline.testkit", List.of("io.bowline.testkit.."));
+          List.of(
+              "io.bowline.transport..",
+              "io.bowline.producer..",
+              "io.bowline.consumer..",
+              "io.bowline.outbox..",
+              "io.bowline.jdbc.."),
+          "io.bowline.gap",
+          List.of("io.bowline.consumer.."),
+          "io.bowline.backlog",
+          List.of("io.bowline.consumer.."),
+          "io.bowline.transport",
+          List.of(ROOT),
+          "io.bowline.testkit",
+          List.of("io.bowline.testkit.."));
 
   /** Each package of core with its engine, and the packages of core on which both may depend. */
   private static final Map<String, List<String>> LAYERS =
@@ -337,7 +343,9 @@ final class ArchitectureTest {
     return noClasses()
         .that()
         .resideInAPackage("." + ENGINE)
-        .and().resideOutsideOfPackage(TESTKIT).should()
+        .and()
+        .resideOutsideOfPackage(TESTKIT)
+        .should()
         .dependOnClassesThat()
         .haveNameMatching(names);
   }

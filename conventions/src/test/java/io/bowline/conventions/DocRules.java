@@ -83,8 +83,8 @@ final class DocRules {
   }
 
   /**
-   * What users depend on: all that is not an engine, a deprecated internal type, an example, a benchmark, a server of the tests
-   * or a test.
+   * What users depend on: all that is not an engine, a deprecated internal type, an example, a
+   * benchmark, a server of the tests or a test.
    */
   private static boolean published(SourceFile file) {
     String module = file.module();

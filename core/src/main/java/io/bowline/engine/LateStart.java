@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
+import io.bowline.machine.Machine;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
-import io.bowline.machine.Machine;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

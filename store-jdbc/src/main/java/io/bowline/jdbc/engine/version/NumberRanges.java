@@ -86,5 +86,4 @@ public record NumberRanges(List<Range> ranges) {
     }
     return new NumberRanges(List.copyOf(all));
   }
-
 }
