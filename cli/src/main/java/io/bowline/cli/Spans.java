@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
-import io.bowline.transport.Durations;
+import io.bowline.engine.Durations;
 import java.time.Duration;
 import picocli.CommandLine.TypeConversionException;
 

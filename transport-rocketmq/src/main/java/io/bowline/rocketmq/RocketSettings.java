@@ -3,7 +3,7 @@ package io.bowline.rocketmq;
 
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerEvents;
-import io.bowline.transport.Durations;
+import io.bowline.engine.Durations;
 import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportConfig;

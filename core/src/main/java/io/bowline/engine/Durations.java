@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.transport;
+package io.bowline.engine;
 
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
