@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.engine.Durations;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerEvents;
-import io.bowline.engine.Durations;
 import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportConfig;
