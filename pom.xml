@@ -552,6 +552,18 @@
       </build>
     </profile>
     <profile>
+      <!-- The Javadoc of a module without a module-info is built on the class path. -->
+      <id>automatic-module</id>
+      <activation>
+        <file>
+          <missing>src/main/java/module-info.java</missing>
+        </file>
+      </activation>
+      <properties>
+        <legacyMode>true</legacyMode>
+      </properties>
+    </profile>
+    <profile>
       <id>long</id>
       <activation>
         <property>
