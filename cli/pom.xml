@@ -109,6 +109,7 @@
         <configuration>
           <archive>
             <manifestEntries>
+              <!-- No module-info: it is a program, and runs from one jar on the class path. -->
               <Automatic-Module-Name>io.bowline.cli</Automatic-Module-Name>
             </manifestEntries>
           </archive>

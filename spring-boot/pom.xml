@@ -215,6 +215,7 @@
         <configuration>
           <archive>
             <manifestEntries>
+              <!-- No module-info: the packages that it uses are in different modules in Boot 3 and Boot 4. -->
               <Automatic-Module-Name>io.bowline.spring</Automatic-Module-Name>
             </manifestEntries>
           </archive>

@@ -65,6 +65,7 @@
         <configuration>
           <archive>
             <manifestEntries>
+              <!-- No module-info: Curator and ZooKeeper declare no module names. -->
               <Automatic-Module-Name>io.bowline.zookeeper</Automatic-Module-Name>
             </manifestEntries>
           </archive>

@@ -65,6 +65,7 @@
         <configuration>
           <archive>
             <manifestEntries>
+              <!-- No module-info: Testcontainers declares no module name. -->
               <Automatic-Module-Name>io.bowline.testkit</Automatic-Module-Name>
             </manifestEntries>
           </archive>

@@ -68,6 +68,7 @@
         <configuration>
           <archive>
             <manifestEntries>
+              <!-- No module-info: kafka-clients declares no module name. -->
               <Automatic-Module-Name>io.bowline.kafka</Automatic-Module-Name>
             </manifestEntries>
           </archive>

@@ -163,6 +163,7 @@
         <configuration>
           <archive>
             <manifestEntries>
+              <!-- No module-info: the jars of RocketMQ's admin declare no module names. -->
               <Automatic-Module-Name>io.bowline.rocketmq</Automatic-Module-Name>
             </manifestEntries>
           </archive>

@@ -48,8 +48,9 @@ final class SourceFile {
     return slash < 0 ? "" : path.substring(0, slash);
   }
 
+  /** Whether this is Java source other than a module declaration. */
   boolean isJava() {
-    return path.endsWith(".java");
+    return path.endsWith(".java") && !name().equals("module-info.java");
   }
 
   boolean isMain() {

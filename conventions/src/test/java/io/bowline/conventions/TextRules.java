@@ -51,7 +51,7 @@ final class TextRules {
   private TextRules() {}
 
   static Stream<Finding> licences(SourceFile file) {
-    return file.isJava() && !file.text().startsWith(LICENCE + "\n")
+    return file.name().endsWith(".java") && !file.text().startsWith(LICENCE + "\n")
         ? Stream.of(file.finding(1, "no licence line", "Begin the file with " + LICENCE))
         : Stream.empty();
   }

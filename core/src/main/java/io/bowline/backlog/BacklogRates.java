@@ -26,6 +26,9 @@ public final class BacklogRates {
 
   private final Deque<Sample> samples = new ArrayDeque<>();
 
+  /** Begins with an empty window. */
+  public BacklogRates() {}
+
   /**
    * A measurement.
    *

@@ -19,6 +19,9 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class Retentions {
   private final Map<String, Duration> byTopic = new ConcurrentHashMap<>();
 
+  /** Begins without topics. */
+  public Retentions() {}
+
   /** Records the retention of an audited topic; the latest audit that could read it counts. */
   public void read(TopicAudit audit) {
     audit.retention().value().ifPresent(kept -> byTopic.put(audit.topic(), kept));

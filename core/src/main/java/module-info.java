@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The API of Bowline, and the SPI for transports and stores. */
+// Micrometer has automatic modules with stable names. The modules named after "to" are compiled
+// later.
+@SuppressWarnings({"requires-automatic", "requires-transitive-automatic", "module"})
+module io.bowline.core {
+  requires transitive micrometer.core;
+  requires transitive micrometer.observation;
+  requires transitive org.jspecify;
+  requires micrometer.commons;
+  requires org.slf4j;
+
+  exports io.bowline;
+  exports io.bowline.attempt;
+  exports io.bowline.audit;
+  exports io.bowline.backlog;
+  exports io.bowline.consumer;
+  exports io.bowline.dedupe;
+  exports io.bowline.gap;
+  exports io.bowline.id;
+  exports io.bowline.lock;
+  exports io.bowline.machine;
+  exports io.bowline.message;
+  exports io.bowline.outbox;
+  exports io.bowline.producer;
+  exports io.bowline.replay;
+  exports io.bowline.report;
+  exports io.bowline.retry;
+  exports io.bowline.sequence;
+  exports io.bowline.telemetry;
+  exports io.bowline.transport;
+  exports io.bowline.engine to
+      io.bowline.cli,
+      io.bowline.codec.jackson,
+      io.bowline.jdbc,
+      io.bowline.kafka,
+      io.bowline.rabbitmq,
+      io.bowline.redis,
+      io.bowline.rocketmq,
+      io.bowline.spring,
+      io.bowline.testkit.memory,
+      io.bowline.zookeeper;
+  exports io.bowline.message.engine to
+      io.bowline.jdbc,
+      io.bowline.redis,
+      io.bowline.testkit;
+  exports io.bowline.telemetry.engine to
+      io.bowline.jdbc;
+
+  uses io.bowline.transport.TransportProvider;
+}

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The transport for {@code rabbitmq://} and {@code amqps://} addresses. */
+// The clients are automatic modules with stable names.
+@SuppressWarnings("requires-automatic")
+module io.bowline.rabbitmq {
+  requires transitive io.bowline.core;
+  requires com.rabbitmq.client;
+  requires java.net.http;
+  requires org.slf4j;
+  requires static com.rabbitmq.http.client;
+
+  exports io.bowline.rabbitmq;
+
+  provides io.bowline.transport.TransportProvider with
+      io.bowline.rabbitmq.AmqpsTransportProvider,
+      io.bowline.rabbitmq.RabbitTransportProvider;
+}
