@@ -395,9 +395,7 @@
             <doclint>all,-missing</doclint>
             <detectJavaApiLink>false</detectJavaApiLink>
             <!-- Engine packages are not API. -->
-            <sourceFileExcludes>
-              <sourceFileExclude>**/engine/**</sourceFileExclude>
-            </sourceFileExcludes>
+            <excludePackageNames>*.engine:*.engine.*</excludePackageNames>
           </configuration>
         </plugin>
         <plugin>
