@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The modules with a {@code module-info} export their API, hide their engines, and run. */
 final class ModulesTest {
@@ -164,14 +165,28 @@ final class ModulesTest {
     assertEquals(Set.of(), missing, "Use the API, or add an 'exports … to' to the module-info");
   }
 
-  @Test
-  void aModularProgramSendsThroughAnOutboxAndReceives() throws Exception {
+  @ParameterizedTest(name = "transport on the class path: {0}")
+  @ValueSource(booleans = {false, true})
+  void aModularProgramSendsThroughAnOutboxAndReceives(boolean mixed) throws Exception {
     assertEquals("", compile(SHOP));
 
     String modules = modulePath() + File.pathSeparator + folder.resolve("classes");
+    String memory = classes("transport-memory").toString();
+    if (mixed) {
+      modules = modules.replace(memory + File.pathSeparator, "");
+    }
+    String classPath = mixed ? memory : folder.toString();
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     Process shop =
-        new ProcessBuilder(java, "-XX:TieredStopAtLevel=1", "-p", modules, "-m", "shop/shop.Shop")
+        new ProcessBuilder(
+                java,
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                classPath,
+                "-p",
+                modules,
+                "-m",
+                "shop/shop.Shop")
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("output").toFile())
             .start();

@@ -2,6 +2,7 @@
 package io.bowline.transport;
 
 import io.bowline.transport.engine.OtherBroker;
+import java.lang.module.ModuleDescriptor.Exports;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
@@ -15,6 +16,17 @@ public final class Transports {
           "memory", "io.bowline:bowline-transport-memory",
           "rabbitmq", "io.bowline:bowline-transport-rabbitmq",
           "rocketmq", "io.bowline:bowline-transport-rocketmq");
+
+  static {
+    // A build tool leaves a transport on the class path if no module requires it.
+    Module core = Transports.class.getModule();
+    ClassLoader loader = core.getClassLoader();
+    if (core.isNamed() && loader != null) {
+      core.getDescriptor().exports().stream()
+          .filter(Exports::isQualified)
+          .forEach(shared -> core.addExports(shared.source(), loader.getUnnamedModule()));
+    }
+  }
 
   private Transports() {}
 
