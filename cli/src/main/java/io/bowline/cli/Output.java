@@ -123,7 +123,6 @@ final class Output {
     return isLive() ? "\u001b[" + colour.code + "m" + text + "\u001b[0m" : text;
   }
 
-  /** Colours the first word. */
   String firstWordColoured(Colour colour, String text) {
     int end = text.indexOf(' ');
     return coloured(colour, text.substring(0, end)) + text.substring(end);

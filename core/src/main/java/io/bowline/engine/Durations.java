@@ -4,10 +4,11 @@ package io.bowline.engine;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses the durations of settings. Thread-safe. */
+/** Durations as text: in settings, logs and errors. Thread-safe. */
 public final class Durations {
   private static final Pattern FORM = Pattern.compile("([0-9]{1,9})(ms|s|m|h|d)");
 
@@ -33,5 +34,24 @@ public final class Durations {
         };
     long amount = Long.parseLong(parts.group(1));
     return amount == 0 ? Optional.empty() : Optional.of(Duration.of(amount, unit));
+  }
+
+  /** Returns a text such as {@code 1 h 5 min 2.500 s}. */
+  public static String words(Duration span) {
+    StringJoiner words = new StringJoiner(" ");
+    add(words, span.toDays(), "d");
+    add(words, span.toHoursPart(), "h");
+    add(words, span.toMinutesPart(), "min");
+    if (words.length() == 0 || span.toSecondsPart() > 0 || span.toMillisPart() > 0) {
+      String millis = span.toMillisPart() == 0 ? "" : ".%03d".formatted(span.toMillisPart());
+      words.add(span.toSecondsPart() + millis + " s");
+    }
+    return words.toString();
+  }
+
+  private static void add(StringJoiner words, long count, String unit) {
+    if (count > 0) {
+      words.add(count + " " + unit);
+    }
   }
 }

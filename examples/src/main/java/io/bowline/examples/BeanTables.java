@@ -68,7 +68,6 @@ final class BeanTables {
     }
   }
 
-  /** Deducts the beans of an order. */
   void deduct(Order order, Connection connection) throws SQLException {
     try (PreparedStatement note = connection.prepareStatement(NOTE);
         PreparedStatement deduct = connection.prepareStatement(DEDUCT)) {

@@ -47,7 +47,6 @@ final class TlsStores {
     }
   }
 
-  /** The bundle that a property names. */
   static SslBundle bundle(ApplicationContext context, String property, String name) {
     SslBundles bundles = context.getBeanProvider(SslBundles.class).getIfAvailable();
     if (bundles == null) {

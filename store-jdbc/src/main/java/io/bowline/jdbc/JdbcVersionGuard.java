@@ -5,7 +5,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.DurationText;
+import io.bowline.engine.Durations;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.engine.inbox.InboxRun;
@@ -244,7 +244,7 @@ public final class JdbcVersionGuard {
             + " processed: either the number was assigned twice, as after a restore of the"
             + " sender's database, or this is a duplicate of a message that was processed more"
             + " than %s ago (remembers)")
-        .formatted(claim.described(), claim.state().last(), DurationText.words(proofs.remembers()));
+        .formatted(claim.described(), claim.state().last(), Durations.words(proofs.remembers()));
   }
 
   private static String waits(VersionClaim claim) {

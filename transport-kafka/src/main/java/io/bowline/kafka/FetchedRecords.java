@@ -62,7 +62,6 @@ final class FetchedRecords {
     return fetched.bytes() - before;
   }
 
-  /** Whether a lane has records. */
   boolean has(int lane) {
     FetchedLane fetched = lanes.get(lane);
     return fetched != null && !fetched.isEmpty();

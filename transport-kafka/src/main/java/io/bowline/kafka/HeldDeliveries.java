@@ -100,7 +100,6 @@ final class HeldDeliveries {
         : OptionalLong.of(Math.max(0, first.due - nowNanos));
   }
 
-  /** Drops the deliveries of these lanes. */
   void drop(Set<Integer> lanes) {
     waiting.removeIf(held -> lanes.contains(held.delivery.lane()));
     due.keySet().removeAll(lanes);

@@ -178,7 +178,6 @@ final class HeldLanes {
     return offsets;
   }
 
-  /** These offsets were committed. */
   void committed(Map<TopicPartition, OffsetAndMetadata> offsets) {
     offsets.forEach(
         (partition, offset) -> {

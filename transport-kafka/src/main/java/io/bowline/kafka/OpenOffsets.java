@@ -24,7 +24,6 @@ final class OpenOffsets {
   private int head;
   private int count;
 
-  /** Whether it is empty. */
   boolean isEmpty() {
     return count == 0; // the entry at the head is always open
   }
@@ -44,7 +43,6 @@ final class OpenOffsets {
     attempts[slot(at)] = attempt;
   }
 
-  /** Whether it contains an offset. */
   boolean contains(long offset) {
     int at = search(offset);
     return at >= 0 && attempts[slot(at)] != NONE;

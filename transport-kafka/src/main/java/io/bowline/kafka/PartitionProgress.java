@@ -86,7 +86,6 @@ final class PartitionProgress {
     return reached > committed ? OptionalLong.of(reached) : OptionalLong.empty();
   }
 
-  /** This offset was committed. */
   void committed(long offset) {
     committed = Math.max(committed, offset);
   }

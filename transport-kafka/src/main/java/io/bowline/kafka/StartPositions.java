@@ -104,7 +104,6 @@ final class StartPositions {
     }
   }
 
-  /** A lane was assigned. */
   void assigned(int lane, long now) {
     waiting.put(lane, new Waiting(OptionalLong.empty(), now));
   }

@@ -19,7 +19,6 @@ final class DeletedQueues {
     this.listener = listener;
   }
 
-  /** The queues of these lanes were deleted. */
   void found(Set<Integer> lanes) {
     for (int lane : lanes) {
       if (reported.add(lane)) {

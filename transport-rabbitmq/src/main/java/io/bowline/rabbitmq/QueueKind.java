@@ -40,7 +40,6 @@ record QueueKind(Type type, boolean single, OptionalLong declaredLimit) {
     NEVER
   }
 
-  /** The kind of a queue with these arguments. */
   static QueueKind of(Map<String, Object> arguments) {
     Type type =
         switch (String.valueOf(arguments.getOrDefault("x-queue-type", "classic"))) {

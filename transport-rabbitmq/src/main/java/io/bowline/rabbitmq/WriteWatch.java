@@ -30,7 +30,6 @@ final class WriteWatch {
     return began.get() != IDLE;
   }
 
-  /** Whether a write has lasted this long. */
   boolean lasts(long now, long nanos) {
     long since = began.get();
     return since != IDLE && now - since >= nanos;

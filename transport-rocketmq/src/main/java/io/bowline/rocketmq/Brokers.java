@@ -91,7 +91,6 @@ final class Brokers {
             .toList());
   }
 
-  /** The masters of these brokers. */
   static Set<String> masters(Collection<BrokerData> brokers) {
     Set<String> masters = new LinkedHashSet<>();
     brokers.forEach(broker -> masters.add(master(broker)));

@@ -339,7 +339,6 @@ final class HeldMessages {
     return one.place.offset() >= one.batch.lostFrom;
   }
 
-  /** All held messages. */
   List<Held> all() {
     return List.copyOf(held.values());
   }

@@ -73,7 +73,6 @@ final class RocketMessages {
     this.client = client;
   }
 
-  /** The message group of a lane. */
   static String groupOf(int lane) {
     return "L" + lane;
   }

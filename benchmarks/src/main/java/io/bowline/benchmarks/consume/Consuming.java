@@ -26,7 +26,6 @@ public final class Consuming {
   private final Options options;
   private final PrintStream out;
 
-  /** Prints to this. */
   public Consuming(Options options, PrintStream out) {
     this.options = options;
     this.out = out;

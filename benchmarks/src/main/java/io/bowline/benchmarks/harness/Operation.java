@@ -19,7 +19,6 @@ public interface Operation extends AutoCloseable {
   @FunctionalInterface
   interface Opener {
 
-    /** Opens it. */
     Operation open() throws Exception;
   }
 }

@@ -36,7 +36,6 @@ public final class ScenarioRunner {
   @FunctionalInterface
   public interface Opener {
 
-    /** Opens it. */
     Scenario open() throws Exception;
   }
 

@@ -42,7 +42,6 @@ public final class ModuleApart implements AutoCloseable {
     return Path.of(path).toUri().toURL();
   }
 
-  /** A class of it. */
   public Class<?> load(String name) throws ClassNotFoundException {
     return classes.loadClass(name);
   }

@@ -23,7 +23,6 @@ final class BowlineContestant implements Contestant {
     this.outcome = (receipt, failure) -> tally.outcome(failure);
   }
 
-  /** With this window. */
   static Opener opener(String address, int window) {
     return opener(address, window, Order.STRICT);
   }

@@ -12,7 +12,6 @@ public final class Sending {
   private final Options options;
   private final PrintStream out;
 
-  /** Prints to this. */
   public Sending(Options options, PrintStream out) {
     this.options = options;
     this.out = out;

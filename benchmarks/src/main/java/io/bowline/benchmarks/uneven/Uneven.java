@@ -12,7 +12,6 @@ public final class Uneven {
   private final Options options;
   private final PrintStream out;
 
-  /** Prints to this. */
   public Uneven(Options options, PrintStream out) {
     this.options = options;
     this.out = out;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
-import static io.bowline.engine.DurationText.words;
+import static io.bowline.engine.Durations.words;
 
 import io.bowline.dedupe.Remembers;
 import io.bowline.retry.Retry;

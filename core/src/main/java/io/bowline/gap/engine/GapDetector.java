@@ -47,7 +47,6 @@ public final class GapDetector {
   private final List<LaneTrack> touched = new ArrayList<>();
   private long tracks;
 
-  /** A detector for one group and topic. */
   public GapDetector(String topic, String group, Duration grace) {
     this.topic = topic;
     this.group = group;

@@ -92,7 +92,6 @@ public final class NumberSet {
     replace(first, behind, begin, end);
   }
 
-  /** Removes these numbers. */
   public void remove(long from, long to) {
     int first = firstEndingAtOrAfter(from);
     int behind = first;

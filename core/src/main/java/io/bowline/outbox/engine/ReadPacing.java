@@ -73,7 +73,6 @@ final class ReadPacing {
     asked = true;
   }
 
-  /** Whether it reads by itself. */
   boolean readsItself() {
     return asked || many;
   }

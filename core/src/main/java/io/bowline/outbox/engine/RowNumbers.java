@@ -18,7 +18,6 @@ final class RowNumbers implements KeySequences {
   /** Whether the producer has taken the number of that row. */
   private static final ThreadLocal<Boolean> TAKEN = ThreadLocal.withInitial(() -> false);
 
-  /** Sends a row with its number. */
   <T> T with(OutboxRow row, Supplier<T> send) {
     SENDING.set(row);
     try {

@@ -86,7 +86,6 @@ final class ReplayQueues {
     return (int) all().stream().filter(letter -> letter.begun).count();
   }
 
-  /** All letters of these lanes. */
   List<Letter> of(Collection<Integer> lanes) {
     return all().stream().filter(letter -> lanes.contains(letter.delivery.lane())).toList();
   }

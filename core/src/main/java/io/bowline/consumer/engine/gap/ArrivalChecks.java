@@ -26,7 +26,6 @@ final class ArrivalChecks {
     this.meters = meters;
   }
 
-  /** A message arrived. */
   void arrived(Received message) {
     if (message.stampGarbled()) {
       garbled(message);

@@ -51,7 +51,6 @@ public final class GapStoreClaims {
     return claims.get(lane);
   }
 
-  /** The claimed lanes. */
   Set<Integer> lanes() {
     return Set.copyOf(claims.keySet());
   }

@@ -108,7 +108,6 @@ public final class GapTracker {
     return saves;
   }
 
-  /** Lanes were assigned. */
   public void assigned(Set<Integer> lanes) {
     ours.addAll(lanes);
     fresh.addAll(lanes);
@@ -153,7 +152,6 @@ public final class GapTracker {
     checks.saw(detector.arrived(lane, message, delivery.attempt() > 1, now), message);
   }
 
-  /** A watermark arrived. */
   public void arrived(Delivery delivery, Watermark mark) {
     if (detects) {
       taken(delivery.lane());

@@ -36,7 +36,6 @@ public final class WatermarkLog {
     this.threads = threads;
   }
 
-  /** A watermark arrived. */
   public void arrived(String topic, Watermark mark) {
     SentChain chain = new SentChain(topic, mark.lane().lane(), mark.source(), mark.epoch());
     Instant at = Instant.ofEpochMilli(mark.at());

@@ -40,7 +40,6 @@ public final class CallMeters {
     }
   }
 
-  /** The call has ended. */
   public void ended(InFlightMessage inFlight, boolean success) {
     if (on) {
       long nanos = System.nanoTime() - inFlight.callBegan;

@@ -182,7 +182,6 @@ public final class HealthMonitor {
     return heldBytes;
   }
 
-  /** Lanes were lost. */
   public void lostLanes() {
     List<Long> all = new ArrayList<>(losses);
     all.add(nanos.getAsLong());

@@ -64,7 +64,6 @@ public final class ProducerFlow {
     laneDelays = new Delays(timeout, 5, 3);
   }
 
-  /** The flow of the lane that has this share. */
   public LaneFlow lane(WindowShare share, LaneFlow.Sender sender) {
     Window initial =
         new Window(

@@ -21,7 +21,6 @@ public final class WindowShare {
     this.reservedByTopic = reservedByTopic;
   }
 
-  /** The shares of the lanes of one topic. */
   public static WindowShare[] ofTopic(int lanes) {
     AtomicLong reserved = new AtomicLong();
     WindowShare[] shares = new WindowShare[lanes];

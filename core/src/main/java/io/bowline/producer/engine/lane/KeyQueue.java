@@ -197,7 +197,6 @@ final class KeyQueue {
     UNHANDLED_FAILURES.incrementAndGet(this);
   }
 
-  /** The failure is handled. */
   void failureHandled() {
     UNHANDLED_FAILURES.decrementAndGet(this);
   }

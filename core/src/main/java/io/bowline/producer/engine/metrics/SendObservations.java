@@ -21,7 +21,6 @@ public final class SendObservations {
     this.sender = sender;
   }
 
-  /** Whether sends are observed. */
   public boolean on() {
     return registry != null;
   }

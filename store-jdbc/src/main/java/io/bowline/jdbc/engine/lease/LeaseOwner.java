@@ -23,7 +23,6 @@ public final class LeaseOwner {
     return whole.length() <= MOST ? whole : owner;
   }
 
-  /** Whether a stored owner is this one. */
   public static boolean isOf(String stored, String owner) {
     return stored.equals(owner) || stored.startsWith(owner + "/");
   }

@@ -57,7 +57,6 @@ public final class Environment implements AutoCloseable {
   private final List<Arrival> seen = new CopyOnWriteArrayList<>();
   private @Nullable BreakableBroker broken;
 
-  /** A topic with its groups. */
   public record Place(String topic, List<String> groups) {
     public String group() {
       return groups.get(0);

@@ -51,7 +51,6 @@ public final class Samples {
     return bytes;
   }
 
-  /** "prefix0", "prefix1" … */
   public static String[] texts(String prefix, int count) {
     return IntStream.range(0, count).mapToObj(i -> prefix + i).toArray(String[]::new);
   }

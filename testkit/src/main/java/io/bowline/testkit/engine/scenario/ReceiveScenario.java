@@ -149,7 +149,6 @@ public final class ReceiveScenario {
     return service;
   }
 
-  /** Kills it. */
   public void kill(ChildService service) {
     disturbances++;
     services.remove(service.name());
