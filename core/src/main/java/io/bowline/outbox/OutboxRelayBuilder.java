@@ -45,6 +45,7 @@ public final class OutboxRelayBuilder {
 
   OutboxRelayBuilder(OutboxStore store, ProducerBuilder producer) {
     this.store = Objects.requireNonNull(store);
+    this.registry = producer.telemetry().meters().orElse(null);
     this.producer = Objects.requireNonNull(producer);
   }
 
@@ -100,7 +101,8 @@ public final class OutboxRelayBuilder {
   }
 
   /**
-   * The registry for metrics, which are listed in {@code docs/observability.md}; none by default.
+   * The registry for metrics, which are listed in {@code docs/observability.md}; by default that of
+   * the connection, if it has one.
    */
   public OutboxRelayBuilder metrics(MeterRegistry meters) {
     this.registry = Objects.requireNonNull(meters);

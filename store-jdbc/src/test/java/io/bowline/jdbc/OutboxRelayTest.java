@@ -295,6 +295,16 @@ final class OutboxRelayTest {
   }
 
   @Test
+  void aRelayUsesTheRegistryOfItsConnection() {
+    SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    try (Bowline measured = Bowline.at(broker.address()).metrics(registry).connect()) {
+      OutboxRelay.of(outbox, measured.producer("trades")).start();
+
+      assertEquals(1, registry.find("bowline.outbox.sent").counters().size());
+    }
+  }
+
+  @Test
   void closingTheConnectionClosesItsRelaysOnly() throws Exception {
     OutboxRelay own = relay(outbox);
     try (Bowline other = Bowline.connect(broker.address());
