@@ -148,7 +148,7 @@ final class TailCommand implements Callable<Integer> {
                   ? "RabbitMQ deletes its queues in 5 minutes"
                   : "Its queues store messages until you delete them: rabbitmqctl delete_queue";
           case "rocketmq" -> "Delete it with mqadmin deleteSubGroup -g " + reader;
-          default -> "Nobody else uses it";
+          default -> "No other program uses it";
         };
     return "Group %s of topic %s remains. %s".formatted(reader, topic, removal);
   }
