@@ -18,7 +18,11 @@ public final class BacklogLevel {
   private boolean high;
   private int unknown;
 
-  /** The change by a measurement. */
+  /**
+   * The change by a measurement.
+   *
+   * @hidden
+   */
   public enum Change {
     /** No change. */
     NONE,

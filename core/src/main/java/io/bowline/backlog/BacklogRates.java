@@ -36,6 +36,7 @@ public final class BacklogRates {
    * @param messages the size of the backlog, if known
    * @param acknowledged how many messages this member has acknowledged since its start
    * @param work the sums since its start
+   * @hidden
    */
   public record Sample(long nanos, OptionalLong messages, long acknowledged, WorkSum work) {}
 
@@ -48,6 +49,7 @@ public final class BacklogRates {
    * @param lines keys in memory, and messages without a key
    * @param held messages in memory
    * @param ofOneKey the share of the key with the most messages, from 0 to 1
+   * @hidden
    */
   public record Rates(
       double growth, double served, double atWork, double lines, double held, double ofOneKey) {}

@@ -17,7 +17,11 @@ public final class BodyCheck {
   private final Digest digest;
   private long lastTopic = Stamp.NO_DIGEST;
 
-  /** The result of a check. */
+  /**
+   * The result of a check.
+   *
+   * @hidden
+   */
   public enum Finding {
     /** The body is unchanged, and was sent to this topic. */
     AS_SENT,

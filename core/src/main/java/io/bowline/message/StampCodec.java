@@ -63,7 +63,11 @@ public final class StampCodec {
     return new Writer(new Stamp("any", source, epoch, null));
   }
 
-  /** Writes the stamps of one producer. Immutable and thread-safe. */
+  /**
+   * Writes the stamps of one producer. Immutable and thread-safe.
+   *
+   * @hidden
+   */
   public static final class Writer {
     private final String producer;
 

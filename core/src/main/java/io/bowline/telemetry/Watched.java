@@ -37,6 +37,11 @@ public final class Watched {
     engine.stop(failure);
   }
 
+  /**
+   * A scope of an observation.
+   *
+   * @hidden
+   */
   @FunctionalInterface
   public interface Scope {
     void close();

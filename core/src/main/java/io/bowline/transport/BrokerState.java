@@ -46,6 +46,7 @@ public final class BrokerState implements BrokerEvents {
    * @param cause its name
    * @param why the reason, for people
    * @param since when it was first reported
+   * @hidden
    */
   public record Blocked(String cause, String why, Instant since) {}
 
@@ -55,6 +56,7 @@ public final class BrokerState implements BrokerEvents {
    * @param connection its name
    * @param why what a person should know
    * @param since when it was lost
+   * @hidden
    */
   public record Lost(String connection, String why, Instant since) {}
 
