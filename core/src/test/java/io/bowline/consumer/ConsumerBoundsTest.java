@@ -72,23 +72,21 @@ class ConsumerBoundsTest {
   @Test
   void aFullConsumerPollsAtLeastOnceASecond() throws InterruptedException {
     ManualMachine machine = new ManualMachine();
-    CountDownLatch release = new CountDownLatch(1);
     ConsumerBuilder full =
         new ConsumerBuilder(fixture.broker.connected().machine(machine), "orders", "billing")
             .maxInMemory(1, 1);
-    try (ReliableConsumer consumer = full.start(message -> release.await())) {
+    ReliableConsumer consumer = full.start(message -> new CountDownLatch(1).await());
+    try {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");
-      try {
-        for (int second = 0; second < 5; second++) {
-          Await.until(consumer + " waits for its handler", machine::isPolling);
-          int before = member.polls();
-          machine.advance(Duration.ofSeconds(1));
-          Await.until("it polls after a second", () -> member.polls() > before);
-        }
-      } finally {
-        release.countDown(); // or the close would wait for it by the clock that is stopped
+      for (int second = 0; second < 5; second++) {
+        Await.until("it waits for its handler", machine::isPolling);
+        int before = member.polls();
+        machine.advance(Duration.ofSeconds(1));
+        Await.until("it polls after a second", () -> member.polls() > before);
       }
+    } finally {
+      machine.runUntilDone(consumer::close);
     }
   }
 

@@ -34,6 +34,19 @@ public final class ManualMachine implements Machine {
     nanos.addAndGet(time.toNanos());
   }
 
+  /** Runs something that waits by this clock, such as closing a consumer, while the clock runs. */
+  public void runUntilDone(Runnable waiting) {
+    CompletableFuture<Void> done =
+        CompletableFuture.runAsync(waiting, task -> start(task, "waits-by-the-clock"));
+    Await.until(
+        "it is done",
+        () -> {
+          advance(Duration.ofSeconds(1));
+          return done.isDone();
+        });
+    done.join();
+  }
+
   /** Whether a thread waits in {@link #poll}, and the clock has to continue before it returns. */
   public boolean isPolling() {
     return polledUntil.get() > nanos.get();
