@@ -13,18 +13,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Connects to a broker. */
 final class Access {
   static final String PASSWORD = "BOWLINE_PASSWORD";
-
-  @Spec(Spec.Target.MIXEE)
-  private CommandSpec spec = CommandSpec.create();
 
   @Parameters(
       index = "0",
@@ -83,19 +77,21 @@ final class Access {
   /**
    * Connects to the broker.
    *
-   * @throws ParameterException if the address is invalid
+   * @throws WrongUsage if the address is invalid
    * @throws Unreachable if the broker is unavailable or refuses the login
    */
   Bowline connect() {
     try {
-      Bowline.Builder builder = Bowline.at(full()).connectTimeout(timeout).confirmTimeout(timeout);
-      settings().forEach(builder::property);
-      return builder.connect();
-    } catch (IllegalArgumentException wrong) {
-      throw new ParameterException(spec.commandLine(), String.valueOf(wrong.getMessage()), wrong);
+      return WrongUsage.checked(() -> builder().connect());
     } catch (TransportException away) {
       throw new Unreachable(String.valueOf(away.getMessage()), away);
     }
+  }
+
+  private Bowline.Builder builder() {
+    Bowline.Builder builder = Bowline.at(full()).connectTimeout(timeout).confirmTimeout(timeout);
+    settings().forEach(builder::property);
+    return builder;
   }
 
   private String full() {

@@ -9,7 +9,6 @@ import io.bowline.audit.TopicAudit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,9 +33,7 @@ import picocli.CommandLine.Parameters;
           + " --dead-letters beans.dead --dedupe-window 7d",
       "  bowline audit 'rabbitmq://me@host/vhost?management=http://host:15672' beans.deduct"
     })
-final class AuditCommand implements Callable<Integer> {
-  @Mixin private final Output output;
-  @Mixin private final Access access;
+final class AuditCommand extends Subcommand.OnBroker {
   @Mixin private final Use use = new Use();
 
   @Parameters(
@@ -50,8 +47,7 @@ final class AuditCommand implements Callable<Integer> {
   private boolean noPassed;
 
   AuditCommand(Terminal terminal) {
-    output = new Output(terminal);
-    access = new Access(terminal);
+    super(terminal);
   }
 
   @Override
@@ -62,11 +58,7 @@ final class AuditCommand implements Callable<Integer> {
         output.remark("The broker has no topics");
       }
       AuditReport report = bowline.audit(all.stream().map(use::of).toList());
-      if (output.isJson()) {
-        output.document(json(report));
-      } else {
-        print(report);
-      }
+      output.result(json(report), () -> print(report));
       return Exit.of(report.isFine());
     }
   }

@@ -8,10 +8,8 @@ import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -30,10 +28,7 @@ import picocli.CommandLine.Parameters;
       "  bowline backlog kafka://localhost:9092 beans.deduct bean-service audit-log --watch",
       "  bowline backlog kafka://localhost:9092 beans.deduct bean-service --most 1000 || page-me"
     })
-final class BacklogCommand implements Callable<Integer> {
-  @Mixin private final Output output;
-  @Mixin private final Access access;
-
+final class BacklogCommand extends Subcommand.OnBroker {
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
 
@@ -62,8 +57,7 @@ final class BacklogCommand implements Callable<Integer> {
   private @Nullable Long most;
 
   BacklogCommand(Terminal terminal) {
-    output = new Output(terminal);
-    access = new Access(terminal);
+    super(terminal);
   }
 
   @Override

@@ -10,16 +10,11 @@ import io.bowline.transport.TopicSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code bowline ensure}: creates a topic with its groups and dead-letter topic. */
 @Command(
@@ -36,12 +31,7 @@ import picocli.CommandLine.Spec;
       "  bowline ensure rabbitmq://localhost beans.deduct --lanes 8 --group bean-service \\",
       "      --dead-letters beans.dead"
     })
-final class EnsureCommand implements Callable<Integer> {
-  @Mixin private final Output output;
-  @Mixin private final Access access;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
-
+final class EnsureCommand extends Subcommand.OnBroker {
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
 
@@ -68,13 +58,12 @@ final class EnsureCommand implements Callable<Integer> {
   private boolean dryRun;
 
   EnsureCommand(Terminal terminal) {
-    output = new Output(terminal);
-    access = new Access(terminal);
+    super(terminal);
   }
 
   @Override
   public Integer call() {
-    TopicSpec wanted = wanted();
+    TopicSpec wanted = WrongUsage.checked(this::wanted);
     try (Bowline bowline = access.connect()) {
       BrokerAdmin admin = bowline.admin();
       Provisioning provisioning = dryRun ? admin.plan(wanted) : admin.ensure(wanted);
@@ -89,12 +78,8 @@ final class EnsureCommand implements Callable<Integer> {
   }
 
   private TopicSpec wanted() {
-    try {
-      TopicSpec wanted = TopicSpec.of(topic).lanes(lanes).groups(groups.toArray(String[]::new));
-      return deadLetters == null ? wanted : wanted.deadLetters(deadLetters);
-    } catch (IllegalArgumentException wrong) {
-      throw new ParameterException(spec.commandLine(), String.valueOf(wrong.getMessage()), wrong);
-    }
+    TopicSpec wanted = TopicSpec.of(topic).lanes(lanes).groups(groups.toArray(String[]::new));
+    return deadLetters == null ? wanted : wanted.deadLetters(deadLetters);
   }
 
   private String coloured(Part part) {

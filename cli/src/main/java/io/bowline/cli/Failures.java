@@ -29,7 +29,9 @@ final class Failures implements IExecutionExceptionHandler, IParameterExceptionH
 
   @Override
   public int handleExecutionException(Exception failure, CommandLine command, ParseResult parsed) {
-    if (failure instanceof ParameterException wrong) {
+    if (failure instanceof WrongUsage) {
+      ParameterException wrong =
+          new ParameterException(command, failure.getMessage(), failure.getCause());
       return handleParseException(wrong, new String[0]);
     }
     trace(failure);

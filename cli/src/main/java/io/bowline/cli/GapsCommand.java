@@ -13,11 +13,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -37,10 +35,7 @@ import picocli.CommandLine.Parameters;
       "  bowline gaps jdbc:postgresql://db/beans --store-user me beans.deduct bean-service",
       "  bowline gaps redis://localhost:6379 beans.deduct bean-service --chains"
     })
-final class GapsCommand implements Callable<Integer> {
-  @Mixin private final Output output;
-  @Mixin private final StoreAccess store;
-
+final class GapsCommand extends Subcommand.OnStore {
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
 
@@ -57,8 +52,7 @@ final class GapsCommand implements Callable<Integer> {
   private record Saved(Map<Integer, List<ChainState>> lanes, List<Gap> losses) {}
 
   GapsCommand(Terminal terminal) {
-    output = new Output(terminal);
-    store = new StoreAccess(terminal);
+    super(terminal);
   }
 
   @Override

@@ -5,7 +5,6 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -16,8 +15,7 @@ import picocli.CommandLine.Option;
     name = "list",
     description = "Lists the dead letters of a group. Acknowledges nothing.",
     footer = {"", "  bowline dead-letters list kafka://localhost:9092 beans.dead bean-service"})
-final class LetterListCommand implements Callable<Integer> {
-  @Mixin private final Output output;
+final class LetterListCommand extends Subcommand {
   @Mixin private final Letters letters;
 
   @Option(
@@ -28,7 +26,7 @@ final class LetterListCommand implements Callable<Integer> {
   private int limit;
 
   LetterListCommand(Terminal terminal) {
-    output = new Output(terminal);
+    super(terminal);
     letters = new Letters(terminal, output);
   }
 

@@ -8,7 +8,6 @@ import io.bowline.replay.ReplayReport.Fate;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -27,8 +26,7 @@ import picocli.CommandLine.Option;
           + " --dry-run",
       "  bowline dead-letters replay kafka://localhost:9092 beans.dead bean-service --key user-7"
     })
-final class LetterReplayCommand implements Callable<Integer> {
-  @Mixin private final Output output;
+final class LetterReplayCommand extends Subcommand {
   @Mixin private final Letters letters;
 
   @ArgGroup(multiplicity = "1")
@@ -81,7 +79,7 @@ final class LetterReplayCommand implements Callable<Integer> {
   }
 
   LetterReplayCommand(Terminal terminal) {
-    output = new Output(terminal);
+    super(terminal);
     letters = new Letters(terminal, output);
   }
 
@@ -99,11 +97,7 @@ final class LetterReplayCommand implements Callable<Integer> {
       }
       boolean intact = letters.isIntact(report);
       boolean done = letters.isDone(report) && isFine(report);
-      if (output.isJson()) {
-        output.document(json(report));
-      } else {
-        print(report);
-      }
+      output.result(json(report), () -> print(report));
       return Exit.of(done && intact);
     }
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -17,8 +16,7 @@ import picocli.CommandLine.Parameters;
       "",
       "  bowline dead-letters show kafka://localhost:9092 beans.dead bean-service 019a…"
     })
-final class LetterShowCommand implements Callable<Integer> {
-  @Mixin private final Output output;
+final class LetterShowCommand extends Subcommand {
   @Mixin private final Letters letters;
 
   @Parameters(index = "3", paramLabel = "ID", description = "Its message id.")
@@ -32,7 +30,7 @@ final class LetterShowCommand implements Callable<Integer> {
   private int bytes;
 
   LetterShowCommand(Terminal terminal) {
-    output = new Output(terminal);
+    super(terminal);
     letters = new Letters(terminal, output);
   }
 

@@ -6,9 +6,6 @@ import java.util.List;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** The program {@code bowline}, described in {@code docs/command-line.md}. */
 @Command(
@@ -29,8 +26,6 @@ import picocli.CommandLine.Spec;
       "Help:          bowline help COMMAND"
     })
 public final class Main implements Runnable {
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   private Main() {}
 
   /** Runs the command, and ends this process with its exit status. */
@@ -56,8 +51,8 @@ public final class Main implements Runnable {
             .addSubcommand(new EnsureCommand(terminal))
             .addSubcommand(new BacklogCommand(terminal))
             .addSubcommand(new GapsCommand(terminal))
-            .addSubcommand(DeadLettersCommand.commandLine(terminal))
-            .addSubcommand(OutboxCommand.commandLine(terminal))
+            .addSubcommand(deadLetters(terminal))
+            .addSubcommand(outbox(terminal))
             .addSubcommand(new SendCommand(terminal))
             .addSubcommand(new TailCommand(terminal))
             .addSubcommand(new AutoComplete.GenerateCompletion())
@@ -81,6 +76,31 @@ public final class Main implements Runnable {
         .setExecutionExceptionHandler(failures);
   }
 
+  private static CommandLine deadLetters(Terminal terminal) {
+    return CommandGroup.of(
+        "dead-letters",
+        "Lists the dead letters of a group, shows one, or replays them.",
+        List.of(
+            new LetterListCommand(terminal),
+            new LetterShowCommand(terminal),
+            new LetterReplayCommand(terminal)),
+        "",
+        "All three read as group GROUP.replay, and change only what they replay. On RabbitMQ and"
+            + " RocketMQ",
+        "that group must exist: create it together with the dead-letter topic (bowline ensure).",
+        "On RabbitMQ each look counts against the delivery limit of the queue.");
+  }
+
+  private static CommandLine outbox(Terminal terminal) {
+    return CommandGroup.of(
+        "outbox",
+        "Lists what waits in an outbox, parks keys, and retries them.",
+        List.of(
+            new OutboxListCommand(terminal),
+            new OutboxRetryCommand(terminal),
+            new OutboxParkCommand(terminal)));
+  }
+
   /** The parser replaces an argument {@code @file} by the words in that file. */
   private static void addArgumentFiles(CommandLine parser, Terminal terminal) {
     terminal.secrets().addArguments(parser.getParseResult().expandedArgs());
@@ -88,6 +108,6 @@ public final class Main implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "Name a command");
+    throw new WrongUsage("Name a command");
   }
 }

@@ -6,10 +6,8 @@ import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -24,10 +22,7 @@ import picocli.CommandLine.Parameters;
       "",
       "  bowline outbox list jdbc:postgresql://db/beans --store-user me trades"
     })
-final class OutboxListCommand implements Callable<Integer> {
-  @Mixin private final Output output;
-  @Mixin private final StoreAccess store;
-
+final class OutboxListCommand extends Subcommand.OnStore {
   @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
   private String name = "";
 
@@ -39,8 +34,7 @@ final class OutboxListCommand implements Callable<Integer> {
   private int limit;
 
   OutboxListCommand(Terminal terminal) {
-    output = new Output(terminal);
-    store = new StoreAccess(terminal);
+    super(terminal);
   }
 
   @Override

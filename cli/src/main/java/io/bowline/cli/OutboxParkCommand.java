@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -19,10 +17,7 @@ import picocli.CommandLine.Parameters;
       "  bowline outbox park jdbc:postgresql://db/beans --store-user me trades beans user-7 \\",
       "      --reason 'the account is under repair'"
     })
-final class OutboxParkCommand implements Callable<Integer> {
-  @Mixin private final Output output;
-  @Mixin private final StoreAccess store;
-
+final class OutboxParkCommand extends Subcommand.OnStore {
   @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
   private String name = "";
 
@@ -40,8 +35,7 @@ final class OutboxParkCommand implements Callable<Integer> {
   private String reason = "";
 
   OutboxParkCommand(Terminal terminal) {
-    output = new Output(terminal);
-    store = new StoreAccess(terminal);
+    super(terminal);
   }
 
   @Override

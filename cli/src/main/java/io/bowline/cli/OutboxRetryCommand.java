@@ -6,16 +6,11 @@ import io.bowline.outbox.Parked;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code bowline outbox retry}. */
 @Command(
@@ -29,14 +24,9 @@ import picocli.CommandLine.Spec;
       "  bowline outbox retry jdbc:postgresql://db/beans --store-user me trades --token 9f0c…",
       "  bowline outbox retry jdbc:postgresql://db/beans --store-user me trades --all"
     })
-final class OutboxRetryCommand implements Callable<Integer> {
+final class OutboxRetryCommand extends Subcommand.OnStore {
   /** The number of messages that {@code --all} releases at once. */
   private static final int MOST = 10_000;
-
-  @Mixin private final Output output;
-  @Mixin private final StoreAccess store;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
   private String name = "";
@@ -64,8 +54,7 @@ final class OutboxRetryCommand implements Callable<Integer> {
   }
 
   OutboxRetryCommand(Terminal terminal) {
-    output = new Output(terminal);
-    store = new StoreAccess(terminal);
+    super(terminal);
   }
 
   @Override
@@ -96,8 +85,7 @@ final class OutboxRetryCommand implements Callable<Integer> {
     try {
       return outbox.unpark(token);
     } catch (IllegalArgumentException notOne) {
-      throw new ParameterException(
-          spec.commandLine(), "'" + Output.harmless(token) + "' is not a token: copy it from list");
+      throw new WrongUsage("'" + Output.harmless(token) + "' is not a token: copy it from list");
     }
   }
 }

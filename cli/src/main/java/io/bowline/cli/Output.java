@@ -59,7 +59,16 @@ final class Output {
     return terminal.live() && !json;
   }
 
-  /** Prints the only result. */
+  /** Prints the only result: as JSON if that was asked for, otherwise by {@code text}. */
+  void result(Map<String, ?> fields, Runnable text) {
+    if (json) {
+      document(fields);
+    } else {
+      text.run();
+    }
+  }
+
+  /** Prints the only result as JSON. */
   void document(Map<String, ?> fields) {
     verbatim(written(withoutSecrets(fields), true));
   }

@@ -12,16 +12,11 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code bowline send}: sends a message and shows the outcome. */
 @Command(
@@ -35,12 +30,7 @@ import picocli.CommandLine.Spec;
       "  bowline send kafka://localhost:9092 beans.deduct 100 --key user-7",
       "  bowline send rabbitmq://localhost beans.deduct --key user-7 --header kind=test < body"
     })
-final class SendCommand implements Callable<Integer> {
-  @Mixin private final Output output;
-  @Mixin private final Access access;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
-
+final class SendCommand extends Subcommand.OnBroker {
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
 
@@ -77,17 +67,15 @@ final class SendCommand implements Callable<Integer> {
   private final Terminal terminal;
 
   SendCommand(Terminal terminal) {
+    super(terminal);
     this.terminal = terminal;
-    output = new Output(terminal);
-    access = new Access(terminal);
   }
 
   @Override
   public Integer call() {
-    Message message = message();
+    Message message = WrongUsage.checked(this::message);
     if (deadline.compareTo(access.timeout()) < 0) {
-      throw new ParameterException(
-          spec.commandLine(),
+      throw new WrongUsage(
           "--deadline must not be shorter than --timeout, the limit of one attempt");
     }
     try (Bowline bowline = access.connect();
@@ -102,14 +90,10 @@ final class SendCommand implements Callable<Integer> {
   }
 
   private Message message() {
-    try {
-      Message message = Message.to(topic).headers(headers);
-      message = key == null ? message : message.key(key);
-      message = id == null ? message : message.id(id);
-      return body == null ? message.body(input()) : message.text(body);
-    } catch (IllegalArgumentException wrong) {
-      throw new ParameterException(spec.commandLine(), String.valueOf(wrong.getMessage()), wrong);
-    }
+    Message message = Message.to(topic).headers(headers);
+    message = key == null ? message : message.key(key);
+    message = id == null ? message : message.id(id);
+    return body == null ? message.body(input()) : message.text(body);
   }
 
   private byte[] input() {

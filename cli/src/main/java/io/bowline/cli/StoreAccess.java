@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import static io.bowline.cli.WrongUsage.checked;
+
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcOutbox;
@@ -11,21 +13,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Connects to a store. */
 final class StoreAccess {
   static final String PASSWORD = "BOWLINE_STORE_PASSWORD";
-
-  @Spec(Spec.Target.MIXEE)
-  private CommandSpec spec = CommandSpec.create();
 
   @Parameters(
       index = "0",
@@ -77,25 +72,15 @@ final class StoreAccess {
 
   /** Opens an outbox, without using it yet. */
   JdbcOutbox outbox(String name) {
-    DataSource database = database();
-    return checked(() -> JdbcOutbox.in(database, name));
+    return checked(() -> JdbcOutbox.in(database(), name));
   }
 
   /** Opens the keys of an outbox, without using it yet. */
   OutboxKeys outboxKeys(String name) {
-    DataSource database = database();
-    return checked(() -> OutboxKeys.in(database, name));
+    return checked(() -> OutboxKeys.in(database(), name));
   }
 
   private Optional<Password> password() {
     return checked(() -> Password.of(passwordFile, PASSWORD, terminal));
-  }
-
-  private <T> T checked(Supplier<T> work) {
-    try {
-      return work.get();
-    } catch (IllegalArgumentException wrong) {
-      throw new ParameterException(spec.commandLine(), String.valueOf(wrong.getMessage()), wrong);
-    }
   }
 }

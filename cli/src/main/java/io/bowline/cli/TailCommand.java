@@ -7,11 +7,9 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Received;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -31,14 +29,11 @@ import picocli.CommandLine.Parameters;
       "  bowline tail kafka://localhost:9092 beans.deduct --count 10",
       "  bowline tail kafka://localhost:9092 beans.deduct --key user-7 --json"
     })
-final class TailCommand implements Callable<Integer> {
+final class TailCommand extends Subcommand.OnBroker {
   /** RabbitMQ deletes the queue after 5 min, since unread messages would accumulate. */
   private static final String EXPIRE_MILLIS = "300000";
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
-
-  @Mixin private final Output output;
-  @Mixin private final Access access;
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
@@ -76,8 +71,7 @@ final class TailCommand implements Callable<Integer> {
   private volatile long lastMessage;
 
   TailCommand(Terminal terminal) {
-    output = new Output(terminal);
-    access = new Access(terminal);
+    super(terminal);
   }
 
   @Override

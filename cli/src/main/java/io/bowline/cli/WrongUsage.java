@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli;
+
+import java.util.function.Supplier;
+
+/** Invalid arguments that the parser cannot detect. Reported with the usage of the command. */
+final class WrongUsage extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  WrongUsage(String message) {
+    super(message);
+  }
+
+  private WrongUsage(IllegalArgumentException cause) {
+    super(cause.getMessage(), cause);
+  }
+
+  /** Runs a step in which an {@link IllegalArgumentException} means an invalid argument. */
+  static <T> T checked(Supplier<T> step) {
+    try {
+      return step.get();
+    } catch (IllegalArgumentException wrong) {
+      throw new WrongUsage(wrong);
+    }
+  }
+}
