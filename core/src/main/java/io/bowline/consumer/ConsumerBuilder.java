@@ -76,7 +76,7 @@ public final class ConsumerBuilder {
   private int maxSpan = SubscriptionSpec.DEFAULT_MAX_SPAN;
   private Duration commitInterval = SubscriptionSpec.DEFAULT_COMMIT_INTERVAL;
   private Duration leaveWithin = DEFAULT_LEAVE_WITHIN;
-  private Retry retry = Retry.attempts(5);
+  private Retry retry = Retry.attempts(Retry.DEFAULT_ATTEMPTS);
   private FailureClasses failures = FailureClasses.DEFAULT;
   private @Nullable String deadLetters;
   private int maxParkedKeys;

@@ -15,6 +15,9 @@ import java.util.random.RandomGenerator;
  * @param jitter the share of a delay that may be subtracted at random, from 0 to 1
  */
 public record Retry(int limit, Duration first, Duration longest, double jitter) {
+  /** The most attempts of a consumer by default: 5. */
+  public static final int DEFAULT_ATTEMPTS = 5;
+
   /** The default delay after the first failure: 100 ms. */
   public static final Duration DEFAULT_FIRST = Duration.ofMillis(100);
 

@@ -10,14 +10,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * The connection to the broker. It is made at the start of the application, before anything that
  * uses it; if the broker is away then, the application starts all the same, and it is tried again
  * in the background. Thread-safe.
  */
-final class BrokerConnection implements SmartLifecycle, Supplier<Bowline>, AutoCloseable {
+final class BrokerConnection extends PhasedLifecycle implements Supplier<Bowline>, AutoCloseable {
   /** Before the relay and the consumers. */
   static final int PHASE = RelayLifecycle.PHASE - 1;
 
@@ -31,7 +30,6 @@ final class BrokerConnection implements SmartLifecycle, Supplier<Bowline>, AutoC
   private final Runnable disconnect;
   private volatile @Nullable LateStart<AutoCloseable> tries;
   private volatile boolean reached;
-  private volatile boolean running;
 
   /**
    * A connection.
@@ -40,6 +38,7 @@ final class BrokerConnection implements SmartLifecycle, Supplier<Bowline>, AutoC
    * @param connect reaches and prepares the broker; called again after it threw
    */
   BrokerConnection(@Nullable Supplier<Bowline> broker, Runnable connect, Runnable disconnect) {
+    super(PHASE);
     this.broker = broker;
     this.connect = connect;
     this.disconnect = disconnect;
@@ -122,26 +121,10 @@ final class BrokerConnection implements SmartLifecycle, Supplier<Bowline>, AutoC
   }
 
   @Override
-  public void start() {
-    running = true;
+  void onStart() {
     if (isKnown()) {
       begin();
     }
-  }
-
-  @Override
-  public void stop() {
-    running = false;
-  }
-
-  @Override
-  public boolean isRunning() {
-    return running;
-  }
-
-  @Override
-  public int getPhase() {
-    return PHASE;
   }
 
   @Override

@@ -10,7 +10,6 @@ import java.lang.reflect.Field;
 import java.text.DateFormat;
 import java.text.SimpleDateFormat;
 import java.util.TimeZone;
-import java.util.function.Consumer;
 import org.springframework.beans.BeanUtils;
 import org.springframework.boot.autoconfigure.jackson.JacksonProperties;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -50,18 +49,10 @@ final class Jackson2Settings {
     settings.getSerialization().forEach(mapper::configure);
     settings.getDeserialization().forEach(mapper::configure);
     settings.getMapper().forEach(mapper::configure);
-    settings
-        .getParser()
-        .forEach((feature, on) -> set(on, feature, mapper::enable, mapper::disable));
-    settings
-        .getGenerator()
-        .forEach((feature, on) -> set(on, feature, mapper::enable, mapper::disable));
+    settings.getParser().forEach(mapper::configure);
+    settings.getGenerator().forEach(mapper::configure);
     settings.getDatatype().getEnum().forEach(mapper::configure);
     settings.getDatatype().getJsonNode().forEach(mapper::configure);
-  }
-
-  private static <F> void set(boolean on, F feature, Consumer<F> enable, Consumer<F> disable) {
-    (on ? enable : disable).accept(feature);
   }
 
   private static void times(JacksonProperties settings, JsonMapper.Builder mapper) {

@@ -16,8 +16,6 @@ import org.springframework.util.unit.DataSize;
  * annotation, the properties for all listeners, and the default of a consumer.
  */
 final class ListenerSettings {
-  private static final int DEFAULT_ATTEMPTS = 5;
-
   private final Declared declared;
   private final ListenerProperties.@Nullable Settings own;
   private final ListenerProperties.Settings all;
@@ -137,7 +135,7 @@ final class ListenerSettings {
     Duration longest =
         get(one -> one.retry().maxBackoff()).orElse(longer(first, Retry.DEFAULT_LONGEST));
     builder.retry(
-        Retry.attempts(get(one -> one.retry().attempts()).orElse(DEFAULT_ATTEMPTS))
+        Retry.attempts(get(one -> one.retry().attempts()).orElse(Retry.DEFAULT_ATTEMPTS))
             .backoff(first, longest));
     exceptions(one -> one.fatal()).forEach(type -> builder.fatal(type));
     exceptions(one -> one.retryable()).forEach(type -> builder.retryable(type));

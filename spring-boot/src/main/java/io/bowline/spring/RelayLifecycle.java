@@ -10,13 +10,12 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Runs the relay of the outbox: from the start of the application until the web server has answered
  * its last request, and no longer than the connection pool. Thread-safe.
  */
-final class RelayLifecycle implements SmartLifecycle {
+final class RelayLifecycle extends PhasedLifecycle {
   /** After the end of Boot's web server, which stops at 2,048 below the default. */
   static final int PHASE = DEFAULT_PHASE - 4096;
 
@@ -30,10 +29,10 @@ final class RelayLifecycle implements SmartLifecycle {
   private final String source;
   private final ObjectProvider<MeterRegistry> meters;
   private volatile Optional<LateStart<OutboxRelay>> relay = Optional.empty();
-  private volatile boolean running;
 
   RelayLifecycle(
       JdbcOutbox outbox, Brokers brokers, String source, ObjectProvider<MeterRegistry> meters) {
+    super(PHASE);
     this.outbox = outbox;
     this.brokers = brokers;
     this.source = source;
@@ -52,8 +51,7 @@ final class RelayLifecycle implements SmartLifecycle {
   }
 
   @Override
-  public void start() {
-    running = true;
+  void onStart() {
     if (brokers.areKnown()) {
       relay = Optional.of(brokers.startDaemon("relay of outbox " + outbox.name(), this::open));
     } else {
@@ -62,20 +60,9 @@ final class RelayLifecycle implements SmartLifecycle {
   }
 
   @Override
-  public void stop() {
-    running = false;
+  void onStop() {
     Optional<LateStart<OutboxRelay>> ending = relay;
     relay = Optional.empty();
     ending.ifPresent(LateStart::close);
-  }
-
-  @Override
-  public boolean isRunning() {
-    return running;
-  }
-
-  @Override
-  public int getPhase() {
-    return PHASE;
   }
 }

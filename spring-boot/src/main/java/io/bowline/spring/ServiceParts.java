@@ -10,30 +10,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The consumers and the relay of this service, as they are now. Thread-safe. */
-final class ServiceParts {
-  private final BrokerConnection connection;
-  private final ListenerRegistry listeners;
-  private final @Nullable RelayLifecycle relay;
-  private final List<ReliableConsumer> others;
-
-  /**
-   * These parts.
-   *
-   * @param relay null if there is no outbox
-   * @param others consumers that the application built itself
-   */
-  ServiceParts(
-      BrokerConnection connection,
-      ListenerRegistry listeners,
-      @Nullable RelayLifecycle relay,
-      List<ReliableConsumer> others) {
-    this.connection = connection;
-    this.listeners = listeners;
-    this.relay = relay;
-    this.others = others;
-  }
-
+/**
+ * The consumers and the relay of this service, as they are now. Thread-safe.
+ *
+ * @param outbox null if there is no outbox
+ * @param others consumers that the application built itself
+ */
+record ServiceParts(
+    BrokerConnection connection,
+    ListenerRegistry listeners,
+    @Nullable RelayLifecycle outbox,
+    List<ReliableConsumer> others) {
   /** Those that have started. */
   List<ReliableConsumer> consumers() {
     Stream<ReliableConsumer> ofMethods =
@@ -45,20 +32,20 @@ final class ServiceParts {
 
   /** The relay, if it has started. */
   Optional<OutboxRelay> relay() {
-    return relay == null ? Optional.empty() : relay.relay().flatMap(LateStart::started);
+    return outbox == null ? Optional.empty() : outbox.relay().flatMap(LateStart::started);
   }
 
   /** Whether there is an outbox, and no broker to send its messages to. */
   boolean lacksBroker() {
-    return relay != null && !connection.isKnown();
+    return outbox != null && !connection.isKnown();
   }
 
   /** What waits for the broker. */
   List<LateStart<?>> waiting() {
     List<LateStart<?>> all = new ArrayList<>(listeners.running());
     connection.waiting().ifPresent(all::add);
-    if (relay != null) {
-      relay.relay().ifPresent(all::add);
+    if (outbox != null) {
+      outbox.relay().ifPresent(all::add);
     }
     all.removeIf(one -> one.started().isPresent());
     return all;

@@ -16,14 +16,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * The one producer of the {@link BowlineSender}. It is opened by the first send, and closed after
  * listeners, web server and task executors have stopped. A send after that, as from a destroy
  * method or in a restarted context, opens another one. Thread-safe.
  */
-final class SharedProducer implements SmartLifecycle, AutoCloseable {
+final class SharedProducer extends PhasedLifecycle implements AutoCloseable {
   /** Below 0, the phase of beans that only implement {@code Lifecycle}. */
   private static final int PHASE = -1024;
 
@@ -40,7 +39,6 @@ final class SharedProducer implements SmartLifecycle, AutoCloseable {
   /** The producer, or the attempt to open it: concurrent sends wait for one attempt together. */
   private volatile @Nullable CompletableFuture<ReliableProducer> current;
 
-  private volatile boolean running;
   private boolean closed;
 
   /**
@@ -50,6 +48,7 @@ final class SharedProducer implements SmartLifecycle, AutoCloseable {
    * @param injected whether a bean has the sender, so that missing settings end the start
    */
   SharedProducer(Brokers brokers, Supplier<String> source, BooleanSupplier injected) {
+    super(PHASE);
     this.brokers = brokers;
     this.source = source;
     this.injected = injected;
@@ -118,7 +117,7 @@ final class SharedProducer implements SmartLifecycle, AutoCloseable {
   }
 
   @Override
-  public void start() {
+  void onStart() {
     if (injected.getAsBoolean()) {
       String name = source.get();
       if (!brokers.areKnown()) {
@@ -127,12 +126,10 @@ final class SharedProducer implements SmartLifecycle, AutoCloseable {
                 .formatted(name, BrokerConnection.ADVICE));
       }
     }
-    running = true;
   }
 
   @Override
-  public void stop() {
-    running = false;
+  void onStop() {
     CompletableFuture<ReliableProducer> ending;
     synchronized (this) {
       ending = current;
@@ -142,16 +139,6 @@ final class SharedProducer implements SmartLifecycle, AutoCloseable {
     if (producer != null) {
       producer.close(CLOSED_WITHIN);
     }
-  }
-
-  @Override
-  public boolean isRunning() {
-    return running;
-  }
-
-  @Override
-  public int getPhase() {
-    return PHASE;
   }
 
   @Override
