@@ -67,10 +67,6 @@ public final class Circuit {
     return isClosed() && failures == 0;
   }
 
-  boolean isProbing() {
-    return state == State.PROBING;
-  }
-
   /**
    * The time until a call may start, in nanoseconds; 0 if now. During a probe the end is unknown.
    */

@@ -3,6 +3,8 @@ package io.bowline.consumer.engine.health;
 
 import io.bowline.consumer.engine.handling.Gate;
 import io.bowline.consumer.engine.handling.Gate.Obstacle;
+import io.bowline.engine.Durations;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -126,12 +128,6 @@ public record HealthSnapshot(
 
   /** A duration as text: {@code 6 min 10 s}. */
   static String span(long nanos) {
-    long seconds = Math.max(0, nanos) / 1_000_000_000;
-    if (seconds < 60) {
-      return seconds + " s";
-    }
-    return seconds < 3_600
-        ? seconds / 60 + " min " + seconds % 60 + " s"
-        : seconds / 3_600 + " h " + seconds % 3_600 / 60 + " min";
+    return Durations.words(Duration.ofSeconds(Math.max(0, nanos) / 1_000_000_000));
   }
 }

@@ -61,7 +61,6 @@ class CircuitTest {
     assertEquals(1, circuit.untilNext(SECOND - 1));
     assertEquals(0, circuit.untilNext(SECOND));
     assertTrue(circuit.begin());
-    assertTrue(circuit.isProbing());
     assertEquals(Circuit.UNKNOWN_WAIT, circuit.untilNext(100 * SECOND));
   }
 

@@ -85,7 +85,7 @@ class HealthRulesTest {
             .reason()
             .startsWith(
                 "the handler of message 7 of orders (lane 3, position 42) has been at work for"
-                    + " 7 min 0 s; 1,234 later messages of its lane were taken since"),
+                    + " 7 min; 1,234 later messages of its lane were taken since"),
         health.reason());
   }
 
@@ -104,7 +104,7 @@ class HealthRulesTest {
     Health health = at60Min(TURNING, new Held(3, 0, null, place(50, 21), 0, 0), WELL, OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(
-        health.reason().contains("has been failing for 10 min 0 s, in 21 calls"), health.reason());
+        health.reason().contains("has been failing for 10 min, in 21 calls"), health.reason());
   }
 
   @Test
@@ -127,7 +127,7 @@ class HealthRulesTest {
             OPEN);
     assertEquals(Status.STUCK, health.status());
     assertEquals(
-        "none of the 12 messages in memory was acknowledged for 6 min 0 s; the last 40 calls of the"
+        "none of the 12 messages in memory was acknowledged for 6 min; the last 40 calls of the"
             + " handler all failed, at last by java.sql.SQLException",
         health.reason());
   }
@@ -199,7 +199,7 @@ class HealthRulesTest {
         at60Min(none, new Held(12, 0, null, null, 0, 0), new Calls(1, "Postponed", since), OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals(
-        "its handler has been postponing messages for 10 min 0 s by java.sql.SQLException. They are"
+        "its handler has been postponing messages for 10 min by java.sql.SQLException. They are"
             + " kept, and no attempt is spent; the log has the reason",
         health.reason());
   }
@@ -221,7 +221,7 @@ class HealthRulesTest {
     Health health = at60Min(none, new Held(5, 0, null, null, 0, 0), WELL, broken);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals(
-        "messages have been held back for 10 min 0 s, since the handler failed again and again by"
+        "messages have been held back for 10 min, since the handler failed again and again by"
             + " x.Down. One is tried now and then",
         health.reason());
   }
@@ -231,7 +231,7 @@ class HealthRulesTest {
     Gate.State paused = new Gate.State(new Obstacle("the till is counted", 0), null, 0);
     Health health = at60Min(TURNING, new Held(5, 0, place(1, 0), null, 0, 0), WELL, paused);
     assertEquals(Status.STUCK, health.status());
-    assertTrue(health.reason().endsWith("paused for 1 h 0 min: the till is counted"));
+    assertTrue(health.reason().endsWith("paused for 1 h: the till is counted"));
   }
 
   @Test
@@ -239,7 +239,7 @@ class HealthRulesTest {
     Loop silent = new Loop(Phase.WORKING, 55 * MINUTE, 55 * MINUTE, 60 * MINUTE, "");
     Health health = at60Min(silent, Held.NOTHING, WELL, OPEN);
     assertEquals(Status.STUCK, health.status());
-    assertTrue(health.reason().contains("has not returned from a poll for 5 min 0 s"));
+    assertTrue(health.reason().contains("has not returned from a poll for 5 min"));
   }
 
   @Test
@@ -274,7 +274,7 @@ class HealthRulesTest {
   void spansAreInWords() {
     assertEquals("0 s", HealthSnapshot.span(-5));
     assertEquals("59 s", HealthSnapshot.span(59 * SECOND + 1));
-    assertEquals("1 min 0 s", HealthSnapshot.span(MINUTE));
+    assertEquals("1 min", HealthSnapshot.span(MINUTE));
     assertEquals("2 h 5 min", HealthSnapshot.span(125 * MINUTE + 7));
   }
 }
