@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.consume;
 
+import io.bowline.benchmarks.servers.Kafka;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
  * Kafka's own consumer with the same guarantees as Bowline's: it commits after each handled poll.
@@ -27,24 +25,8 @@ final class BareKafkaReader implements Reader {
     this.done = CompletableFuture.runAsync(this::read, work -> new Thread(work, "bare").start());
   }
 
-  static Opener opener(String hosts) {
-    return task -> {
-      Map<String, Object> settings =
-          Map.of(
-              "bootstrap.servers",
-              hosts,
-              "group.id",
-              task.source.group(),
-              "enable.auto.commit",
-              false,
-              "auto.offset.reset",
-              "earliest",
-              "key.deserializer",
-              StringDeserializer.class,
-              "value.deserializer",
-              ByteArrayDeserializer.class);
-      return new BareKafkaReader(new KafkaConsumer<>(settings), task);
-    };
+  static Opener opener(Kafka kafka) {
+    return task -> new BareKafkaReader(kafka.consumer(task.source.group()), task);
   }
 
   private void read() {

@@ -4,9 +4,9 @@ package io.bowline.benchmarks.consume;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.Envelope;
+import io.bowline.benchmarks.servers.Rabbit;
 import java.io.IOException;
 import java.util.List;
 
@@ -31,12 +31,10 @@ final class BareRabbitReader implements Reader {
   }
 
   /** Acknowledges after this many messages. */
-  static Opener opener(String uri, List<String> queues, int each) {
+  static Opener opener(Rabbit rabbit, List<String> queues, int each) {
     return task -> {
-      ConnectionFactory factory = new ConnectionFactory();
-      factory.setUri(uri);
-      factory.setAutomaticRecoveryEnabled(false);
-      BareRabbitReader reader = new BareRabbitReader(factory.newConnection("bare"), task, each);
+      BareRabbitReader reader =
+          new BareRabbitReader(rabbit.connections().newConnection("bare"), task, each);
       reader.channel.basicQos(PREFETCH);
       for (String queue : queues) {
         reader.channel.basicConsume(queue, false, reader.new Counting());

@@ -15,21 +15,13 @@ import java.util.Map;
 import java.util.Objects;
 
 /** Measures consumers, and prints their tables as Markdown. */
-public final class Consuming {
+public record Consuming(Options options, PrintStream out) {
   private static final Duration PATIENCE = Patience.limit().multipliedBy(2);
   private static final String HEAD =
       """
       | body | who | handled/s | ratio (least to most) | CPU us | garbage B |
       |--:|---|--:|--:|--:|--:|
       """;
-
-  private final Options options;
-  private final PrintStream out;
-
-  public Consuming(Options options, PrintStream out) {
-    this.options = options;
-    this.out = out;
-  }
 
   /** Measures on a broker. */
   public void run(String broker) throws Exception {

@@ -3,13 +3,10 @@ package io.bowline.benchmarks.consume;
 
 import io.bowline.Bowline;
 import io.bowline.benchmarks.consume.ReadFixture.Discipline;
+import io.bowline.benchmarks.harness.Messages;
 import io.bowline.message.Message;
-import io.bowline.producer.Order;
-import io.bowline.producer.ReliableProducer;
-import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.Random;
-import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The messages of a turn. Bowline sends them, so that all readers get the same bytes, including its
@@ -29,22 +26,11 @@ record Fill(long messages, int size, int keys) {
   }
 
   void into(Bowline bowline, String topic) {
-    byte[] body = new byte[size];
-    new Random(7).nextBytes(body);
+    byte[] body = Messages.body(size);
     Random random = new Random(42);
-    LongAdder failed = new LongAdder();
-    try (ReliableProducer producer =
-        bowline.producer("benchmark").order(Order.PIPELINED).window(10_000, 16L << 20).open()) {
-      for (long i = 0; i < messages; i++) {
-        Message message = Message.to(topic).key("key-" + random.nextInt(keys)).body(body);
-        var unused =
-            producer
-                .send(message)
-                .whenComplete((receipt, failure) -> failed.add(failure == null ? 0 : 1));
-      }
-      if (!producer.flush(Patience.limit()).isEmpty() || failed.sum() > 0) {
-        throw new IllegalStateException(failed.sum() + " sends to " + topic + " failed");
-      }
-    }
+    Messages.sendAll(
+        bowline.producer("benchmark").window(10_000, 16L << 20),
+        messages,
+        number -> Message.to(topic).key("key-" + random.nextInt(keys)).body(body));
   }
 }

@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.consume;
 
-import io.bowline.Bowline;
 import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.measure.ParallelConsumer;
-import io.bowline.testkit.Patience;
-import io.bowline.testkit.servers.BrokerServer;
-import io.bowline.testkit.servers.Servers;
-import io.bowline.transport.BrokerAddress;
+import io.bowline.benchmarks.servers.Kafka;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.HashMap;
@@ -19,16 +15,13 @@ final class KafkaReadFixture implements ReadFixture {
   private static final int WORKERS = 64;
   private static final Duration WORK = Duration.ofMillis(5);
 
-  private final BrokerServer server = Servers.kafka();
-  private final String address = server.address();
-  private final String hosts = String.join(",", BrokerAddress.parse(address).hosts(9092));
-  private final Bowline bowline = Patience.connect(address);
+  private final Kafka kafka = new Kafka();
   private final Map<String, String> topics = new HashMap<>();
   private int turn;
 
   @Override
   public String title() {
-    return "Kafka, " + server.origin();
+    return kafka.title;
   }
 
   @Override
@@ -42,9 +35,10 @@ final class KafkaReadFixture implements ReadFixture {
             10_000,
             Duration.ZERO,
             List.of(
-                Entry.yardstick(bare, BareKafkaReader.opener(hosts)),
-                new Entry<>("Bowline, 1 handler", bare, BowlineReader.opener(address, 1)),
-                new Entry<>("Bowline, 64 handlers", bare, BowlineReader.opener(address, WORKERS)),
+                Entry.yardstick(bare, BareKafkaReader.opener(kafka)),
+                new Entry<>("Bowline, 1 handler", bare, BowlineReader.opener(kafka.address, 1)),
+                new Entry<>(
+                    "Bowline, 64 handlers", bare, BowlineReader.opener(kafka.address, WORKERS)),
                 new Entry<>("Parallel Consumer, 64", bare, this::parallelConsumer))),
         new Discipline(
             "5 ms of work, 4 partitions, 1,000 keys",
@@ -54,14 +48,14 @@ final class KafkaReadFixture implements ReadFixture {
             List.of(
                 Entry.yardstick(ceiling, Ceiling.opener(WORKERS)),
                 new Entry<>(
-                    "Bowline, 64 handlers", ceiling, BowlineReader.opener(address, WORKERS)),
+                    "Bowline, 64 handlers", ceiling, BowlineReader.opener(kafka.address, WORKERS)),
                 new Entry<>("Parallel Consumer, 64", ceiling, this::parallelConsumer))));
   }
 
   private Reader parallelConsumer(Task task) throws Exception {
     Task.Source source = task.source;
     return new ParallelConsumer(
-            hosts, source.topic(), source.group(), WORKERS, body -> task.handle())
+            kafka.hosts, source.topic(), source.group(), WORKERS, body -> task.handle())
         ::close;
   }
 
@@ -74,13 +68,13 @@ final class KafkaReadFixture implements ReadFixture {
 
   private String filled(Discipline discipline, Fill fill) {
     String topic = "to-read-" + topics.size();
-    bowline.admin().ensure(TopicSpec.of(topic).lanes(discipline.work().isZero() ? 8 : 4));
-    fill.into(bowline, topic);
+    kafka.bowline.admin().ensure(TopicSpec.of(topic).lanes(discipline.work().isZero() ? 8 : 4));
+    fill.into(kafka.bowline, topic);
     return topic;
   }
 
   @Override
   public void close() {
-    bowline.close();
+    kafka.close();
   }
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.consume;
 
-import io.bowline.benchmarks.rocket.BareClients;
+import io.bowline.benchmarks.servers.Rocket;
 import java.util.Map;
-import org.apache.rocketmq.client.apis.ClientConfiguration;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
@@ -15,13 +14,12 @@ final class RocketPushReader {
 
   private RocketPushReader() {}
 
-  static Reader.Opener opener(String endpoints) {
+  static Reader.Opener opener(Rocket rocket) {
     return task -> {
-      ClientConfiguration configuration = BareClients.configuration(endpoints);
       PushConsumer consumer =
           CLIENT
               .newPushConsumerBuilder()
-              .setClientConfiguration(configuration)
+              .setClientConfiguration(rocket.clients)
               .setConsumerGroup(task.source.group())
               .setSubscriptionExpressions(Map.of(task.source.topic(), FilterExpression.SUB_ALL))
               .setMessageListener(

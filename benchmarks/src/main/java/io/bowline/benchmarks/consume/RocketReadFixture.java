@@ -1,21 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.consume;
 
-import io.bowline.Bowline;
+import io.bowline.benchmarks.harness.Messages;
 import io.bowline.benchmarks.measure.Entry;
-import io.bowline.benchmarks.rocket.BareClients;
-import io.bowline.benchmarks.rocket.WithoutOrder;
-import io.bowline.testkit.Patience;
-import io.bowline.testkit.servers.BrokerServer;
-import io.bowline.testkit.servers.Servers;
-import io.bowline.transport.BrokerAddress;
+import io.bowline.benchmarks.servers.Rocket;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import org.apache.rocketmq.client.apis.ClientConfiguration;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.producer.Producer;
 
@@ -28,23 +21,17 @@ final class RocketReadFixture implements ReadFixture {
   private static final int WINDOW = 1_000;
   private static final String PUSH_WITHOUT_ORDER = "PushConsumer, without order";
 
-  private final BrokerServer server = Servers.rocketmq();
-  private final String address = server.address();
-  private final String endpoints = String.join(";", BrokerAddress.parse(address).hosts(8081));
-  private final Bowline bowline = Patience.connect(address);
+  private final Rocket rocket = new Rocket();
   private final String topic = "to-read-" + LANES;
 
   RocketReadFixture() throws Exception {
-    bowline.admin().ensure(TopicSpec.of(topic).lanes(LANES).groups(GROUP));
-    try (WithoutOrder admin = new WithoutOrder(address)) {
-      admin.makeTopic(NORMAL);
-      admin.makeGroup(NORMAL, NORMAL_GROUP);
-    }
+    rocket.bowline.admin().ensure(TopicSpec.of(topic).lanes(LANES).groups(GROUP));
+    rocket.createWithoutOrder(NORMAL, NORMAL_GROUP);
   }
 
   @Override
   public String title() {
-    return "RocketMQ, " + server.origin() + ", " + LANES + " message groups";
+    return rocket.title + ", " + LANES + " message groups";
   }
 
   @Override
@@ -56,15 +43,13 @@ final class RocketReadFixture implements ReadFixture {
             10_000,
             Duration.ZERO,
             List.of(
-                Entry.yardstick(PUSH_WITHOUT_ORDER, RocketPushReader.opener(endpoints)),
+                Entry.yardstick(PUSH_WITHOUT_ORDER, RocketPushReader.opener(rocket)),
                 new Entry<>(
-                    "PushConsumer, in order",
-                    PUSH_WITHOUT_ORDER,
-                    RocketPushReader.opener(endpoints)),
+                    "PushConsumer, in order", PUSH_WITHOUT_ORDER, RocketPushReader.opener(rocket)),
                 new Entry<>(
                     "Bowline, 64 handlers",
                     PUSH_WITHOUT_ORDER,
-                    BowlineReader.opener(address, 64)))));
+                    BowlineReader.opener(rocket.address, 64)))));
   }
 
   @Override
@@ -74,19 +59,17 @@ final class RocketReadFixture implements ReadFixture {
       fillWithoutOrder(fill);
       return new Task.Source(NORMAL, NORMAL_GROUP);
     }
-    fill.into(bowline, topic);
+    fill.into(rocket.bowline, topic);
     return new Task.Source(topic, GROUP);
   }
 
   private void fillWithoutOrder(Fill fill) throws Exception {
     ClientServiceProvider client = ClientServiceProvider.loadService();
-    ClientConfiguration configuration = BareClients.configuration(endpoints);
-    byte[] body = new byte[fill.size()];
-    new Random(7).nextBytes(body);
+    byte[] body = Messages.body(fill.size());
     Semaphore window = new Semaphore(WINDOW);
     CompletableFuture<?> all = CompletableFuture.completedFuture(null);
     try (Producer producer =
-        client.newProducerBuilder().setClientConfiguration(configuration).build()) {
+        client.newProducerBuilder().setClientConfiguration(rocket.clients).build()) {
       for (long i = 0; i < fill.messages(); i++) {
         window.acquire();
         CompletableFuture<?> sent =
@@ -102,6 +85,6 @@ final class RocketReadFixture implements ReadFixture {
 
   @Override
   public void close() {
-    bowline.close();
+    rocket.close();
   }
 }

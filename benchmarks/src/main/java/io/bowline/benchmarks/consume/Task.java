@@ -3,13 +3,13 @@ package io.bowline.benchmarks.consume;
 
 import io.bowline.benchmarks.measure.Meter;
 import io.bowline.benchmarks.measure.Turn;
+import io.bowline.benchmarks.measure.Waits;
 import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 
 /** The task of a reader: read a topic as a group. Thread-safe. */
 final class Task {
-  private static final long CHECK_INTERVAL_NANOS = Duration.ofNanos(200_000).toNanos();
+  private static final Duration CHECK_INTERVAL = Duration.ofNanos(200_000);
 
   /** The topic and the group. */
   final Source source;
@@ -37,10 +37,7 @@ final class Task {
   /** The work on one message. */
   void handle() {
     if (workNanos > 0) {
-      long end = System.nanoTime() + workNanos;
-      for (long left = workNanos; left > 0; left = end - System.nanoTime()) {
-        LockSupport.parkNanos(left);
-      }
+      Waits.until(System.nanoTime() + workNanos);
     }
     handled.increment();
   }
@@ -51,21 +48,17 @@ final class Task {
    * @throws IllegalStateException if some messages do not arrive
    */
   Turn measure(Duration patience) {
-    long end = System.nanoTime() + patience.toNanos();
-    await(1, end);
+    await(1, patience);
     Meter meter = new Meter();
     long before = handled.sum();
-    await(messages, end);
+    await(messages, patience);
     return new Turn(Math.max(1, messages - before), meter.read());
   }
 
-  private void await(long wanted, long end) {
-    while (handled.sum() < wanted) {
-      if (System.nanoTime() - end > 0) {
-        throw new IllegalStateException(
-            "%d of %d messages of %s were handled".formatted(handled.sum(), messages, source));
-      }
-      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
+  private void await(long wanted, Duration patience) {
+    if (!Waits.holds(() -> handled.sum() >= wanted, CHECK_INTERVAL, patience)) {
+      throw new IllegalStateException(
+          "%d of %d messages of %s were handled".formatted(handled.sum(), messages, source));
     }
   }
 }

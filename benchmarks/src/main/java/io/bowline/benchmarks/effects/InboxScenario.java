@@ -5,6 +5,7 @@ import io.bowline.benchmarks.harness.Operation;
 import io.bowline.benchmarks.harness.Scenario;
 import io.bowline.benchmarks.harness.Workers;
 import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.servers.Database;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.jdbc.JdbcInbox;
@@ -26,16 +27,16 @@ final class InboxScenario implements Scenario {
   private final Workers workers = new Workers(WORKERS);
   private final String name;
   private final int statements;
-  private final BrokerServer server;
-  private final BeanDatabase database;
+  private final Database database;
+  private final BeanTables tables;
   private final JdbcInbox inbox;
 
   private InboxScenario(String name, BrokerServer server, int reads) throws SQLException {
     this.name = name;
     this.statements = 2 + reads;
-    this.server = server;
-    this.database = new BeanDatabase(server.address(), WORKERS, reads);
-    this.inbox = JdbcInbox.in(database.source(), database.group()).purgeByHand().open();
+    this.database = new Database(server, WORKERS);
+    this.tables = new BeanTables(database, reads);
+    this.inbox = JdbcInbox.in(database.source(), tables.group()).purgeByHand().open();
   }
 
   /** Uses a server that waits for its disk at each commit. */
@@ -58,7 +59,7 @@ final class InboxScenario implements Scenario {
   @Override
   public List<Entry<Scenario.Turner>> entries() {
     return List.of(
-        Entry.yardstick(ALONE, workers.turner(() -> database::transact)),
+        Entry.yardstick(ALONE, workers.turner(() -> tables::transact)),
         new Entry<>("Bowline's inbox", ALONE, workers.turner(() -> through(inbox))),
         new Entry<>(
             "Bowline's inbox, %d messages in a transaction".formatted(BATCH),
@@ -67,11 +68,8 @@ final class InboxScenario implements Scenario {
   }
 
   private Operation through(JdbcInbox inbox) {
-    Handler handler =
-        inbox.handler(
-            (message, connection) ->
-                database.deduct(connection, Long.parseLong(message.origin().position())));
-    return number -> handler.handle(database.message(number));
+    Handler handler = inbox.handler(tables::deduct);
+    return number -> handler.handle(tables.message(number));
   }
 
   /** Batches whose rows are changed in the same order by all workers, to prevent deadlocks. */
@@ -80,7 +78,7 @@ final class InboxScenario implements Scenario {
         inbox.batchHandler(
             (messages, connection) -> {
               for (Received message : messages) {
-                database.deduct(connection, Long.parseLong(message.origin().position()));
+                tables.deduct(message, connection);
               }
             });
     return new Operation() {
@@ -89,8 +87,8 @@ final class InboxScenario implements Scenario {
         handler.handle(
             LongStream.range(-(number + 1) * BATCH, -number * BATCH) // used by no other worker
                 .boxed()
-                .sorted(Comparator.comparing(BeanDatabase::account))
-                .map(database::message)
+                .sorted(Comparator.comparing(BeanTables::account))
+                .map(tables::message)
                 .toList());
       }
 
@@ -106,6 +104,5 @@ final class InboxScenario implements Scenario {
     workers.close();
     inbox.close();
     database.close();
-    server.close();
   }
 }

@@ -5,14 +5,11 @@ import io.bowline.benchmarks.harness.Operation;
 import io.bowline.benchmarks.harness.Scenario;
 import io.bowline.benchmarks.harness.Workers;
 import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.servers.Database;
 import io.bowline.consumer.Handler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcInboxBuilder;
-import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPostgres;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -33,42 +30,31 @@ final class PurgeScenario implements Scenario {
       """;
 
   private final Workers workers = new Workers(WORKERS);
-  private final BrokerServer server = LocalPostgres.startNew("fsync=on");
-  private final BeanDatabase database;
+  private final Database database = new Database(LocalPostgres.startNew("fsync=on"), WORKERS);
+  private final BeanTables tables;
   private final int oldRows;
 
   PurgeScenario(int oldRows) throws Exception {
-    this.database = new BeanDatabase(server.address(), WORKERS, 0);
+    this.tables = new BeanTables(database, 0);
     this.oldRows = oldRows;
     try (Operation first = opened(inbox().purgeByHand())) {
       first.effect(0);
     }
-    try (Connection connection = database.source().getConnection();
-        PreparedStatement make = connection.prepareStatement(MAKE_OLD)) {
-      make.setInt(1, oldRows);
-      make.setString(2, database.group());
-      make.executeUpdate();
-    }
-    try (Connection connection = database.source().getConnection();
-        PreparedStatement analyze = connection.prepareStatement("analyze bowline_inbox")) {
-      analyze.execute();
-    }
+    database.execute(MAKE_OLD, oldRows, tables.group());
+    database.execute("analyze bowline_inbox");
   }
 
   private JdbcInboxBuilder inbox() {
-    return JdbcInbox.in(database.source(), database.group());
+    return JdbcInbox.in(database.source(), tables.group());
   }
 
   private Operation opened(JdbcInboxBuilder settings) {
     JdbcInbox inbox = settings.open();
-    Handler handler =
-        inbox.handler(
-            (message, connection) ->
-                database.deduct(connection, Long.parseLong(message.origin().position())));
+    Handler handler = inbox.handler(tables::deduct);
     return new Operation() {
       @Override
       public void effect(long number) throws Exception {
-        handler.handle(database.message(number));
+        handler.handle(tables.message(number));
       }
 
       @Override
@@ -94,31 +80,16 @@ final class PurgeScenario implements Scenario {
   /** The number of purged rows: if it is all, then some turns had nothing to purge. */
   @Override
   public String remark() throws SQLException {
-    long left = left();
+    long left = database.number("select count(*) from bowline_inbox where message_id like 'old-%'");
     if (left == 0) {
       throw new IllegalStateException("All old rows were gone before the last turn ended");
     }
     return "%n%,d rows were purged meanwhile.%n".formatted(oldRows - left);
   }
 
-  private long left() throws SQLException {
-    try (Connection connection = database.source().getConnection();
-        PreparedStatement count =
-            connection.prepareStatement(
-                "select count(*) from bowline_inbox where group_name = ? and message_id like"
-                    + " 'old-%'")) {
-      count.setString(1, database.group());
-      try (ResultSet row = count.executeQuery()) {
-        row.next();
-        return row.getLong(1);
-      }
-    }
-  }
-
   @Override
   public void close() {
     workers.close();
     database.close();
-    server.close();
   }
 }

@@ -10,15 +10,12 @@ import io.bowline.testkit.memory.InMemoryWorkerLeases;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * The cost of generating one id, with stores in memory. {@code -t 2} uses two threads. Snowflake
@@ -27,11 +24,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
-@Fork(1)
-@Warmup(iterations = 3, time = 1)
-@Measurement(iterations = 5, time = 1)
-public class IdBenchmark {
-
+public class IdBenchmark extends MicroBenchmark {
   /** The kind of ids; a number is the size of a block. */
   @Param({"uuid", "snowflake", "snowflake-leased", "blocks-1000", "blocks-100000"})
   public String kind = "uuid";

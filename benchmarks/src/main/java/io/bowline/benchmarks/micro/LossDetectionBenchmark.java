@@ -12,18 +12,11 @@ import io.bowline.message.StampCodec;
 import io.bowline.message.engine.Digest;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.infra.Blackhole;
 
 /**
@@ -32,13 +25,8 @@ import org.openjdk.jmh.infra.Blackhole;
  * Compare it with the end-to-end benchmarks.
  */
 @State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
-@Warmup(iterations = 3, time = 1)
-@Measurement(iterations = 5, time = 1)
 @SuppressWarnings("deprecation") // uses types that are deprecated only for users
-public class LossDetectionBenchmark {
+public class LossDetectionBenchmark extends MicroBenchmark {
   private static final int LANES = 8;
   private static final int KEYS = 10_000;
   private static final String TOPIC = "benchmark";

@@ -7,13 +7,8 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.transport.Receipt;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
 import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
@@ -27,12 +22,9 @@ import org.openjdk.jmh.annotations.Warmup;
  * stamp and result. A full window blocks the callers, so the time is that of the slowest stage.
  */
 @State(Scope.Benchmark)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Fork(1)
 @Warmup(iterations = 3, time = 2)
 @Measurement(iterations = 5, time = 2)
-public class ProducerBenchmark {
+public class ProducerBenchmark extends MicroBenchmark {
   private static final int KEYS = 10_000;
 
   /** The confirming thread: the sender's, or a separate one in batches. */

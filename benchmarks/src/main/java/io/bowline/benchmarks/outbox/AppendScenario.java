@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.outbox;
 
-import io.bowline.benchmarks.effects.BeanDatabase;
+import io.bowline.benchmarks.effects.BeanTables;
 import io.bowline.benchmarks.harness.Operation;
 import io.bowline.benchmarks.harness.Scenario;
 import io.bowline.benchmarks.harness.Workers;
 import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.servers.Database;
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.testkit.servers.BrokerServer;
-import io.bowline.testkit.servers.LocalPostgres;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 
 /** A business transaction without and with a message; no relay is running. */
@@ -23,16 +21,15 @@ final class AppendScenario implements Scenario {
   private static final String BARE = "insert into bench_bare_outbox (key_name, body) values (?, ?)";
 
   private final Workers workers = new Workers(WORKERS);
-  private final BrokerServer server =
-      LocalPostgres.startNew("fsync=on", "shared_buffers=128MB", "max_wal_size=4GB");
-  private final BeanDatabase database;
+  private final Database database = Database.forOutbox(WORKERS);
+  private final BeanTables tables;
   private final int statements;
 
   /** With this many selects in the transaction, in addition to an update and an insert. */
   AppendScenario(int reads) throws SQLException {
-    this.database = new BeanDatabase(server.address(), WORKERS, reads);
+    this.tables = new BeanTables(database, reads);
     this.statements = 2 + reads;
-    execute(
+    database.execute(
         "create table bench_bare_outbox (id bigint generated always as identity primary key,"
             + " key_name varchar(255) not null, body bytea not null)");
   }
@@ -45,10 +42,10 @@ final class AppendScenario implements Scenario {
 
   @Override
   public List<Entry<Scenario.Turner>> entries() {
-    JdbcOutbox outbox = JdbcOutbox.in(database.source(), database.group());
+    JdbcOutbox outbox = JdbcOutbox.in(database.source(), tables.group());
     JdbcOutbox numbered = outbox.keySequences("trade-service");
     return List.of(
-        Entry.yardstick(ALONE, cleared(() -> database::transact)),
+        Entry.yardstick(ALONE, cleared(() -> tables::transact)),
         new Entry<>("with a bare insert of it", ALONE, cleared(() -> this::bare)),
         new Entry<>("with Bowline's outbox", ALONE, cleared(() -> appending(outbox))),
         new Entry<>("with key sequences too", ALONE, cleared(() -> appending(numbered))));
@@ -57,9 +54,8 @@ final class AppendScenario implements Scenario {
   /** Turns that begin with empty outboxes. */
   private Scenario.Turner cleared(Operation.Opener opener) {
     return time -> {
-      execute("truncate bowline_outbox, bench_bare_outbox");
-      execute("vacuum analyze");
-      execute("checkpoint");
+      database.execute("truncate bowline_outbox, bench_bare_outbox");
+      database.tidy();
       return workers.turner(opener).turn(time);
     };
   }
@@ -68,7 +64,7 @@ final class AppendScenario implements Scenario {
     return number -> {
       outbox.inTransaction(
           connection -> {
-            database.deduct(connection, number);
+            tables.deduct(connection, number);
             return outbox.append(connection, Load.message(TOPIC, number));
           });
     };
@@ -77,7 +73,7 @@ final class AppendScenario implements Scenario {
   private void bare(long number) throws SQLException {
     try (Connection connection = database.source().getConnection()) {
       connection.setAutoCommit(false);
-      database.deduct(connection, number);
+      tables.deduct(connection, number);
       try (PreparedStatement insert = connection.prepareStatement(BARE)) {
         insert.setString(1, Load.key(number));
         insert.setBytes(2, Load.body());
@@ -87,17 +83,9 @@ final class AppendScenario implements Scenario {
     }
   }
 
-  private void execute(String sql) throws SQLException {
-    try (Connection connection = database.source().getConnection();
-        Statement statement = connection.createStatement()) {
-      statement.execute(sql);
-    }
-  }
-
   @Override
   public void close() {
     workers.close();
     database.close();
-    server.close();
   }
 }

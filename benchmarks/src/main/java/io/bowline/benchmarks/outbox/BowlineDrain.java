@@ -26,9 +26,9 @@ final class BowlineDrain implements Drain {
   private BowlineDrain(OutboxFixture fixture, String topic, boolean numbered) throws Exception {
     this.fixture = fixture;
     this.topic = topic;
-    JdbcOutbox plain = JdbcOutbox.in(fixture.database(), topic);
+    JdbcOutbox plain = JdbcOutbox.in(fixture.database.source(), topic);
     this.outbox = numbered ? plain.keySequences(topic) : plain;
-    fixture.execute("truncate bowline_outbox, bowline_key_sequence");
+    fixture.database.execute("truncate bowline_outbox, bowline_key_sequence");
   }
 
   static Opener numbered(boolean numbered) {
@@ -48,11 +48,13 @@ final class BowlineDrain implements Drain {
 
   @Override
   public void drain(int messages) throws Exception {
-    relay = OutboxRelay.of(outbox, fixture.bowline().producer(topic)).metrics(metrics).start();
+    relay = OutboxRelay.of(outbox, fixture.kafka.bowline.producer(topic)).metrics(metrics).start();
     while (metrics.get("bowline.outbox.sent").counter().count() < messages) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
-    fixture.awaitNone(WAITING);
+    while (fixture.database.number(WAITING) > 0) {
+      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
+    }
   }
 
   @Override

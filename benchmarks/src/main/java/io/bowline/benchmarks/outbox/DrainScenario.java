@@ -46,10 +46,10 @@ final class DrainScenario implements Scenario {
   }
 
   private Turn turn(Drain.Opener opener, int messages) throws Exception {
-    String topic = fixture.freshTopic();
+    String topic = fixture.kafka.freshTopic(OutboxFixture.LANES);
     try (Drain drain = opener.open(fixture, topic)) {
       drain.fill(messages);
-      fixture.tidy();
+      fixture.database.tidy();
       Meter meter = new Meter();
       drain.drain(messages);
       Turn turn = new Turn(messages, meter.read());

@@ -17,7 +17,7 @@ import java.util.List;
  * transaction has a scheduled time, so that a pause counts for all messages that were due
  * meanwhile.
  */
-final class LatencyScenario {
+record LatencyScenario(Options options, PrintStream out) {
   static final int PER_SECOND = 1_500;
   private static final String HEAD =
       """
@@ -25,14 +25,6 @@ final class LatencyScenario {
       |---|---|--:|--:|--:|--:|
       """;
   private static final String BUSINESS = "insert into bench_trade (trade) values (?)";
-
-  private final Options options;
-  private final PrintStream out;
-
-  LatencyScenario(Options options, PrintStream out) {
-    this.options = options;
-    this.out = out;
-  }
 
   private record Entry(String name, boolean numbered) {}
 
@@ -50,7 +42,7 @@ final class LatencyScenario {
       System.err.println(title);
       out.printf("%n### %s%n%n%s", title, HEAD);
       try (OutboxFixture fixture = new OutboxFixture()) {
-        fixture.execute("create table bench_trade (trade bigint not null)");
+        fixture.database.execute("create table bench_trade (trade bigint not null)");
         for (Entry one : chosen) {
           measure(fixture, one);
         }
@@ -75,15 +67,15 @@ final class LatencyScenario {
   }
 
   private Delays round(OutboxFixture fixture, boolean numbered) throws Exception {
-    String topic = fixture.freshTopic();
-    fixture.execute("truncate bowline_outbox, bowline_key_sequence, bench_trade");
-    fixture.tidy();
-    JdbcOutbox plain = JdbcOutbox.in(fixture.database(), topic);
+    String topic = fixture.kafka.freshTopic(OutboxFixture.LANES);
+    fixture.database.execute("truncate bowline_outbox, bowline_key_sequence, bench_trade");
+    fixture.database.tidy();
+    JdbcOutbox plain = JdbcOutbox.in(fixture.database.source(), topic);
     JdbcOutbox outbox = numbered ? plain.keySequences(topic) : plain;
     int messages = (int) Math.max(100, options.time().toMillis() * PER_SECOND / 1_000);
     Delays delays = new Delays(messages);
-    try (Arrivals arrivals = new Arrivals(fixture.kafkaHosts(), topic, delays);
-        OutboxRelay relay = OutboxRelay.of(outbox, fixture.bowline().producer(topic)).start();
+    try (Arrivals arrivals = new Arrivals(fixture.kafka.hosts, topic, delays);
+        OutboxRelay relay = OutboxRelay.of(outbox, fixture.kafka.bowline.producer(topic)).start();
         Schedule schedule = new Schedule(PER_SECOND)) {
       while (relay.lanes() < outbox.lanes()) {
         Thread.onSpinWait();

@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.outbox;
 
+import io.bowline.benchmarks.harness.Messages;
 import io.bowline.message.Message;
-import java.util.Random;
 
 /** The messages: 1 KiB of random bytes under 10,000 keys, the same for all. */
 final class Load {
   static final int KEYS = 10_000;
   static final int SIZE = 1_024;
-  private static final byte[] BODY = new byte[SIZE];
-
-  static {
-    new Random(7).nextBytes(BODY);
-  }
+  private static final byte[] BODY = Messages.body(SIZE);
 
   private Load() {}
 

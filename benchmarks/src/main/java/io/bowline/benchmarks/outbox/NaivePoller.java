@@ -42,28 +42,22 @@ final class NaivePoller implements Drain {
     this.topic = topic;
     this.producer =
         new KafkaProducer<>(
-            Map.of("bootstrap.servers", fixture.kafkaHosts(), "acks", "all"),
+            Map.of("bootstrap.servers", fixture.kafka.hosts, "acks", "all"),
             new StringSerializer(),
             new ByteArraySerializer());
-    fixture.execute(TABLE);
-    fixture.execute("truncate bench_naive");
+    fixture.database.execute(TABLE);
+    fixture.database.execute("truncate bench_naive");
   }
 
   @Override
   public void fill(int messages) throws SQLException {
-    try (Connection connection = fixture.database().getConnection();
-        PreparedStatement fill = connection.prepareStatement(FILL)) {
-      fill.setInt(1, Load.KEYS);
-      fill.setBytes(2, Load.body());
-      fill.setInt(3, messages);
-      fill.executeUpdate();
-    }
+    fixture.database.execute(FILL, Load.KEYS, Load.body(), messages);
     producer.partitionsFor(topic); // that it knows where to send is no part of draining
   }
 
   @Override
   public void drain(int messages) throws Exception {
-    try (Connection connection = fixture.database().getConnection()) {
+    try (Connection connection = fixture.database.source().getConnection()) {
       connection.setAutoCommit(false);
       int sent = BATCH;
       while (sent > 0) {

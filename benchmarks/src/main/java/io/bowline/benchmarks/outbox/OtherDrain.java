@@ -22,7 +22,7 @@ final class OtherDrain implements Drain {
       ModuleApart module = new ModuleApart("outboxes");
       Map<String, String> settings =
           Map.of(
-              "hosts", fixture.kafkaHosts(), "topic", topic, "database", fixture.databaseAddress());
+              "hosts", fixture.kafka.hosts, "topic", topic, "database", fixture.database.address());
       Class<?> type = module.load("io.bowline.benchmarks.outboxes." + name);
       return new OtherDrain(
           module, module.within(() -> type.getConstructor(Map.class).newInstance(settings)));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.outbox;
 
+import io.bowline.benchmarks.measure.Waits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -9,7 +10,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 
 /** Threads that run work at evenly spread times, or later if they are busy. */
 final class Schedule implements AutoCloseable {
@@ -38,7 +38,7 @@ final class Schedule implements AutoCloseable {
           for (; number < delays.messages(); number = next.getAndIncrement()) {
             long due = begin + number * everyNanos;
             delays.due(number, due);
-            awaitTime(due);
+            Waits.until(due);
             work.work(number);
             delays.committed(number);
           }
@@ -50,12 +50,6 @@ final class Schedule implements AutoCloseable {
     }
     for (Future<Void> each : all) {
       each.get();
-    }
-  }
-
-  private static void awaitTime(long due) {
-    for (long left = due - System.nanoTime(); left > 0; left = due - System.nanoTime()) {
-      LockSupport.parkNanos(left);
     }
   }
 

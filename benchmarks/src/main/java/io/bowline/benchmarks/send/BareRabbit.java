@@ -4,7 +4,7 @@ package io.bowline.benchmarks.send;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
+import io.bowline.benchmarks.servers.Rabbit;
 import io.bowline.message.Lanes;
 import java.io.IOException;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -26,26 +26,21 @@ final class BareRabbit implements Contestant {
   private final int lanes;
   private long id;
 
-  /** Where to publish: lane {@code n} has the routing key {@code n}. */
-  record Source(String uri, int lanes) {}
-
-  private BareRabbit(Source source, int window, Tally tally) throws Exception {
-    ConnectionFactory factory = new ConnectionFactory();
-    factory.setUri(source.uri);
-    factory.setAutomaticRecoveryEnabled(false);
-    this.connection = factory.newConnection("bare");
+  private BareRabbit(Rabbit rabbit, int lanes, int window, Tally tally) throws Exception {
+    this.connection = rabbit.connections().newConnection("bare");
     this.channel = connection.createChannel();
     this.window = new Window(window);
     this.tally = tally;
-    this.lanes = source.lanes;
+    this.lanes = lanes;
     channel.confirmSelect();
     channel.addConfirmListener(this::acked, (number, multiple) -> nacked(number));
     channel.addReturnListener(
         back -> tally.failed(new IOException("returned: " + back.getReplyText())));
   }
 
-  static Opener opener(Source source, int window) {
-    return tally -> new BareRabbit(source, window, tally);
+  /** Lane {@code n} has the routing key {@code n}. */
+  static Opener opener(Rabbit rabbit, int lanes, int window) {
+    return tally -> new BareRabbit(rabbit, lanes, window, tally);
   }
 
   @Override

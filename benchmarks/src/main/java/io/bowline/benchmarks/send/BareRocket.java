@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
-import io.bowline.benchmarks.rocket.BareClients;
+import io.bowline.benchmarks.servers.Rocket;
 import io.bowline.message.Lanes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
-import org.apache.rocketmq.client.apis.ClientConfiguration;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.message.Message;
 import org.apache.rocketmq.client.apis.message.MessageBuilder;
@@ -40,10 +39,10 @@ final class BareRocket implements Contestant {
   }
 
   /** With this many message groups, or without order if 0. */
-  static Opener opener(String endpoints, int groups, int window) {
+  static Opener opener(Rocket rocket, int groups, int window) {
     return tally -> {
-      ClientConfiguration configuration = BareClients.configuration(endpoints);
-      Producer producer = CLIENT.newProducerBuilder().setClientConfiguration(configuration).build();
+      Producer producer =
+          CLIENT.newProducerBuilder().setClientConfiguration(rocket.clients).build();
       return new BareRocket(producer, groups, new Window(window), tally);
     };
   }

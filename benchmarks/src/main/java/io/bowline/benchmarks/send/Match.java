@@ -14,19 +14,9 @@ import java.util.Map;
  * One discipline with one body size: several rounds of all contestants, after warm-up rounds. The
  * order is reversed in each round.
  */
-final class Match {
+record Match(SendFixture fixture, Discipline discipline, Options options) {
   /** The most bytes in flight: Bowline's default, and the same for all. */
   static final long WINDOW_BYTES = 16L << 20;
-
-  private final SendFixture fixture;
-  private final Discipline discipline;
-  private final Options options;
-
-  Match(SendFixture fixture, Discipline discipline, Options options) {
-    this.fixture = fixture;
-    this.discipline = discipline;
-    this.options = options;
-  }
 
   private record Player(String name, Contestant contestant, Round round) {}
 
@@ -48,8 +38,7 @@ final class Match {
   private Player player(Entry<Contestant.Opener> entry, int size) throws Exception {
     Tally tally = new Tally();
     Contestant contestant = entry.subject().open(tally);
-    Load load = new Load(size, discipline.window(), options.time());
-    return new Player(entry.name(), contestant, new Round(contestant, tally, load));
+    return new Player(entry.name(), contestant, new Round(contestant, tally, size, options.time()));
   }
 
   private Result turn(Player player, int round) throws Exception {

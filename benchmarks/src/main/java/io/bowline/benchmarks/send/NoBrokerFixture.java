@@ -23,8 +23,7 @@ final class NoBrokerFixture implements SendFixture {
                 "Bowline, confirmed by a thread",
                 BowlineContestant.opener("none://threaded", WINDOW)));
     return List.of(
-        new Discipline("pipelined", false, WINDOW, entries),
-        new Discipline("one by one", true, WINDOW, entries));
+        new Discipline("pipelined", false, entries), new Discipline("one by one", true, entries));
   }
 
   @Override

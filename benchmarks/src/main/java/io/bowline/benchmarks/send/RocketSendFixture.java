@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
-import io.bowline.Bowline;
 import io.bowline.benchmarks.measure.Entry;
-import io.bowline.benchmarks.rocket.WithoutOrder;
-import io.bowline.testkit.Patience;
-import io.bowline.testkit.servers.BrokerServer;
-import io.bowline.testkit.servers.Servers;
-import io.bowline.transport.BrokerAddress;
+import io.bowline.benchmarks.servers.Rocket;
 import io.bowline.transport.TopicSpec;
 import java.util.List;
 
@@ -16,19 +11,13 @@ final class RocketSendFixture implements SendFixture {
   private static final int WINDOW = 1_000;
   private static final List<Integer> LANES = List.of(64, 1_000);
 
-  private final BrokerServer server = Servers.rocketmq();
-  private final String address = server.address();
-  private final String endpoints = String.join(";", BrokerAddress.parse(address).hosts(8081));
+  private final Rocket rocket = new Rocket();
 
   RocketSendFixture() throws Exception {
-    try (Bowline bowline = Patience.connect(address)) {
-      for (int lanes : LANES) {
-        bowline.admin().ensure(TopicSpec.of(topic(lanes)).lanes(lanes));
-      }
+    for (int lanes : LANES) {
+      rocket.bowline.admin().ensure(TopicSpec.of(topic(lanes)).lanes(lanes));
     }
-    try (WithoutOrder admin = new WithoutOrder(address)) {
-      admin.makeTopic(BareRocket.WITHOUT_ORDER);
-    }
+    rocket.createWithoutOrder(BareRocket.WITHOUT_ORDER);
   }
 
   private static String topic(int lanes) {
@@ -37,29 +26,29 @@ final class RocketSendFixture implements SendFixture {
 
   @Override
   public String title() {
-    return "RocketMQ, " + server.origin() + ", " + WithoutOrder.QUEUES + " queues";
+    return rocket.title + ", " + Rocket.QUEUES + " queues";
   }
 
   @Override
   public List<Discipline> disciplines() {
     return List.of(
-        new Discipline("pipelined, 64 message groups", false, WINDOW, entries(64)),
-        new Discipline("pipelined, 1,000 message groups", false, WINDOW, entries(1_000)),
-        new Discipline("one by one, 64 message groups", true, WINDOW, oneByOne()));
+        new Discipline("pipelined, 64 message groups", false, entries(64)),
+        new Discipline("pipelined, 1,000 message groups", false, entries(1_000)),
+        new Discipline("one by one, 64 message groups", true, oneByOne()));
   }
 
   private List<Entry<Contestant.Opener>> entries(int lanes) {
     String name = "bare, in order";
     return List.of(
-        Entry.yardstick(name, BareRocket.opener(endpoints, lanes, WINDOW)),
-        new Entry<>("Bowline", name, BowlineContestant.opener(address, WINDOW)),
-        new Entry<>("bare, without order", name, BareRocket.opener(endpoints, 0, WINDOW)));
+        Entry.yardstick(name, BareRocket.opener(rocket, lanes, WINDOW)),
+        new Entry<>("Bowline", name, BowlineContestant.opener(rocket.address, WINDOW)),
+        new Entry<>("bare, without order", name, BareRocket.opener(rocket, 0, WINDOW)));
   }
 
   private List<Entry<Contestant.Opener>> oneByOne() {
     return List.of(
-        Entry.yardstick("bare", BareRocket.opener(endpoints, 64, WINDOW)),
-        new Entry<>("Bowline", "bare", BowlineContestant.opener(address, WINDOW)));
+        Entry.yardstick("bare", BareRocket.opener(rocket, 64, WINDOW)),
+        new Entry<>("Bowline", "bare", BowlineContestant.opener(rocket.address, WINDOW)));
   }
 
   @Override
@@ -68,5 +57,7 @@ final class RocketSendFixture implements SendFixture {
   }
 
   @Override
-  public void close() {}
+  public void close() {
+    rocket.close();
+  }
 }

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
+import io.bowline.benchmarks.harness.Messages;
 import io.bowline.benchmarks.measure.Meter;
 import io.bowline.benchmarks.measure.Turn;
 import io.bowline.testkit.Patience;
+import java.time.Duration;
 import java.util.Arrays;
 
 /** One contestant's turn. */
 final class Round {
-
   /** The limits of a round, which also limit the disk space. */
   private static final long MOST_MESSAGES = 20_000_000;
 
@@ -17,27 +18,28 @@ final class Round {
 
   private final Contestant contestant;
   private final Tally tally;
-  private final Load load;
+  private final byte[] body;
+  private final Duration time;
   private long number;
 
-  Round(Contestant contestant, Tally tally, Load load) {
+  Round(Contestant contestant, Tally tally, int size, Duration time) {
     this.contestant = contestant;
     this.tally = tally;
-    this.load = load;
+    this.body = Messages.body(size);
+    this.time = time;
   }
 
   /** Sends as fast as the window allows; ends when the last outcome is known. */
   Result pipelined(String topic) throws Exception {
-    byte[] body = load.body();
-    firstSend(topic, body);
+    firstSend(topic);
     System.gc();
     long before = tally.outcomes();
-    long most = Math.min(MOST_MESSAGES, MOST_BYTES / load.size());
+    long most = Math.min(MOST_MESSAGES, MOST_BYTES / body.length);
     long sent = 0;
     Meter meter = new Meter();
-    long end = System.nanoTime() + load.time().toNanos();
+    long end = System.nanoTime() + time.toNanos();
     while (sent < most && ((sent & 63) != 0 || System.nanoTime() < end)) {
-      contestant.send(topic, Load.key(number++), body);
+      contestant.send(topic, Keys.of(number++), body);
       sent++;
     }
     tally.await(before + sent, Patience.limit());
@@ -46,16 +48,15 @@ final class Round {
 
   /** Waits for each confirm before the next send. */
   Result oneByOne(String topic) throws Exception {
-    byte[] body = load.body();
-    firstSend(topic, body);
+    firstSend(topic);
     System.gc();
     long[] latencies = new long[LATENCIES];
     int sent = 0;
     Meter meter = new Meter();
     long now = System.nanoTime();
-    long end = now + load.time().toNanos();
+    long end = now + time.toNanos();
     while (now < end && sent < LATENCIES) {
-      contestant.sendAndWait(topic, Load.key(number++), body);
+      contestant.sendAndWait(topic, Keys.of(number++), body);
       long after = System.nanoTime();
       latencies[sent++] = after - now;
       now = after;
@@ -67,8 +68,8 @@ final class Round {
   }
 
   /** Sends one message first, because the first use of a topic has a cost of its own. */
-  private void firstSend(String topic, byte[] body) throws Exception {
-    contestant.sendAndWait(topic, Load.key(number++), body);
+  private void firstSend(String topic) throws Exception {
+    contestant.sendAndWait(topic, Keys.of(number++), body);
   }
 
   /**

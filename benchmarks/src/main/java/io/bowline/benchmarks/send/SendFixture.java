@@ -24,8 +24,6 @@ interface SendFixture extends AutoCloseable {
    *
    * @param name the title of the table
    * @param oneByOne whether the sender waits for each confirm
-   * @param window the most messages in flight
    */
-  record Discipline(
-      String name, boolean oneByOne, int window, List<Entry<Contestant.Opener>> entries) {}
+  record Discipline(String name, boolean oneByOne, List<Entry<Contestant.Opener>> entries) {}
 }

@@ -8,15 +8,7 @@ import java.io.PrintStream;
 import java.util.List;
 
 /** Measures producers, and prints their tables as Markdown. */
-public final class Sending {
-  private final Options options;
-  private final PrintStream out;
-
-  public Sending(Options options, PrintStream out) {
-    this.options = options;
-    this.out = out;
-  }
-
+public record Sending(Options options, PrintStream out) {
   /** Measures on a broker; with {@code none} only the cost of Bowline's own code. */
   public void run(String broker) throws Exception {
     try (SendFixture fixture = fixture(broker)) {
@@ -40,7 +32,7 @@ public final class Sending {
   private Discipline chosen(Discipline discipline) {
     List<Entry<Contestant.Opener>> entries =
         options.chosen(discipline.name(), discipline.entries());
-    return new Discipline(discipline.name(), discipline.oneByOne(), discipline.window(), entries);
+    return new Discipline(discipline.name(), discipline.oneByOne(), entries);
   }
 
   private void play(SendFixture fixture, Discipline discipline) throws Exception {

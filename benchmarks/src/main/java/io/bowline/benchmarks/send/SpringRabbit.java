@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
-import com.rabbitmq.client.ConnectionFactory;
+import io.bowline.benchmarks.servers.Rabbit;
 import io.bowline.message.Lanes;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.core.MessageDeliveryMode;
@@ -20,22 +20,19 @@ final class SpringRabbit implements Contestant {
   private final int lanes;
   private long id;
 
-  private SpringRabbit(BareRabbit.Source source, int window, Tally tally) throws Exception {
-    ConnectionFactory factory = new ConnectionFactory();
-    factory.setUri(source.uri());
-    factory.setAutomaticRecoveryEnabled(false);
-    this.connections = new CachingConnectionFactory(factory);
+  private SpringRabbit(Rabbit rabbit, int lanes, int window, Tally tally) throws Exception {
+    this.connections = new CachingConnectionFactory(rabbit.connections());
     connections.setPublisherConfirmType(ConfirmType.CORRELATED);
     connections.setPublisherReturns(true);
     this.template = new RabbitTemplate(connections);
     template.setMandatory(true);
     this.window = new Window(window);
     this.tally = tally;
-    this.lanes = source.lanes();
+    this.lanes = lanes;
   }
 
-  static Opener opener(BareRabbit.Source source, int window) {
-    return tally -> new SpringRabbit(source, window, tally);
+  static Opener opener(Rabbit rabbit, int lanes, int window) {
+    return tally -> new SpringRabbit(rabbit, lanes, window, tally);
   }
 
   @Override

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /** Results as Markdown: medians, and ratios to the yardstick of the same round. */
-final class Table {
+record Table(Discipline discipline) {
   private static final String PIPELINED =
       """
       | body | who | confirmed/s | ratio (least to most) | CPU us | added | garbage B | added |
@@ -22,12 +22,6 @@ final class Table {
       | body | who | confirmed/s | ratio (least to most) | median us | 99 % us | CPU us | garbage B |
       |--:|---|--:|--:|--:|--:|--:|--:|
       """;
-
-  private final Discipline discipline;
-
-  Table(Discipline discipline) {
-    this.discipline = discipline;
-  }
 
   String head() {
     return discipline.oneByOne() ? ONE_BY_ONE : PIPELINED;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
+import io.bowline.benchmarks.measure.Waits;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** Counts the outcomes of one contestant. Thread-safe. */
 final class Tally {
-  private static final long CHECK_INTERVAL_NANOS = Duration.ofNanos(100_000).toNanos();
+  private static final Duration CHECK_INTERVAL = Duration.ofNanos(100_000);
 
   private final LongAdder confirmed = new LongAdder();
   private final LongAdder failed = new LongAdder();
@@ -44,11 +44,8 @@ final class Tally {
    *     failures are meaningless
    */
   void await(long wanted, Duration longest) {
-    long end = System.nanoTime() + longest.toNanos();
-    while (outcomes() < wanted && System.nanoTime() < end) {
-      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
-    }
-    if (outcomes() != wanted || failed.sum() > 0) {
+    boolean ended = Waits.holds(() -> outcomes() >= wanted, CHECK_INTERVAL, longest);
+    if (!ended || outcomes() > wanted || failed.sum() > 0) {
       throw new IllegalStateException(
           "%d messages were sent, %d confirmed, %d failed, within %s; the first failure follows"
               .formatted(wanted, confirmed.sum(), failed.sum(), longest),

@@ -3,10 +3,7 @@ package io.bowline.benchmarks.uneven;
 
 import io.bowline.Bowline;
 import io.bowline.benchmarks.measure.ParallelConsumer;
-import io.bowline.testkit.Patience;
-import io.bowline.testkit.servers.BrokerServer;
-import io.bowline.testkit.servers.Servers;
-import io.bowline.transport.BrokerAddress;
+import io.bowline.benchmarks.servers.Kafka;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,38 +15,36 @@ import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /** One Kafka broker. Turns with the same backlog read the same log, each with a new group. */
 final class KafkaUnevenFixture implements UnevenFixture {
   private static final Duration WAIT = Duration.ofMillis(100);
 
-  private final BrokerServer server = Servers.kafka();
-  private final String hosts = String.join(",", BrokerAddress.parse(server.address()).hosts(9092));
-  private final Bowline bowline = Patience.connect(server.address());
+  private final Kafka kafka = new Kafka();
   private final Map<String, String> topics = new HashMap<>();
   private final String run = Long.toString(System.currentTimeMillis(), 36);
   private int turn;
 
   @Override
   public String title() {
-    return "Kafka, " + server.origin();
+    return kafka.title;
   }
 
   @Override
   public Bowline bowline() {
-    return bowline;
+    return kafka.bowline;
   }
 
   @Override
   public List<Peer> peers() {
     return List.of(
         new Peer(PLAIN, this::plain),
-        UnevenFixture.bowlineAt(server.address()),
+        UnevenFixture.bowlineAt(kafka.address),
         new Peer(
             "Parallel Consumer, 64",
             (source, handler) ->
-                new ParallelConsumer(hosts, source.topic(), source.group(), HANDLERS, handler)));
+                new ParallelConsumer(
+                    kafka.hosts, source.topic(), source.group(), HANDLERS, handler)));
   }
 
   @Override
@@ -64,8 +59,8 @@ final class KafkaUnevenFixture implements UnevenFixture {
 
   private String filled(Traffic backlog) {
     String topic = "uneven-" + run + "-" + turn;
-    bowline.admin().ensure(TopicSpec.of(topic).lanes(Traffic.LANES));
-    backlog.into(bowline, topic);
+    kafka.bowline.admin().ensure(TopicSpec.of(topic).lanes(Traffic.LANES));
+    backlog.into(kafka.bowline, topic);
     return topic;
   }
 
@@ -87,21 +82,10 @@ final class KafkaUnevenFixture implements UnevenFixture {
 
   private void read(
       TopicPartition partition, String group, Consumer<byte[]> handler, AtomicBoolean closed) {
-    Map<String, Object> settings =
-        Map.of(
-            "bootstrap.servers",
-            hosts,
-            "group.id",
-            group,
-            "enable.auto.commit",
-            false,
-            "auto.offset.reset",
-            "earliest");
-    ByteArrayDeserializer bytes = new ByteArrayDeserializer();
-    try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings, bytes, bytes)) {
+    try (KafkaConsumer<String, byte[]> consumer = kafka.consumer(group)) {
       consumer.assign(List.of(partition));
       while (!closed.get()) {
-        ConsumerRecords<byte[], byte[]> records = consumer.poll(WAIT);
+        ConsumerRecords<String, byte[]> records = consumer.poll(WAIT);
         records.forEach(record -> UnevenFixture.handleWithRetries(handler, record.value()));
         if (!records.isEmpty()) {
           consumer.commitSync();
@@ -112,6 +96,6 @@ final class KafkaUnevenFixture implements UnevenFixture {
 
   @Override
   public void close() {
-    bowline.close();
+    kafka.close();
   }
 }

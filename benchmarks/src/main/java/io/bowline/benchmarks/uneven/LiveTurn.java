@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.uneven;
 
+import io.bowline.benchmarks.measure.Waits;
 import io.bowline.benchmarks.uneven.Traffic.Kind;
 import io.bowline.benchmarks.uneven.UnevenFixture.Peer;
 import io.bowline.benchmarks.uneven.UnevenFixture.Source;
@@ -51,7 +52,7 @@ final class LiveTurn {
       work.await(1, time.multipliedBy(2)); // the consumer has joined its group
       long start = System.nanoTime();
       for (int i = measured[0] + 1; i < handled.length(); i++) {
-        Work.waitUntil(start + due(i));
+        Waits.until(start + due(i));
         var unused = producer.send(live.message(source.topic(), i));
       }
       work.await(measured.length, time);

@@ -2,6 +2,8 @@
 package io.bowline.benchmarks.uneven;
 
 import io.bowline.Bowline;
+import io.bowline.benchmarks.harness.Messages;
+import io.bowline.benchmarks.measure.Waits;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
@@ -16,7 +18,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,10 +45,10 @@ final class SlowSending {
   }
 
   void run(PrintStream out) {
-    BrokerServer.Proxied operation = server.proxied().orElseThrow();
-    FaultProxy link = operation.proxy();
+    BrokerServer.Proxied proxied = server.proxied().orElseThrow();
+    FaultProxy link = proxied.proxy();
     try (Bowline direct = Patience.connect(server.address());
-        Bowline far = Bowline.at(operation.address()).connectTimeout(Patience.limit()).connect()) {
+        Bowline far = Bowline.at(proxied.address()).connectTimeout(Patience.limit()).connect()) {
       direct.admin().ensure(TopicSpec.of(topic).lanes(Traffic.LANES).groups(GROUP));
       ReliableProducer producer = far.producer("far").open();
       producer.send(Message.to(topic).key("first").text("first")).join();
@@ -73,8 +74,7 @@ final class SlowSending {
   }
 
   private List<Outcome> burst(ReliableProducer producer) {
-    byte[] body = new byte[BODY];
-    new Random(7).nextBytes(body);
+    byte[] body = Messages.body(BODY);
     List<CompletableFuture<Outcome>> sends = new ArrayList<>();
     for (int i = 0; i < messages; i++) {
       sends.add(
@@ -98,7 +98,7 @@ final class SlowSending {
       if (System.nanoTime() - end > 0) {
         throw new IllegalStateException(ids.size() + " of " + confirmed + " messages arrived");
       }
-      Work.waitUntil(System.nanoTime() + Duration.ofMillis(200).toNanos());
+      Waits.until(System.nanoTime() + Duration.ofMillis(200).toNanos());
     }
     consumer.close(Patience.limit());
     return again.sum();

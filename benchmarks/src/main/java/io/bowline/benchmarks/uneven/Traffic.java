@@ -2,16 +2,13 @@
 package io.bowline.benchmarks.uneven;
 
 import io.bowline.Bowline;
+import io.bowline.benchmarks.harness.Messages;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
-import io.bowline.producer.Order;
-import io.bowline.producer.ReliableProducer;
-import io.bowline.testkit.Patience;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
 /**
@@ -101,17 +98,7 @@ record Traffic(String name, List<String> keys, int size) {
 
   /** Sends everything as fast as it goes. */
   void into(Bowline bowline, String topic) {
-    LongAdder failed = new LongAdder();
-    try (ReliableProducer producer = bowline.producer("backlog").order(Order.PIPELINED).open()) {
-      for (int i = 0; i < keys.size(); i++) {
-        var unused =
-            producer
-                .send(message(topic, i))
-                .whenComplete((receipt, failure) -> failed.add(failure == null ? 0 : 1));
-      }
-      if (!producer.flush(Patience.limit()).isEmpty() || failed.sum() > 0) {
-        throw new IllegalStateException(failed.sum() + " sends to " + topic + " failed");
-      }
-    }
+    Messages.sendAll(
+        bowline.producer("backlog"), keys.size(), number -> message(topic, (int) number));
   }
 }

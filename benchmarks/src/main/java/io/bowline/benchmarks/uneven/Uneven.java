@@ -8,15 +8,7 @@ import io.bowline.testkit.servers.Servers;
 import java.io.PrintStream;
 
 /** Runs the scenarios of uneven traffic that a broker has. */
-public final class Uneven {
-  private final Options options;
-  private final PrintStream out;
-
-  public Uneven(Options options, PrintStream out) {
-    this.options = options;
-    this.out = out;
-  }
-
+public record Uneven(Options options, PrintStream out) {
   /** Measures on a broker. */
   public void run(String broker) throws Exception {
     if (!broker.equals("rocketmq")) {

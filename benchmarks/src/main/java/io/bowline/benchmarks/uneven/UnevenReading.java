@@ -14,7 +14,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Measures consumers under uneven traffic on one broker, and prints a table for each scenario. */
-final class UnevenReading {
+record UnevenReading(Options options, PrintStream out, UnevenFixture fixture, int size) {
   /** More than 64 handlers finish in a second of a turn, with its start. */
   private static final int BACKLOG_PER_SECOND = 20_000;
 
@@ -23,11 +23,6 @@ final class UnevenReading {
 
   /** More messages of the failing key than a consumer keeps in memory for one lane. */
   private static final int STALLED = 12_000;
-
-  private final Options options;
-  private final PrintStream out;
-  private final UnevenFixture fixture;
-  private final int size;
 
   private record Rate(Turn turn) {
     @Override
@@ -38,13 +33,6 @@ final class UnevenReading {
 
   /** A measurement without the failing key, and with it. */
   private record Pair(double without, double with) {}
-
-  UnevenReading(Options options, PrintStream out, UnevenFixture fixture, int size) {
-    this.options = options;
-    this.out = out;
-    this.fixture = fixture;
-    this.size = size;
-  }
 
   void run() throws Exception {
     out.printf("%n## Uneven traffic, %,d bytes: %s%n", size, fixture.title());

@@ -3,18 +3,18 @@ package io.bowline.benchmarks.uneven;
 
 import io.bowline.benchmarks.measure.Meter;
 import io.bowline.benchmarks.measure.Turn;
+import io.bowline.benchmarks.measure.Waits;
 import io.bowline.benchmarks.uneven.Traffic.Kind;
 import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** The handler of a turn: it waits 5 ms, or throws for the failing key. Thread-safe. */
 final class Work implements Consumer<byte[]> {
   private static final long WORK_NANOS = Duration.ofMillis(5).toNanos();
-  private static final long CHECK_INTERVAL_NANOS = Duration.ofMillis(1).toNanos();
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(1);
 
   private final Predicate<byte[]> counts;
   private final LongAdder counted = new LongAdder();
@@ -35,7 +35,7 @@ final class Work implements Consumer<byte[]> {
     if (Kind.of(body) == Kind.FAILING) {
       throw new IllegalStateException("This key always fails");
     }
-    waitUntil(System.nanoTime() + WORK_NANOS);
+    Waits.until(System.nanoTime() + WORK_NANOS);
     if (counts.test(body)) {
       counted.increment();
     }
@@ -58,10 +58,10 @@ final class Work implements Consumer<byte[]> {
   /** Measures for this time, after a quarter of it for the start. A stalled consumer has 0. */
   Turn during(Duration time) {
     await(1, time.multipliedBy(4));
-    waitUntil(System.nanoTime() + time.toNanos() / 4);
+    Waits.until(System.nanoTime() + time.toNanos() / 4);
     Meter meter = new Meter();
     long before = counted.sum();
-    waitUntil(System.nanoTime() + time.toNanos());
+    Waits.until(System.nanoTime() + time.toNanos());
     return new Turn(counted.sum() - before, meter.read());
   }
 
@@ -73,16 +73,6 @@ final class Work implements Consumer<byte[]> {
 
   /** Whether this many were counted in time. */
   boolean await(long messages, Duration longest) {
-    long end = System.nanoTime() + longest.toNanos();
-    while (counted.sum() < messages && end - System.nanoTime() > 0) {
-      LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
-    }
-    return counted.sum() >= messages;
-  }
-
-  static void waitUntil(long end) {
-    for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
-      LockSupport.parkNanos(left);
-    }
+    return Waits.holds(() -> counted.sum() >= messages, CHECK_INTERVAL, longest);
   }
 }

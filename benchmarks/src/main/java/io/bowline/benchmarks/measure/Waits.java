@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.measure;
+
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/** Waits with a finer resolution than those of tests, since their ends are measured. */
+public final class Waits {
+  private Waits() {}
+
+  /** Waits until {@link System#nanoTime} has reached this value. */
+  public static void until(long end) {
+    for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
+      LockSupport.parkNanos(left);
+    }
+  }
+
+  /** Whether a condition, checked at this interval, became true in time. */
+  public static boolean holds(BooleanSupplier condition, Duration interval, Duration longest) {
+    long end = System.nanoTime() + longest.toNanos();
+    while (!condition.getAsBoolean() && end - System.nanoTime() > 0) {
+      LockSupport.parkNanos(interval.toNanos());
+    }
+    return condition.getAsBoolean();
+  }
+}

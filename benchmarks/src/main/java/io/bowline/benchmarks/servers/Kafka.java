@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.servers;
+
+import io.bowline.Bowline;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.TopicSpec;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.jspecify.annotations.Nullable;
+
+/** The shared Kafka broker, with a Bowline and an admin client connected to it. */
+public final class Kafka implements AutoCloseable {
+  private final BrokerServer server = Servers.kafka();
+  public final String address = server.address();
+  public final String title = "Kafka, " + server.origin();
+
+  /** The value of {@code bootstrap.servers}. */
+  public final String hosts = String.join(",", BrokerAddress.parse(address).hosts(9092));
+
+  public final Bowline bowline = Patience.connect(address);
+  public final Admin admin = Admin.create(Map.of("bootstrap.servers", hosts));
+  private @Nullable String topic;
+
+  /** Creates an empty topic, and deletes the previous one to free the disk. */
+  public String freshTopic(int lanes) throws Exception {
+    if (topic != null) {
+      admin.deleteTopics(List.of(topic)).all().get();
+    }
+    String fresh = "benchmark-" + Long.toString(System.nanoTime(), 36);
+    bowline.admin().ensure(TopicSpec.of(fresh).lanes(lanes));
+    topic = fresh;
+    return fresh;
+  }
+
+  /** Kafka's own consumer, which begins with the oldest message and commits only when asked. */
+  public KafkaConsumer<String, byte[]> consumer(String group) {
+    return new KafkaConsumer<>(
+        Map.of(
+            "bootstrap.servers",
+            hosts,
+            "group.id",
+            group,
+            "enable.auto.commit",
+            false,
+            "auto.offset.reset",
+            "earliest"),
+        new StringDeserializer(),
+        new ByteArrayDeserializer());
+  }
+
+  @Override
+  public void close() {
+    bowline.close();
+    admin.close();
+  }
+}
