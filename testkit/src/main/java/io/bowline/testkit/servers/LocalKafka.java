@@ -21,7 +21,7 @@ import java.util.Optional;
  *
  * <p>Not thread-safe: only one test at a time may use its methods.
  */
-public final class LocalKafka implements BrokerServer {
+public final class LocalKafka extends LocalServer implements BrokerServer {
   private final LocalKafkaNode node;
   private final int port;
   private final FaultProxy proxy;
@@ -59,7 +59,7 @@ public final class LocalKafka implements BrokerServer {
    * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalKafka startNew() {
-    return started(new LocalKafka(false));
+    return started(new LocalKafka(false), LocalKafka::start);
   }
 
   /**
@@ -69,17 +69,7 @@ public final class LocalKafka implements BrokerServer {
    * @throws IllegalStateException as {@link #startNew()}
    */
   public static LocalKafka startSecured() {
-    return started(new LocalKafka(true));
-  }
-
-  private static LocalKafka started(LocalKafka kafka) {
-    try {
-      kafka.start();
-      return kafka;
-    } catch (RuntimeException e) {
-      kafka.close();
-      throw e;
-    }
+    return started(new LocalKafka(true), LocalKafka::start);
   }
 
   @Override
@@ -118,29 +108,9 @@ public final class LocalKafka implements BrokerServer {
   }
 
   @Override
-  public boolean breakable() {
-    return true;
-  }
-
-  @Override
-  public void kill() {
-    node.process().kill();
-  }
-
-  @Override
   public void start() {
     node.start();
     node.awaitReady();
-  }
-
-  @Override
-  public void pause() {
-    node.process().pause();
-  }
-
-  @Override
-  public void resume() {
-    node.process().resume();
   }
 
   @Override
@@ -154,6 +124,7 @@ public final class LocalKafka implements BrokerServer {
     node.close();
   }
 
+  @Override
   ServerProcess process() {
     return node.process();
   }

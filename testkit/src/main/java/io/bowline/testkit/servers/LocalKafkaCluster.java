@@ -63,15 +63,12 @@ public final class LocalKafkaCluster implements AutoCloseable {
    * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalKafkaCluster startNew(Map<String, String> settings) {
-    LocalKafkaCluster cluster = new LocalKafkaCluster(settings);
-    try {
-      cluster.nodes.forEach(LocalKafkaNode::start);
-      cluster.nodes.forEach(LocalKafkaNode::awaitReady);
-      return cluster;
-    } catch (RuntimeException e) {
-      cluster.close();
-      throw e;
-    }
+    return LocalServer.started(new LocalKafkaCluster(settings), LocalKafkaCluster::startAll);
+  }
+
+  private void startAll() {
+    nodes.forEach(LocalKafkaNode::start);
+    nodes.forEach(LocalKafkaNode::awaitReady);
   }
 
   /** The address of all three nodes for Bowline. */

@@ -3,8 +3,6 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.LocalDatabase;
-import io.bowline.testkit.engine.servers.LocalMySql;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerRoot;
 import java.nio.file.Files;
@@ -43,21 +41,17 @@ public final class LocalMariaDb {
       throw new IllegalStateException("No MariaDB on this machine; run scripts/databases");
     }
     ServerFolder folder = ServerFolder.create("mariadb");
-    try {
-      int port = FreePorts.take(1).get(0);
-      folder.run("install", install(folder.path()), Patience.limit());
-      folder.write("init.sql", "CREATE DATABASE IF NOT EXISTS bowline;\n");
-      LocalDatabase.Recipe recipe =
-          new LocalDatabase.Recipe(
-              "MariaDB " + version(folder),
-              "jdbc:mariadb://127.0.0.1:%d/bowline?user=root&sslMode=disable",
-              server(folder.path(), port, settings),
-              DatabaseProbe.MARIADB);
-      return new LocalDatabase(folder, port, recipe).started();
-    } catch (RuntimeException e) {
-      folder.close();
-      throw e;
-    }
+    return LocalDatabase.startIn(folder, port -> prepare(folder, port, settings));
+  }
+
+  private static LocalDatabase.Recipe prepare(ServerFolder folder, int port, String... settings) {
+    folder.run("install", install(folder.path()), Patience.limit());
+    folder.write("init.sql", "CREATE DATABASE IF NOT EXISTS bowline;\n");
+    return new LocalDatabase.Recipe(
+        "MariaDB " + version(folder),
+        "jdbc:mariadb://127.0.0.1:%d/bowline?user=root&sslMode=disable",
+        server(folder.path(), port, settings),
+        DatabaseProbe.MARIADB);
   }
 
   /** Reads a line such as {@code mariadbd Ver 10.11.19-MariaDB-0+deb12u1 for …}. */

@@ -3,7 +3,6 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.LocalDatabase;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,21 +42,18 @@ public final class LocalPostgres {
                     new IllegalStateException(
                         "No PostgreSQL on this machine; run scripts/databases"));
     ServerFolder folder = ServerFolder.create("postgres");
-    try {
-      int port = FreePorts.take(1).get(0);
-      Path data = dataFolder(folder);
-      folder.run("initdb", as(initdb(installed, data)), Patience.limit());
-      LocalDatabase.Recipe recipe =
-          new LocalDatabase.Recipe(
-              "PostgreSQL " + installed.getFileName(),
-              "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres",
-              as(server(installed, data, port, settings)),
-              DatabaseProbe.POSTGRES);
-      return new LocalDatabase(folder, port, recipe).started();
-    } catch (RuntimeException e) {
-      folder.close();
-      throw e;
-    }
+    return LocalDatabase.startIn(folder, port -> prepare(folder, port, installed, settings));
+  }
+
+  private static LocalDatabase.Recipe prepare(
+      ServerFolder folder, int port, Path installed, String... settings) {
+    Path data = dataFolder(folder);
+    folder.run("initdb", as(initdb(installed, data)), Patience.limit());
+    return new LocalDatabase.Recipe(
+        "PostgreSQL " + installed.getFileName(),
+        "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres",
+        as(server(installed, data, port, settings)),
+        DatabaseProbe.POSTGRES);
   }
 
   /** The programs of the newest version. */

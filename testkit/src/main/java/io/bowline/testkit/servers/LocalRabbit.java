@@ -16,8 +16,7 @@ import java.util.Optional;
  *
  * <p>Not thread-safe: only one test at a time may use its methods.
  */
-public final class LocalRabbit implements BrokerServer {
-
+public final class LocalRabbit extends LocalServer implements BrokerServer {
   private final String version;
   private final LocalRabbitNode node;
   private final ServerFolder folder;
@@ -48,7 +47,7 @@ public final class LocalRabbit implements BrokerServer {
 
   /** Starts the newest RabbitMQ with this configuration. See {@link #startNewest()}. */
   public static LocalRabbit startNewest(LocalRabbitSetup setup) {
-    return started(LocalRabbitInstallation.newest(), setup);
+    return startNew(LocalRabbitInstallation.newest(), setup);
   }
 
   /**
@@ -57,29 +56,17 @@ public final class LocalRabbit implements BrokerServer {
    * @throws IllegalStateException if there is none, or if it does not serve clients in time
    */
   public static LocalRabbit startOldest() {
-    return started(LocalRabbitInstallation.ofMachine(), LocalRabbitSetup.plain());
+    return startNew(LocalRabbitInstallation.ofMachine(), LocalRabbitSetup.plain());
   }
 
-  private static LocalRabbit start(LocalRabbitInstallation installation, LocalRabbitSetup setup) {
-    LocalRabbit rabbit = new LocalRabbit(installation, setup);
-    try {
-      rabbit.node.startEpmd();
-      rabbit.start();
-      return rabbit;
-    } catch (RuntimeException e) {
-      rabbit.close();
-      throw e;
-    }
-  }
-
-  private static LocalRabbit started(
+  private static LocalRabbit startNew(
       Optional<LocalRabbitInstallation> installation, LocalRabbitSetup setup) {
-    return start(
-        installation.orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "No RabbitMQ on this machine; run scripts/rabbitmq-4 or scripts/rabbitmq-3")),
-        setup);
+    return started(
+        new LocalRabbit(installation.orElseThrow(LocalRabbitInstallation::missing), setup),
+        rabbit -> {
+          rabbit.node.startEpmd();
+          rabbit.start();
+        });
   }
 
   /** {@code rabbitmq://guest:guest@127.0.0.1:<port>?management=http://127.0.0.1:<port>}. */
@@ -131,35 +118,20 @@ public final class LocalRabbit implements BrokerServer {
   }
 
   @Override
-  public boolean breakable() {
-    return true;
-  }
-
-  @Override
-  public void kill() {
-    server.kill();
-  }
-
-  @Override
   public void start() {
     server.start();
     server.awaitReady(health::serves, Patience.limit());
   }
 
   @Override
-  public void pause() {
-    server.pause();
-  }
-
-  @Override
-  public void resume() {
-    server.resume();
-  }
-
-  @Override
   public void close() {
     proxy.close();
     folder.close();
+  }
+
+  @Override
+  ServerProcess process() {
+    return server;
   }
 
   boolean healthy() {

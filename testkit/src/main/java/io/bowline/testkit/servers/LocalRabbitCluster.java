@@ -65,22 +65,14 @@ public final class LocalRabbitCluster implements AutoCloseable {
    */
   public static LocalRabbitCluster startNewest() {
     LocalRabbitInstallation installation =
-        LocalRabbitInstallation.newest()
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "No RabbitMQ on this machine; run scripts/rabbitmq-4 or"
-                            + " scripts/rabbitmq-3"));
-    LocalRabbitCluster cluster = new LocalRabbitCluster(installation);
-    try {
-      cluster.nodes.get(0).startEpmd();
-      cluster.nodes.forEach(node -> node.server().start());
-      IntStream.rangeClosed(1, NODES).forEach(cluster::awaitReady);
-      return cluster;
-    } catch (RuntimeException e) {
-      cluster.close();
-      throw e;
-    }
+        LocalRabbitInstallation.newest().orElseThrow(LocalRabbitInstallation::missing);
+    return LocalServer.started(new LocalRabbitCluster(installation), LocalRabbitCluster::startAll);
+  }
+
+  private void startAll() {
+    nodes.get(0).startEpmd();
+    nodes.forEach(node -> node.server().start());
+    IntStream.rangeClosed(1, NODES).forEach(this::awaitReady);
   }
 
   /** The address of all three nodes for Bowline, with the management API of the first. */

@@ -18,11 +18,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** The ports, files, environment and processes of one local RabbitMQ node. */
 final class LocalRabbitNode {
-
   private static final String CONTROL = "/usr/lib/rabbitmq/bin/rabbitmqctl";
 
   private static final String LOOPBACK = "-kernel inet_dist_use_interface {127,0,0,1}";
@@ -134,28 +132,9 @@ final class LocalRabbitNode {
   void control(String... order) {
     List<String> words = new ArrayList<>(List.of(CONTROL, "-n", self.node()));
     words.addAll(List.of(order));
-    ProcessBuilder builder =
-        new ProcessBuilder(ServerProcess.inOwnSession(root.command(words)))
-            .redirectErrorStream(true)
-            .redirectOutput(folder.path().resolve("control.log").toFile());
-    builder.environment().clear();
-    builder.environment().putAll(environment());
-    try {
-      Process control = builder.start();
-      if (!control.waitFor(Patience.limit().toSeconds(), TimeUnit.SECONDS)) {
-        control.destroyForcibly();
-        throw new IllegalStateException(words + " did not end within " + Patience.limit());
-      }
-      if (control.exitValue() != 0) {
-        String said = Files.readString(folder.path().resolve("control.log"));
-        throw new IllegalStateException(words + " failed: " + said);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException("Cannot run " + words, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("Interrupted while running " + words, e);
-    }
+    ServerProcess control = folder.process("control", root.command(words), environment());
+    control.start();
+    control.awaitEnd(Patience.limit());
   }
 
   private void writeFiles(LocalRabbitSetup setup) {

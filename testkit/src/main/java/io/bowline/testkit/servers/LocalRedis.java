@@ -3,10 +3,7 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.LocalDatabase;
 import io.bowline.testkit.engine.servers.ServerFolder;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,7 +31,8 @@ public final class LocalRedis {
   }
 
   static LocalDatabase startOwn(String... settings) {
-    return start("Redis", "redis://127.0.0.1:%d", (folder, port) -> server(folder, port, settings));
+    return start(
+        "Redis", "redis://127.0.0.1:%d", (folder, port) -> server(folder.path(), port, settings));
   }
 
   /**
@@ -51,24 +49,19 @@ public final class LocalRedis {
   }
 
   private static LocalDatabase start(
-      String what, String address, BiFunction<Path, Integer, List<String>> command) {
+      String what, String address, BiFunction<ServerFolder, Integer, List<String>> command) {
     if (!Files.isExecutable(SERVER)) {
       throw new IllegalStateException("No Redis on this machine; run scripts/databases");
     }
     ServerFolder folder = ServerFolder.create("redis");
-    try {
-      int port = FreePorts.take(1).get(0);
-      LocalDatabase.Recipe recipe =
-          new LocalDatabase.Recipe(
-              what + " " + version(folder),
-              address,
-              command.apply(folder.path(), port),
-              DatabaseProbe.REDIS);
-      return new LocalDatabase(folder, port, recipe).started();
-    } catch (RuntimeException e) {
-      folder.close();
-      throw e;
-    }
+    return LocalDatabase.startIn(
+        folder,
+        port ->
+            new LocalDatabase.Recipe(
+                what + " " + version(folder),
+                address,
+                command.apply(folder, port),
+                DatabaseProbe.REDIS));
   }
 
   /** Reads a line such as {@code Redis server v=7.0.15 sha=…}. */
@@ -87,8 +80,7 @@ public final class LocalRedis {
   }
 
   /** A sentinel writes its state into its settings file, so each one gets a copy. */
-  private static List<String> sentinel(Path folder, int port, String name, int watched) {
-    Path file = folder.resolve("sentinel.conf");
+  private static List<String> sentinel(ServerFolder folder, int port, String name, int watched) {
     String settings =
         """
         port %2$d
@@ -98,11 +90,8 @@ public final class LocalRedis {
         sentinel down-after-milliseconds %1$s 1000
         sentinel failover-timeout %1$s 10000
         """;
-    try {
-      Files.writeString(file, settings.formatted(name, port, watched, folder));
-    } catch (IOException e) {
-      throw new UncheckedIOException("Writing " + file, e);
-    }
+    Path file =
+        folder.write("sentinel.conf", settings.formatted(name, port, watched, folder.path()));
     return List.of(SERVER.toString(), file.toString(), "--sentinel");
   }
 }

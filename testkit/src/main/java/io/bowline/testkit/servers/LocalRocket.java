@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread-safe: only one test at a time may use its methods.
  */
-public final class LocalRocket implements BrokerServer {
-
+public final class LocalRocket extends LocalServer implements BrokerServer {
   private static final String MAIN = "io.bowline.servers.rocketmq.AllInOne";
 
   /** Settings for little memory and a quick start. */
@@ -193,15 +192,8 @@ public final class LocalRocket implements BrokerServer {
   /** Starts a new broker with this configuration. Throws as {@link #startNew()}. */
   public static LocalRocket startNew(LocalRocketSetup setup) {
     ServerClasspath classpath = ServerClasspath.of("rocketmq");
-    ServerFolder folder = ServerFolder.create("rocketmq");
-    try {
-      LocalRocket rocket = new LocalRocket(classpath, folder, setup);
-      rocket.start();
-      return rocket;
-    } catch (RuntimeException e) {
-      folder.close();
-      throw e;
-    }
+    return started(
+        new LocalRocket(classpath, ServerFolder.create("rocketmq"), setup), LocalRocket::start);
   }
 
   /**
@@ -248,16 +240,6 @@ public final class LocalRocket implements BrokerServer {
   }
 
   @Override
-  public boolean breakable() {
-    return true;
-  }
-
-  @Override
-  public void kill() {
-    server.kill();
-  }
-
-  @Override
   public void start() {
     // Each time: a running broker overwrites its file with all its settings.
     Path home = folder.path();
@@ -281,16 +263,6 @@ public final class LocalRocket implements BrokerServer {
   }
 
   @Override
-  public void pause() {
-    server.pause();
-  }
-
-  @Override
-  public void resume() {
-    server.resume();
-  }
-
-  @Override
   public void close() {
     if (proxied != null) {
       proxied.proxy().close();
@@ -298,6 +270,7 @@ public final class LocalRocket implements BrokerServer {
     folder.close();
   }
 
+  @Override
   ServerProcess process() {
     return server;
   }

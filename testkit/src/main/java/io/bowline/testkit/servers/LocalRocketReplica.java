@@ -15,7 +15,6 @@ import java.util.function.Function;
  * within about 10 s, and of its end at once. Not thread-safe.
  */
 public final class LocalRocketReplica implements AutoCloseable {
-
   private static final String MAIN = "io.bowline.servers.rocketmq.BrokerOnly";
 
   private final ServerFolder folder;
@@ -59,14 +58,8 @@ public final class LocalRocketReplica implements AutoCloseable {
 
   private static LocalRocketReplica started(Function<Path, String> config) {
     ServerFolder folder = ServerFolder.create("rocketmq-replica");
-    try {
-      LocalRocketReplica replica = new LocalRocketReplica(folder, config.apply(folder.path()));
-      replica.start();
-      return replica;
-    } catch (RuntimeException e) {
-      folder.close();
-      throw e;
-    }
+    return LocalServer.started(
+        new LocalRocketReplica(folder, config.apply(folder.path())), LocalRocketReplica::start);
   }
 
   /** Restarts it after {@link #kill}, with the same data. */

@@ -2,7 +2,6 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.LocalDatabase;
 import io.bowline.testkit.engine.servers.ServerClasspath;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import java.util.List;
@@ -44,20 +43,17 @@ public final class LocalZooKeeper {
   static LocalDatabase startOwn() {
     ServerClasspath classpath = ServerClasspath.of("zookeeper");
     ServerFolder folder = ServerFolder.create("zookeeper");
-    try {
-      int port = FreePorts.take(1).get(0);
-      String data = folder.path().resolve("data").toString();
-      String settings = folder.write("zoo.cfg", SETTINGS.formatted(port, data)).toString();
-      LocalDatabase.Recipe recipe =
-          new LocalDatabase.Recipe(
-              "ZooKeeper " + classpath.version("zookeeper"),
-              "zookeeper://127.0.0.1:%d",
-              classpath.java(folder, JVM, MAIN, List.of(settings)).get(),
-              DatabaseProbe.ZOOKEEPER);
-      return new LocalDatabase(folder, port, recipe).started();
-    } catch (RuntimeException e) {
-      folder.close();
-      throw e;
-    }
+    return LocalDatabase.startIn(folder, port -> prepare(folder, port, classpath));
+  }
+
+  private static LocalDatabase.Recipe prepare(
+      ServerFolder folder, int port, ServerClasspath classpath) {
+    String data = folder.path().resolve("data").toString();
+    String settings = folder.write("zoo.cfg", SETTINGS.formatted(port, data)).toString();
+    return new LocalDatabase.Recipe(
+        "ZooKeeper " + classpath.version("zookeeper"),
+        "zookeeper://127.0.0.1:%d",
+        classpath.java(folder, JVM, MAIN, List.of(settings)).get(),
+        DatabaseProbe.ZOOKEEPER);
   }
 }

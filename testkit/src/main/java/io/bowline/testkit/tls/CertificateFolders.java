@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.tls;
 
+import io.bowline.testkit.engine.servers.Folders;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
@@ -11,8 +13,6 @@ import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -68,7 +68,7 @@ final class CertificateFolders {
                 StandardOpenOption.WRITE);
         FileLock lock = file.lock()) {
       if (!lock.isValid() || !isFresh(kept)) {
-        delete(kept);
+        Folders.delete(kept);
         Path made = Files.createTempDirectory(parent, NAME + "-");
         CertificateMaker.makeIn(made);
         // Complete or not there: a JVM that is killed meanwhile leaves nothing under this name.
@@ -92,23 +92,10 @@ final class CertificateFolders {
     }
   }
 
-  private static void delete(Path folder) throws IOException {
-    if (!Files.exists(folder)) {
-      return;
-    }
-    List<Path> content;
-    try (Stream<Path> all = Files.walk(folder)) {
-      content = all.sorted(Comparator.reverseOrder()).toList();
-    }
-    for (Path each : content) {
-      Files.deleteIfExists(each);
-    }
-  }
-
   private static void deleteAtTheEnd(Path folder) {
     try {
-      delete(folder);
-    } catch (IOException e) {
+      Folders.delete(folder);
+    } catch (UncheckedIOException e) {
       System.err.println("[bowline] cannot remove " + folder + ": " + e);
     }
   }

@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource
 @Tag("long")
 class ContainersIT {
-
   enum Broker {
     KAFKA,
     RABBITMQ,
@@ -116,7 +115,7 @@ class ContainersIT {
 
     server.close();
 
-    Patience.until("nobody answers", () -> !connects(server));
+    Patience.until("it refuses connections", () -> !connects(server));
   }
 
   @Test

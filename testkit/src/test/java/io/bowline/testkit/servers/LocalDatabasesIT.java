@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.LocalDatabase;
 import java.net.URI;
 import java.nio.file.Files;
 import org.junit.jupiter.api.AfterEach;
@@ -19,7 +18,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource
 @Tag("long")
 class LocalDatabasesIT {
-
   enum Database {
     POSTGRES(DatabaseProbe.POSTGRES),
     MARIADB(DatabaseProbe.MARIADB),

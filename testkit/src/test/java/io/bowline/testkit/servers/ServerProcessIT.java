@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.Folders;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
 import java.io.BufferedReader;
@@ -30,7 +31,7 @@ class ServerProcessIT {
     Owner owner = Owner.start();
     owner.jvm().destroyForcibly().waitFor();
     owner.server().onExit().get(Patience.limit().toSeconds(), TimeUnit.SECONDS);
-    ServerFolder.delete(owner.folder());
+    Folders.delete(owner.folder());
   }
 
   @Test

@@ -9,7 +9,6 @@ import java.util.stream.Collectors;
 
 /** One Kafka node, both controller and broker, as a child process. Not thread-safe. */
 public final class LocalKafkaNode {
-
   private static final String MAIN = "io.bowline.servers.kafka.SingleNode";
 
   /** Settings for little memory. */
@@ -49,7 +48,6 @@ public final class LocalKafkaNode {
       broker.heartbeat.interval.ms=200
       """;
 
-  private final int id;
   private final ServerFolder folder;
   private final Map<String, String> settings = new LinkedHashMap<>();
   private final ServerProcess process;
@@ -73,7 +71,6 @@ public final class LocalKafkaNode {
    * @param more further settings, which take precedence
    */
   public LocalKafkaNode(int id, String voters, List<Listener> listeners, Map<String, String> more) {
-    this.id = id;
     folder = ServerFolder.create("kafka-" + id);
     settings.put("node.id", Integer.toString(id));
     settings.put("controller.quorum.voters", voters);
@@ -129,10 +126,6 @@ public final class LocalKafkaNode {
     settings.put("share.coordinator.state.topic.min.isr", enough);
     settings.put("share.coordinator.state.topic.num.partitions", most);
     return settings;
-  }
-
-  int id() {
-    return id;
   }
 
   /** Starts without waiting; {@link #awaitReady} waits until it is ready. */

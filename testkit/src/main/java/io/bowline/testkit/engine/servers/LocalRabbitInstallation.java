@@ -14,7 +14,6 @@ import java.util.stream.Stream;
  * @param version of the server, such as {@code 4.0.5}
  */
 public record LocalRabbitInstallation(ServerRoot root, String version) {
-
   private static final String SERVER = "usr/lib/rabbitmq/bin/rabbitmq-server";
   private static final String VERSIONS = "usr/lib/rabbitmq/lib";
   private static final String VERSION_PREFIX = "rabbitmq_server-";
@@ -34,18 +33,19 @@ public record LocalRabbitInstallation(ServerRoot root, String version) {
     return ServerRoot.inFolder(folder, "rabbitmq-version").flatMap(LocalRabbitInstallation::at);
   }
 
+  /** The error for a machine without one. */
+  public static IllegalStateException missing() {
+    return new IllegalStateException(
+        "No RabbitMQ on this machine; run scripts/rabbitmq-4 or scripts/rabbitmq-3");
+  }
+
   /** The folder that {@code scripts/rabbitmq-4} creates. */
   public static Path folder() {
     String chosen = System.getenv("BOWLINE_RABBITMQ4");
     if (chosen != null && !chosen.isEmpty()) {
       return Path.of(chosen).toAbsolutePath();
     }
-    String cache = System.getenv("XDG_CACHE_HOME");
-    Path caches =
-        cache == null || cache.isEmpty()
-            ? Path.of(System.getProperty("user.home"), ".cache")
-            : Path.of(cache);
-    return caches.resolve("bowline/rabbitmq-4").toAbsolutePath();
+    return ServerArtifact.userCache().resolve("rabbitmq-4").toAbsolutePath();
   }
 
   private static Optional<LocalRabbitInstallation> at(ServerRoot root) {

@@ -42,18 +42,21 @@ final class ServerArtifact {
     }
   }
 
+  /** Bowline's folder in the user's cache. */
+  static Path userCache() {
+    String caches = System.getenv("XDG_CACHE_HOME");
+    return caches == null || caches.isEmpty()
+        ? Path.of(System.getProperty("user.home"), ".cache", "bowline")
+        : Path.of(caches, "bowline");
+  }
+
   /** The folder for the unpacked jars, different for each build of the artifact. */
   private static Path cache(String module, Path artifact) throws IOException {
-    String caches = System.getenv("XDG_CACHE_HOME");
-    Path root =
-        caches == null || caches.isEmpty()
-            ? Path.of(System.getProperty("user.home"), ".cache")
-            : Path.of(caches);
     String build =
         Long.toHexString(Files.getLastModifiedTime(artifact).toMillis())
             + "-"
             + Long.toHexString(Files.size(artifact));
-    return root.resolve("bowline/servers").resolve(module + "-" + build);
+    return userCache().resolve("servers").resolve(module + "-" + build);
   }
 
   private static List<Path> unpacked(Path artifact, String folder, Path target) throws IOException {
@@ -85,7 +88,7 @@ final class ServerArtifact {
     try {
       Files.move(fresh, target);
     } catch (FileAlreadyExistsException others) {
-      ServerFolder.delete(fresh);
+      Folders.delete(fresh);
     }
   }
 

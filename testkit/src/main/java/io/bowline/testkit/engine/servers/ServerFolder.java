@@ -4,25 +4,25 @@ package io.bowline.testkit.engine.servers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * The data and processes of one local server, which {@link #close} or the end of the JVM removes
  * together. Thread-safe.
  */
 public final class ServerFolder implements AutoCloseable {
+  /** An environment with only the system's programs and UTF-8. */
+  public static final Map<String, String> ENVIRONMENT =
+      Map.of("PATH", "/usr/bin:/bin:/usr/sbin:/sbin", "LANG", "C.UTF-8", "LC_ALL", "C.UTF-8");
 
   private static final Set<ServerFolder> OPEN = ConcurrentHashMap.newKeySet();
 
@@ -92,7 +92,7 @@ public final class ServerFolder implements AutoCloseable {
    * @throws IllegalStateException if it fails or does not end in time, with its output
    */
   public String run(String name, List<String> command, Duration bound) {
-    ServerProcess process = process(name, command, LocalDatabase.ENVIRONMENT);
+    ServerProcess process = process(name, command, ENVIRONMENT);
     process.start();
     return process.awaitEnd(bound);
   }
@@ -106,20 +106,7 @@ public final class ServerFolder implements AutoCloseable {
   @Override
   public synchronized void close() {
     processes.forEach(ServerProcess::close);
-    delete(path);
+    Folders.delete(path);
     OPEN.remove(this);
-  }
-
-  /** Deletes a folder with its contents, if it exists. */
-  public static void delete(Path folder) {
-    try (Stream<Path> content = Files.walk(folder)) {
-      for (Path each : content.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(each);
-      }
-    } catch (NoSuchFileException alreadyGone) {
-      // As it should be.
-    } catch (IOException e) {
-      throw new UncheckedIOException("Cannot remove the folder " + folder, e);
-    }
   }
 }

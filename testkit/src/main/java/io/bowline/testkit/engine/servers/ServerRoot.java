@@ -22,7 +22,7 @@ public record ServerRoot(Path path) {
    *
    * @param marker the file that the script writes last
    */
-  static Optional<ServerRoot> inFolder(Path folder, String marker) {
+  public static Optional<ServerRoot> inFolder(Path folder, String marker) {
     boolean usable =
         "root".equals(System.getProperty("user.name"))
             && Files.isRegularFile(folder.resolve(marker))

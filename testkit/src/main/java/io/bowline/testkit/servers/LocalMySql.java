@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.testkit.engine.servers;
+package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.servers.FreePorts;
-import io.bowline.testkit.servers.LocalMariaDb;
+import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerRoot;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** MySQL in a Debian folder, started by {@link LocalMariaDb} instead of a MariaDB. */
-public final class LocalMySql {
+final class LocalMySql {
   private static final String SERVER = "/usr/sbin/mysqld";
 
   /** The settings: data survives a kill but not a power failure. */
@@ -23,7 +24,7 @@ public final class LocalMySql {
    *
    * @throws IllegalStateException if it cannot be used
    */
-  public static Optional<ServerRoot> chosen() {
+  static Optional<ServerRoot> chosen() {
     String folder = System.getenv("BOWLINE_MYSQL");
     if (folder == null || folder.isEmpty()) {
       return Optional.empty();
@@ -39,45 +40,42 @@ public final class LocalMySql {
                             + " root")));
   }
 
-  public static LocalDatabase startOwn(ServerRoot root, String... settings) {
+  static LocalDatabase startOwn(ServerRoot root, String... settings) {
     ServerFolder folder = root.newFolder("mysql");
-    try {
-      int port = FreePorts.take(1).get(0);
-      String inside = root.seenInside(folder.path()).toString();
-      folder.run(
-          "install",
-          root.command(
-              List.of(
-                  SERVER,
-                  "--no-defaults",
-                  "--initialize-insecure",
-                  "--user=root",
-                  "--datadir=" + inside + "/data",
-                  "--tmpdir=" + inside,
-                  NO_WAIT_FOR_DISK)),
-          Patience.limit());
-      // Without a look-up of names root@localhost is not root of 127.0.0.1.
-      folder.write(
-          "init.sql",
-          """
-          CREATE DATABASE IF NOT EXISTS bowline;
-          CREATE USER IF NOT EXISTS root@'127.0.0.1';
-          GRANT ALL ON *.* TO root@'127.0.0.1' WITH GRANT OPTION;
-          """);
-      String said =
-          folder.run("version", root.command(List.of(SERVER, "--version")), Patience.limit());
-      LocalDatabase.Recipe recipe =
-          new LocalDatabase.Recipe(
-              "MySQL " + said.replaceFirst("(?s).*Ver\\s+([\\d.]+).*", "$1"),
-              "jdbc:mysql://127.0.0.1:%d/bowline?user=root&sslMode=DISABLED"
-                  + "&allowPublicKeyRetrieval=true",
-              root.command(server(inside, port, settings)),
-              DatabaseProbe.MARIADB);
-      return new LocalDatabase(folder, port, recipe).started();
-    } catch (RuntimeException e) {
-      folder.close();
-      throw e;
-    }
+    return LocalDatabase.startIn(folder, port -> prepare(folder, port, root, settings));
+  }
+
+  private static LocalDatabase.Recipe prepare(
+      ServerFolder folder, int port, ServerRoot root, String... settings) {
+    String inside = root.seenInside(folder.path()).toString();
+    folder.run(
+        "install",
+        root.command(
+            List.of(
+                SERVER,
+                "--no-defaults",
+                "--initialize-insecure",
+                "--user=root",
+                "--datadir=" + inside + "/data",
+                "--tmpdir=" + inside,
+                NO_WAIT_FOR_DISK)),
+        Patience.limit());
+    // Without a look-up of names root@localhost is not root of 127.0.0.1.
+    folder.write(
+        "init.sql",
+        """
+        CREATE DATABASE IF NOT EXISTS bowline;
+        CREATE USER IF NOT EXISTS root@'127.0.0.1';
+        GRANT ALL ON *.* TO root@'127.0.0.1' WITH GRANT OPTION;
+        """);
+    String said =
+        folder.run("version", root.command(List.of(SERVER, "--version")), Patience.limit());
+    return new LocalDatabase.Recipe(
+        "MySQL " + said.replaceFirst("(?s).*Ver\\s+([\\d.]+).*", "$1"),
+        "jdbc:mysql://127.0.0.1:%d/bowline?user=root&sslMode=DISABLED"
+            + "&allowPublicKeyRetrieval=true",
+        root.command(server(inside, port, settings)),
+        DatabaseProbe.MARIADB);
   }
 
   private static List<String> server(String folder, int port, String... settings) {

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.servers;
+
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.faults.FaultProxy;
+import io.bowline.testkit.servers.BrokerServer.Proxied;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
+
+/**
+ * A database as a child process on a free loopback port, with its own data folder. Not thread-safe:
+ * only one test at a time may use its methods.
+ */
+final class LocalDatabase extends LocalServer {
+  private final Recipe recipe;
+  private final ServerFolder folder;
+  private final ServerProcess server;
+  private final int port;
+  private final FaultProxy proxy;
+
+  /**
+   * How to start a database and check that it is ready.
+   *
+   * @param version a description, such as {@code Redis 7.0.15}
+   * @param addressOfPort its address, with {@code %d} for the port
+   * @param command starts the server
+   * @param question checks whether it serves clients on a port
+   */
+  record Recipe(
+      String version, String addressOfPort, List<String> command, DatabaseProbe question) {}
+
+  private LocalDatabase(ServerFolder folder, int port, Recipe recipe) {
+    this.folder = folder;
+    this.port = port;
+    this.recipe = recipe;
+    server = folder.process("server", recipe.command, ServerFolder.ENVIRONMENT);
+    proxy = FaultProxy.to("127.0.0.1", port);
+  }
+
+  /**
+   * Starts a database on a free port; removes the folder if that fails.
+   *
+   * @param prepare fills the folder for a server on the given port
+   */
+  static LocalDatabase startIn(ServerFolder folder, IntFunction<Recipe> prepare) {
+    try {
+      int port = FreePorts.take(1).get(0);
+      return started(new LocalDatabase(folder, port, prepare.apply(port)), LocalDatabase::start);
+    } catch (RuntimeException e) {
+      folder.close();
+      throw e;
+    }
+  }
+
+  @Override
+  public String address() {
+    return recipe.addressOfPort.formatted(port);
+  }
+
+  @Override
+  public Optional<Proxied> proxied() {
+    return Optional.of(new Proxied(recipe.addressOfPort.formatted(proxy.port()), proxy));
+  }
+
+  @Override
+  public String origin() {
+    return "local process, " + recipe.version;
+  }
+
+  @Override
+  public void start() {
+    server.start();
+    server.awaitReady(() -> recipe.question.answered("127.0.0.1", port), Patience.limit());
+  }
+
+  @Override
+  public void close() {
+    proxy.close();
+    folder.close();
+  }
+
+  @Override
+  ServerProcess process() {
+    return server;
+  }
+
+  ServerFolder folder() {
+    return folder;
+  }
+}
