@@ -6,8 +6,6 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
 /** The present faults of a proxy, and its counts. Thread-safe. */
@@ -15,8 +13,6 @@ final class ProxyState {
   /** A thread that wakes late by up to this time does not lower the bandwidth: 20 ms. */
   private static final long SLACK_NANOS = 20_000_000;
 
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
   private boolean frozen;
   private boolean dropsAnswers;
   private boolean refuses;
@@ -33,208 +29,159 @@ final class ProxyState {
   private long dropped;
   private String lastTrouble = "none";
 
-  void freeze() {
-    change(() -> frozen = true);
+  synchronized void freeze() {
+    frozen = true;
   }
 
-  void thaw() {
-    change(() -> frozen = false);
+  synchronized void thaw() {
+    frozen = false;
+    notifyAll();
   }
 
-  void dropAnswers() {
-    change(() -> dropsAnswers = true);
+  synchronized void dropAnswers() {
+    dropsAnswers = true;
   }
 
-  void keepAnswers() {
-    change(() -> dropsAnswers = false);
+  synchronized void keepAnswers() {
+    dropsAnswers = false;
   }
 
-  void refuse(boolean refuse) {
-    change(() -> refuses = refuse);
+  synchronized void refuse(boolean refuse) {
+    refuses = refuse;
   }
 
-  void latency(Duration eachWay) {
-    change(() -> latencyNanos = eachWay.toNanos());
+  synchronized void latency(Duration eachWay) {
+    latencyNanos = eachWay.toNanos();
   }
 
-  void bandwidth(long bytes) {
-    change(
-        () -> {
-          bytesPerSecond = bytes;
-          freeAt.clear();
-        });
+  synchronized void bandwidth(long bytes) {
+    bytesPerSecond = bytes;
+    freeAt.clear();
+    notifyAll();
   }
 
   /** The most bytes of one read, so that a limited link carries them evenly. */
-  int largestRead(int buffer) {
-    long limit = read(() -> bytesPerSecond);
+  synchronized int largestRead(int buffer) {
+    long limit = bytesPerSecond;
     return limit == 0 ? buffer : (int) Math.max(1, Math.min(buffer, limit / 50));
   }
 
   /** Waits for as long as these bytes take, behind those of all connections. */
-  void carry(ProxyLink link, Direction direction, int bytes) throws InterruptedException {
-    lock.lock();
-    try {
-      if (bytesPerSecond == 0) {
-        return;
-      }
-      long earliest = System.nanoTime() - SLACK_NANOS;
-      long free = freeAt.getOrDefault(direction, earliest + SLACK_NANOS);
-      long until =
-          (free - earliest > 0 ? free : earliest) + bytes * 1_000_000_000L / bytesPerSecond;
-      freeAt.put(direction, until);
-      while (until - System.nanoTime() > 0 && bytesPerSecond > 0 && !link.over()) {
-        changed.awaitNanos(until - System.nanoTime());
-      }
-    } finally {
-      lock.unlock();
+  synchronized void carry(ProxyLink link, Direction direction, int bytes)
+      throws InterruptedException {
+    if (bytesPerSecond == 0) {
+      return;
+    }
+    long earliest = System.nanoTime() - SLACK_NANOS;
+    long free = freeAt.getOrDefault(direction, earliest + SLACK_NANOS);
+    long until = (free - earliest > 0 ? free : earliest) + bytes * 1_000_000_000L / bytesPerSecond;
+    freeAt.put(direction, until);
+    while (until - System.nanoTime() > 0 && bytesPerSecond > 0 && !link.over()) {
+      TimeUnit.NANOSECONDS.timedWait(this, until - System.nanoTime());
     }
   }
 
-  void forward() {
-    change(
-        () -> {
-          frozen = false;
-          dropsAnswers = false;
-          refuses = false;
-          latencyNanos = 0;
-          bytesPerSecond = 0;
-        });
+  synchronized void forward() {
+    frozen = false;
+    dropsAnswers = false;
+    refuses = false;
+    latencyNanos = 0;
+    bytesPerSecond = 0;
+    notifyAll();
   }
 
-  boolean refuses() {
-    lock.lock();
-    try {
-      return refuses;
-    } finally {
-      lock.unlock();
-    }
+  synchronized boolean refuses() {
+    return refuses;
   }
 
   /** Waits while this link is frozen, and for the latency; false if the data has to be dropped. */
-  boolean admits(ProxyLink link, Direction direction) throws InterruptedException {
-    lock.lock();
-    try {
-      long until = System.nanoTime() + latencyNanos;
-      for (long left = latencyNanos; left > 0 && !link.over(); left = until - System.nanoTime()) {
-        changed.awaitNanos(left);
-      }
-      while ((frozen || link.frozen()) && !link.over()) {
-        changed.await();
-      }
-      return !link.over() && !(direction == Direction.TO_CLIENT && dropsAnswers);
-    } finally {
-      lock.unlock();
+  synchronized boolean admits(ProxyLink link, Direction direction) throws InterruptedException {
+    long until = System.nanoTime() + latencyNanos;
+    for (long left = latencyNanos; left > 0 && !link.over(); left = until - System.nanoTime()) {
+      TimeUnit.NANOSECONDS.timedWait(this, left);
     }
+    while ((frozen || link.frozen()) && !link.over()) {
+      wait();
+    }
+    return !link.over() && !(direction == Direction.TO_CLIENT && dropsAnswers);
   }
 
   /** Notifies waiting threads that a link has changed. */
-  void changed() {
-    change(() -> {});
+  synchronized void changed() {
+    notifyAll();
   }
 
-  void connected() {
-    change(() -> connections++);
+  synchronized void connected() {
+    connections++;
+    notifyAll();
   }
 
-  void writeBegins(Direction direction, int bytes) {
+  synchronized void writeBegins(Direction direction, int bytes) {
     if (direction == Direction.TO_SERVER) {
-      change(() -> beingWrittenToServer += bytes);
+      beingWrittenToServer += bytes;
     }
   }
 
-  void writeEnded(Direction direction, int bytes, boolean written) {
+  synchronized void writeEnded(Direction direction, int bytes, boolean written) {
     int forwarded = written ? bytes : 0;
-    change(
-        () -> {
-          if (direction == Direction.TO_SERVER) {
-            beingWrittenToServer -= bytes;
-            toServer += forwarded;
-          } else {
-            toClients += forwarded;
-          }
-        });
+    if (direction == Direction.TO_SERVER) {
+      beingWrittenToServer -= bytes;
+      toServer += forwarded;
+    } else {
+      toClients += forwarded;
+    }
+    notifyAll();
   }
 
-  void dropped(int bytes) {
-    change(() -> dropped += bytes);
+  synchronized void dropped(int bytes) {
+    dropped += bytes;
+    notifyAll();
   }
 
-  void failed(String what) {
-    change(() -> lastTrouble = what);
+  synchronized void failed(String what) {
+    lastTrouble = what;
   }
 
-  long connections() {
-    return read(() -> connections);
+  synchronized long connections() {
+    return connections;
   }
 
-  long toServer() {
-    return read(() -> toServer);
+  synchronized long toServer() {
+    return toServer;
   }
 
   /** Includes writes that have not returned yet: the server may have answered them already. */
-  long begunToServer() {
-    return read(() -> toServer + beingWrittenToServer);
+  synchronized long begunToServer() {
+    return toServer + beingWrittenToServer;
   }
 
-  long toClients() {
-    return read(() -> toClients);
+  synchronized long toClients() {
+    return toClients;
   }
 
-  long dropped() {
-    return read(() -> dropped);
+  synchronized long dropped() {
+    return dropped;
   }
 
-  private interface Count {
-    long value();
-  }
-
-  private long read(Count count) {
-    lock.lock();
-    try {
-      return count.value();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private void change(Runnable how) {
-    lock.lock();
-    try {
-      how.run();
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  void await(String what, BooleanSupplier holds, Duration within) {
+  synchronized void await(String what, BooleanSupplier holds, Duration within) {
     long deadline = System.nanoTime() + within.toNanos();
-    lock.lock();
     try {
       while (!holds.getAsBoolean()) {
         long left = deadline - System.nanoTime();
         if (left <= 0) {
           throw new AssertionError("Waited " + within + " for " + what + "; saw " + this);
         }
-        changed.awaitNanos(Math.min(left, TimeUnit.SECONDS.toNanos(1)));
+        TimeUnit.NANOSECONDS.timedWait(this, Math.min(left, TimeUnit.SECONDS.toNanos(1)));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new AssertionError("Interrupted while waiting for " + what, e);
-    } finally {
-      lock.unlock();
     }
   }
 
   @Override
-  public String toString() {
-    lock.lock();
-    try {
-      return "%d taken, %d bytes to the server, %d to clients, %d dropped, last trouble: %s"
-          .formatted(connections, toServer, toClients, dropped, lastTrouble);
-    } finally {
-      lock.unlock();
-    }
+  public synchronized String toString() {
+    return "%d taken, %d bytes to the server, %d to clients, %d dropped, last trouble: %s"
+        .formatted(connections, toServer, toClients, dropped, lastTrouble);
   }
 }
