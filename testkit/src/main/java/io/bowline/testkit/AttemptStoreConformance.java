@@ -5,13 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.attempt.AttemptKey;
 import io.bowline.attempt.AttemptStore;
-import java.util.ArrayList;
+import io.bowline.testkit.engine.store.Concurrently;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -132,30 +128,12 @@ public abstract class AttemptStoreConformance {
   @Test
   final void noCountIsLostBetweenThreadsAndProcesses() throws Exception {
     List<AttemptStore> stores = List.of(open(), open());
-    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    try {
-      List<Future<List<Integer>>> counting = new ArrayList<>();
-      for (int i = 0; i < THREADS; i++) {
-        AttemptStore store = stores.get(i % 2);
-        counting.add(threads.submit(() -> counts(store)));
-      }
-      List<Integer> all = all(counting);
-      assertEquals(IntStream.rangeClosed(1, THREADS * EACH).boxed().toList(), all);
-    } finally {
-      threads.shutdownNow();
-    }
+    List<Integer> all = Concurrently.collect(THREADS, thread -> counts(stores.get(thread % 2)));
+    assertEquals(
+        IntStream.rangeClosed(1, THREADS * EACH).boxed().toList(), all.stream().sorted().toList());
   }
 
   private List<Integer> counts(AttemptStore store) {
     return IntStream.range(0, EACH).mapToObj(i -> begin(store, message("m"))).toList();
-  }
-
-  private static List<Integer> all(List<Future<List<Integer>>> counting)
-      throws InterruptedException, ExecutionException {
-    List<Integer> all = new ArrayList<>();
-    for (Future<List<Integer>> one : counting) {
-      all.addAll(one.get());
-    }
-    return all.stream().sorted().toList();
   }
 }

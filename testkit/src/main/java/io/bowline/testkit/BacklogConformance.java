@@ -119,7 +119,7 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void aMissingTopicHasNoBacklogAndIsNotMade() {
-    Place nowhere = new Place(Environment.name(), List.of("nobody"));
+    Place nowhere = new Place(Environment.name(), List.of("unknown"));
     for (int time = 0; time < 2; time++) {
       TransportException refused = assertThrows(TransportException.class, () -> left(nowhere));
       assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());

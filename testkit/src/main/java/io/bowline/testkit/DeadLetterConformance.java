@@ -10,16 +10,15 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.DeadLetterHeaders;
-import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
-import io.bowline.producer.ProducerBuilder;
-import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.testkit.engine.broker.Environment;
+import io.bowline.testkit.engine.broker.Numbered;
+import io.bowline.testkit.engine.broker.Samples;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Connected;
@@ -34,7 +33,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -56,6 +54,7 @@ public abstract class DeadLetterConformance extends Conformance {
   private static final int LANES = 4;
   private static final int KEYS = 6;
   private static final int OF_A_KEY = 5;
+  private static final Numbered NUMBERED = new Numbered(KEYS);
   private static final int IN_SHORT_LANE = 40;
   private static final int MIDWAY = LANES * IN_SHORT_LANE;
   private static final int UNEVEN = MIDWAY + 200;
@@ -74,7 +73,7 @@ public abstract class DeadLetterConformance extends Conformance {
     String topic = Environment.name();
     String group = topic + "-g";
     String dead = topic + "-dead";
-    Connected broker = new Connected(env().transport(), fixture().config(), opened -> {});
+    Connected broker = env().connected();
     broker.transport().admin().ensure(new TopicSpec(topic, LANES, List.of(group)));
     String reader = ReplayBuilder.reader(group);
     broker.transport().admin().ensure(new TopicSpec(dead, LANES, List.of(reader)));
@@ -92,11 +91,7 @@ public abstract class DeadLetterConformance extends Conformance {
   /** Sends five messages for each of six keys, which all fail: "0" to "29", key i mod 6. */
   private Setup deadLetters() {
     Setup setup = setup();
-    send(
-        setup,
-        IntStream.range(0, KEYS * OF_A_KEY)
-            .mapToObj(i -> Message.to(setup.topic).key("k" + i % KEYS).text(Integer.toString(i)))
-            .toList());
+    env().send("shop", NUMBERED.messages(setup.topic, 0, KEYS * OF_A_KEY));
     allDie(setup, KEYS * OF_A_KEY);
     return setup;
   }
@@ -132,16 +127,6 @@ public abstract class DeadLetterConformance extends Conformance {
     }
   }
 
-  private static void send(Setup setup, List<Message> messages) {
-    send(setup, "shop", messages);
-  }
-
-  private static void send(Setup setup, String source, List<Message> messages) {
-    try (ReliableProducer producer = new ProducerBuilder(setup.broker, source).open()) {
-      assertTrue(producer.sendAll(messages).join().allConfirmed());
-    }
-  }
-
   /**
    * Runs a corrected consumer, and returns what it received: this many messages, and all of a while
    * after.
@@ -159,22 +144,13 @@ public abstract class DeadLetterConformance extends Conformance {
     return List.copyOf(texts);
   }
 
-  private static void assertInOrder(List<String> texts) {
-    for (int key = 0; key < KEYS; key++) {
-      int ours = key;
-      List<Integer> numbers =
-          texts.stream().map(Integer::valueOf).filter(i -> i % KEYS == ours).toList();
-      assertEquals(numbers.stream().sorted().toList(), numbers, "key k" + key);
-    }
-  }
-
   @Test
   final void aReplayBringsAllBackOnceAndInTheOrderOfTheirKeys() {
     Setup setup = deadLetters();
     ReplayReport report = run(replay(setup).all());
     assertEquals(Map.of(Fate.REPLAYED, (long) KEYS * OF_A_KEY), report.counts(), report::toString);
     List<String> texts = handled(setup, KEYS * OF_A_KEY);
-    assertInOrder(texts);
+    NUMBERED.assertInOrder(texts);
     assertEquals(KEYS * OF_A_KEY, texts.stream().distinct().count());
   }
 
@@ -188,18 +164,18 @@ public abstract class DeadLetterConformance extends Conformance {
     ReplayReport rest = run(replay(setup).all());
     assertEquals((KEYS - 1) * OF_A_KEY, rest.replayed(), rest::toString);
     List<String> texts = handled(setup, KEYS * OF_A_KEY);
-    assertInOrder(texts);
+    NUMBERED.assertInOrder(texts);
     assertEquals(KEYS * OF_A_KEY, texts.stream().distinct().count());
   }
 
   @Test
   final void aReplayThatEndsAtItsLimitKeepsTheOrderOfKeys() {
     Setup setup = setup();
-    String key = keyOf(0, "a");
-    String other = keyOf(0, "b");
-    send(setup, List.of(deadLetter(setup, key, 1)));
-    send(setup, List.of(deadLetter(setup, other, 0)));
-    send(setup, List.of(deadLetter(setup, key, 2)));
+    String key = Samples.key("a", 0, LANES);
+    String other = Samples.key("b", 0, LANES);
+    env().send("shop", List.of(deadLetter(setup, key, 1)));
+    env().send("shop", List.of(deadLetter(setup, other, 0)));
+    env().send("shop", List.of(deadLetter(setup, key, 2)));
     assertEquals(End.LIMIT, run(replay(setup).key(other).limit(1)).end());
     // A dry run shows the order in the broker, which a replay would correct by reading ahead.
     List<String> left = new ArrayList<>();
@@ -257,9 +233,9 @@ public abstract class DeadLetterConformance extends Conformance {
     List<Message> letters = new ArrayList<>();
     for (int i = 0; i < UNEVEN; i++) {
       int lane = Math.min(i / IN_SHORT_LANE, LANES - 1);
-      letters.add(deadLetter(setup, keyOf(lane, "k" + i % KEYS), i));
+      letters.add(deadLetter(setup, Samples.key("k" + i % KEYS, lane, LANES), i));
     }
-    send(setup, letters);
+    env().send("shop", letters);
     ReplayReport early = run(endingEarly.apply(replay(setup)));
     var unused = Thread.interrupted();
     assertEquals(expected, early.end(), early::toString);
@@ -297,13 +273,13 @@ public abstract class DeadLetterConformance extends Conformance {
   @Test
   final void aReplayRestoresTheOrderThatACrashedOneLeft() {
     Setup setup = setup();
-    send(setup, List.of(deadLetter(setup, "k", 3), deadLetter(setup, "k", 4)));
-    send(
-        setup,
-        ReplayBuilder.reader(setup.group),
-        Stream.of(deadLetter(setup, "k", 1), deadLetter(setup, "k", 2))
-            .map(copy -> copy.header(DeadLetterHeaders.REPLAY_RUN, "crashed"))
-            .toList());
+    env().send("shop", List.of(deadLetter(setup, "k", 3), deadLetter(setup, "k", 4)));
+    env()
+        .send(
+            ReplayBuilder.reader(setup.group),
+            Stream.of(deadLetter(setup, "k", 1), deadLetter(setup, "k", 2))
+                .map(copy -> copy.header(DeadLetterHeaders.REPLAY_RUN, "crashed"))
+                .toList());
     BrokerAdmin admin = setup.broker.transport().admin();
     Supplier<Backlog> backlog = () -> admin.backlog(setup.dead, ReplayBuilder.reader(setup.group));
     env().await("4 dead letters", () -> backlog.get().messages() >= 4, backlog);
@@ -325,13 +301,13 @@ public abstract class DeadLetterConformance extends Conformance {
     List<Message> poison = new ArrayList<>();
     List<Message> sound = new ArrayList<>();
     for (int lane = 0; lane < LANES; lane++) {
-      poison.add(Message.to(setup.topic).key(keyOf(lane, "bad")).text("poison"));
+      poison.add(Message.to(setup.topic).key(Samples.key("bad", lane, LANES)).text("poison"));
       for (int i = 0; i < OF_A_KEY; i++) {
-        sound.add(Message.to(setup.topic).key(keyOf(lane, "good" + i)).text("sound"));
+        sound.add(Message.to(setup.topic).key(Samples.key("good" + i, lane, LANES)).text("sound"));
       }
     }
-    send(setup, poison);
-    send(setup, sound);
+    env().send("shop", poison);
+    env().send("shop", sound);
     AtomicInteger handled = new AtomicInteger();
     ReliableConsumer consumer =
         setup.consumer(
@@ -343,15 +319,6 @@ public abstract class DeadLetterConformance extends Conformance {
             });
     close(setup, consumer, LANES, () -> handled.get() >= sound.size());
     assertEquals(LANES, run(replay(setup).all()).replayed());
-  }
-
-  /** A key of this lane with this prefix. */
-  private static String keyOf(int lane, String start) {
-    return IntStream.iterate(0, i -> i + 1)
-        .mapToObj(i -> start + "-" + i)
-        .filter(key -> Lanes.of(key, LANES) == lane)
-        .findFirst()
-        .orElseThrow();
   }
 
   @Test

@@ -11,14 +11,11 @@ import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.DedupeStore.Answer;
+import io.bowline.testkit.engine.store.Concurrently;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -93,7 +90,7 @@ public abstract class DedupeStoreConformance {
         id + " can be claimed",
         () -> {
           answers.add(0, store.claim(message(id)));
-          assertFalse(answers.get(0) instanceof Answer.Done, "nobody said that it is done");
+          assertFalse(answers.get(0) instanceof Answer.Done, "it was never marked as done");
           return answers.get(0) instanceof Answer.Mine;
         },
         () -> answers.get(0));
@@ -223,7 +220,7 @@ public abstract class DedupeStoreConformance {
     DedupeStore store = open(SHORT);
     Claim claim = claim(store, "m");
     awaitShortLeases();
-    assertTrue(store.done(claim), "nobody else had it");
+    assertTrue(store.done(claim), "there was no other claim");
     assertDone(store, "m");
   }
 
@@ -245,7 +242,7 @@ public abstract class DedupeStoreConformance {
     DedupeStore store = open(LONG);
     Claim claim = claim(store, "m");
     store.release(claim); // as if it had been forgotten
-    assertFalse(store.done(claim), "somebody may have had it meanwhile");
+    assertFalse(store.done(claim), "another claim may have existed meanwhile");
     assertDone(store, "m");
   }
 
@@ -287,22 +284,10 @@ public abstract class DedupeStoreConformance {
   @Test
   final void ofThreadsAndProcessesAtOnceOneGetsTheClaim() throws Exception {
     List<DedupeStore> stores = List.of(open(LONG), open(LONG));
-    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    try {
-      List<Future<List<String>>> claiming = new ArrayList<>();
-      for (int i = 0; i < THREADS; i++) {
-        DedupeStore store = stores.get(i % 2);
-        claiming.add(threads.submit(() -> claimed(store)));
-      }
-      List<String> all = new ArrayList<>();
-      for (Future<List<String>> one : claiming) {
-        all.addAll(one.get());
-      }
-      Collections.sort(all);
-      assertEquals(IntStream.range(0, EACH).mapToObj(i -> "m" + i).sorted().toList(), all);
-    } finally {
-      threads.shutdownNow();
-    }
+    List<String> all = Concurrently.collect(THREADS, thread -> claimed(stores.get(thread % 2)));
+    assertEquals(
+        IntStream.range(0, EACH).mapToObj(i -> "m" + i).sorted().toList(),
+        all.stream().sorted().toList());
   }
 
   private List<String> claimed(DedupeStore store) {

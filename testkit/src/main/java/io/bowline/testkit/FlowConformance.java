@@ -12,16 +12,14 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.message.Message;
 import io.bowline.message.Received;
-import io.bowline.producer.ProducerBuilder;
-import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.retry.Retry;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.testkit.engine.broker.Environment;
+import io.bowline.testkit.engine.broker.Numbered;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -56,6 +54,7 @@ public abstract class FlowConformance extends Conformance {
   private static final int MESSAGES = 24;
   private static final int KEYS = 6;
   private static final int FAILURES = 5;
+  private static final Numbered NUMBERED = new Numbered(KEYS);
 
   /** High with more than 10 messages, low again with none. */
   private static final BacklogPolicy POLICY = BacklogPolicy.above(10).below(0);
@@ -75,17 +74,6 @@ public abstract class FlowConformance extends Conformance {
 
     ConsumerBuilder consumer() {
       return new ConsumerBuilder(broker, topic, group).deadLetters(dead);
-    }
-
-    /** Sends the messages "from" to "to" - 1, with {@link #KEYS} keys in turn. */
-    void send(int from, int to) {
-      List<Message> messages =
-          IntStream.range(from, to)
-              .mapToObj(i -> Message.to(topic).key("k" + i % KEYS).text(Integer.toString(i)))
-              .toList();
-      try (ReliableProducer producer = new ProducerBuilder(broker, "shop").open()) {
-        assertTrue(producer.sendAll(messages).join().allConfirmed());
-      }
     }
 
     /** Waits until the gate is open. */
@@ -126,9 +114,7 @@ public abstract class FlowConformance extends Conformance {
     String group = topic + "-g";
     String dead = topic + "-dead";
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    Connected broker =
-        new Connected(env().transport(), fixture().config(), opened -> {})
-            .telemetry(Telemetry.NONE.meters(registry));
+    Connected broker = env().connected().telemetry(Telemetry.NONE.meters(registry));
     broker.transport().admin().ensure(new TopicSpec(topic, LANES, List.of(group)));
     broker.transport().admin().ensure(new TopicSpec(dead, LANES, List.of(group)));
     return new Setup(
@@ -139,6 +125,10 @@ public abstract class FlowConformance extends Conformance {
         registry,
         new ConcurrentLinkedQueue<>(),
         new ConcurrentLinkedQueue<>());
+  }
+
+  private void send(Setup setup, int from, int to) {
+    env().send("shop", NUMBERED.messages(setup.topic, from, to));
   }
 
   private void awaitHandled(Setup setup, int count) {
@@ -163,25 +153,21 @@ public abstract class FlowConformance extends Conformance {
   private static void assertEachOnceInOrder(Setup setup) {
     List<Integer> numbers = setup.handled.stream().map(Integer::valueOf).toList();
     assertEquals(IntStream.range(0, MESSAGES).boxed().toList(), numbers.stream().sorted().toList());
-    for (int key = 0; key < KEYS; key++) {
-      int ours = key;
-      List<Integer> ofKey = numbers.stream().filter(i -> i % KEYS == ours).toList();
-      assertEquals(ofKey.stream().sorted().toList(), ofKey, "key k" + key);
-    }
+    NUMBERED.assertInOrder(setup.handled);
   }
 
   @Test
   final void aPausedMemberKeepsItsLanesPastItsLeaseAndLosesNothing() {
     Setup setup = setup();
     CountDownLatch first = new CountDownLatch(1);
-    setup.send(0, MESSAGES / 2);
+    send(setup, 0, MESSAGES / 2);
     ConsumerBuilder builder = setup.consumer().concurrency(1);
     try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, first))) {
       env().await("one at work", () -> setup.begun.size() == 1 && setup.held() > 1, setup::held);
       consumer.pause("the till is counted");
       first.countDown();
       awaitHandled(setup, 1);
-      setup.send(MESSAGES / 2, MESSAGES);
+      send(setup, MESSAGES / 2, MESSAGES);
       Duration longer = fixture().lease().multipliedBy(3).dividedBy(2);
       boolean more = env().holdsWithin(longer, () -> setup.handled.size() > 1);
       assertFalse(more, () -> "handled in a pause: " + setup.handled);
@@ -199,7 +185,7 @@ public abstract class FlowConformance extends Conformance {
     Setup setup = setup();
     CountDownLatch answer = new CountDownLatch(1);
     CountDownLatch none = new CountDownLatch(0);
-    setup.send(0, MESSAGES);
+    send(setup, 0, MESSAGES);
     ConsumerBuilder builder = setup.consumer().stuckAfter(soon().dividedBy(2));
     try (ReliableConsumer consumer =
         builder.start(
@@ -222,7 +208,7 @@ public abstract class FlowConformance extends Conformance {
   final void aCircuitThatOpensSpendsNothingAndAllIsHandledOnceItCloses() {
     Setup setup = setup();
     AtomicBoolean down = new AtomicBoolean(true);
-    setup.send(0, MESSAGES);
+    send(setup, 0, MESSAGES);
     // Without a circuit each message would die within half a second.
     ConsumerBuilder builder =
         setup
@@ -260,7 +246,7 @@ public abstract class FlowConformance extends Conformance {
         setup.consumer().lagEvery(soon().dividedBy(30)).onBacklog(POLICY, alerts::add);
     try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, gate))) {
       awaitLeft(consumer, 0);
-      setup.send(0, MESSAGES);
+      send(setup, 0, MESSAGES);
       awaitLeft(consumer, MESSAGES);
       env().await("the alert", () -> !alerts.isEmpty(), consumer::backlog);
       BacklogAlert high = alerts.element();
@@ -320,7 +306,7 @@ public abstract class FlowConformance extends Conformance {
   private int shed(Setup setup, String parked) {
     CountDownLatch gate = new CountDownLatch(1);
     Queue<BacklogAlert> alerts = new ConcurrentLinkedQueue<>();
-    setup.send(0, MESSAGES);
+    send(setup, 0, MESSAGES);
     ConsumerBuilder builder =
         setup
             .consumer()

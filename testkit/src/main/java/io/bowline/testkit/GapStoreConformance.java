@@ -17,6 +17,7 @@ import io.bowline.gap.GapStore;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.message.LaneNumber.Range;
+import io.bowline.testkit.engine.store.Concurrently;
 import io.bowline.testkit.servers.BrokerServer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,9 +29,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -300,21 +298,12 @@ public abstract class GapStoreConformance {
 
   private static <T> List<T> atOnce(Callable<T> one, Callable<T> other) throws Exception {
     CyclicBarrier begin = new CyclicBarrier(2);
-    ExecutorService threads = Executors.newFixedThreadPool(2);
-    try {
-      List<Future<T>> running = new ArrayList<>();
-      for (Callable<T> each : List.of(one, other)) {
-        running.add(
-            threads.submit(
-                () -> {
-                  begin.await();
-                  return each.call();
-                }));
-      }
-      return List.of(running.get(0).get(), running.get(1).get());
-    } finally {
-      threads.shutdownNow();
-    }
+    return Concurrently.results(
+        2,
+        thread -> {
+          begin.await();
+          return (thread == 0 ? one : other).call();
+        });
   }
 
   @Test
@@ -374,7 +363,7 @@ public abstract class GapStoreConformance {
   }
 
   private static void untilSaved(GapStore store, Claim claim, ChainState chain) {
-    assertTrue(answered(() -> store.save(claim, List.of(chain))), "nobody else claimed it");
+    assertTrue(answered(() -> store.save(claim, List.of(chain))), "there was no other claim");
   }
 
   private static Claim untilClaimed(GapStore store, GroupLane lane) {

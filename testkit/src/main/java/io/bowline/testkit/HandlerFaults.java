@@ -11,14 +11,11 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.message.Message;
 import io.bowline.message.Received;
-import io.bowline.producer.ProducerBuilder;
-import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Member;
-import io.bowline.transport.Connected;
+import io.bowline.testkit.engine.broker.Numbered;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +23,6 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
@@ -57,6 +53,7 @@ public abstract class HandlerFaults extends Conformance {
   private static final int OF_A_KEY = 3;
 
   private static final int ALL = KEYS * OF_A_KEY;
+  private static final Numbered NUMBERED = new Numbered(KEYS);
   private static final Duration LONG_WORK = Duration.ofMinutes(3);
   private static final Retry SOON_AGAIN =
       Retry.forever().backoff(Duration.ofMillis(10), Duration.ofMillis(100));
@@ -77,11 +74,7 @@ public abstract class HandlerFaults extends Conformance {
   }
 
   private ConsumerBuilder consumer(Place place) {
-    return new ConsumerBuilder(connected(), place.topic(), place.group()).retry(SOON_AGAIN);
-  }
-
-  private Connected connected() {
-    return new Connected(env().transport(), fixture().config(), opened -> {});
+    return new ConsumerBuilder(env().connected(), place.topic(), place.group()).retry(SOON_AGAIN);
   }
 
   /** Starts a consumer, which is closed at the end. */
@@ -95,13 +88,7 @@ public abstract class HandlerFaults extends Conformance {
   private Place stored() {
     done.clear();
     Place place = env().place(LANES);
-    List<Message> messages =
-        IntStream.range(0, ALL)
-            .mapToObj(i -> Message.to(place.topic()).key("k" + i % KEYS).text("" + i))
-            .toList();
-    try (ReliableProducer producer = new ProducerBuilder(connected(), "handler-faults").open()) {
-      assertTrue(producer.sendAll(messages).join().allConfirmed());
-    }
+    env().send("handler-faults", NUMBERED.messages(place.topic(), 0, ALL));
     return place;
   }
 
@@ -120,12 +107,7 @@ public abstract class HandlerFaults extends Conformance {
   /** Checks that all messages were processed, those of a key in order. */
   private void assertAllInOrder(int count) {
     assertEquals(count, done.stream().distinct().count(), done::toString);
-    for (int i = 0; i < KEYS; i++) {
-      int key = i;
-      List<Integer> numbers =
-          done.stream().filter(text -> ofKey(text, key)).distinct().map(Integer::valueOf).toList();
-      assertEquals(numbers.stream().sorted().toList(), numbers, "key k" + key);
-    }
+    NUMBERED.assertInOrder(done.stream().distinct().toList());
   }
 
   /**
@@ -199,7 +181,7 @@ public abstract class HandlerFaults extends Conformance {
   private static void misbehave(int how) throws Exception {
     switch (how) {
       case 0 -> throw new AssertionError("an Error");
-      case 1 -> throw new InterruptedException("nobody interrupted it");
+      case 1 -> throw new InterruptedException("thrown without an interrupt");
       case 2 -> throw new OutOfMemoryError("as if");
       case 3 -> throw new NoClassDefFoundError("as if");
       case 4 -> HandlerFaults.<RuntimeException>sneak(new Throwable("neither Error nor Exception"));

@@ -7,13 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.id.BlockIdsBuilder;
 import io.bowline.id.IdBlock;
 import io.bowline.id.IdBlocks;
+import io.bowline.testkit.engine.store.Concurrently;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -126,22 +124,9 @@ public abstract class IdBlocksConformance {
   @Test
   final void threadsAndProcessesAtOnceReserveDifferentNumbers() throws Exception {
     List<IdBlocks> stores = List.of(open(), open());
-    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    try {
-      List<Future<List<IdBlock>>> reserving = new ArrayList<>();
-      for (int i = 0; i < THREADS; i++) {
-        IdBlocks store = stores.get(i % 2);
-        reserving.add(threads.submit(() -> blocks(store)));
-      }
-      List<IdBlock> all = new ArrayList<>();
-      for (Future<List<IdBlock>> one : reserving) {
-        all.addAll(one.get());
-      }
-      assertEquals(THREADS * EACH, all.size());
-      assertApart(all);
-    } finally {
-      threads.shutdownNow();
-    }
+    List<IdBlock> all = Concurrently.collect(THREADS, thread -> blocks(stores.get(thread % 2)));
+    assertEquals(THREADS * EACH, all.size());
+    assertApart(all);
   }
 
   private static List<IdBlock> blocks(IdBlocks store) {

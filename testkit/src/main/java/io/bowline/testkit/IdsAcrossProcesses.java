@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -81,36 +80,21 @@ public abstract class IdsAcrossProcesses {
   }
 
   /** One process and its ids. */
-  private static final class Drawing {
-    final IdSettings settings;
-    final AtomicLong drawn = new AtomicLong();
-    final ChildJvm jvm;
-
-    Drawing(IdSettings settings) {
-      this.settings = settings;
-      jvm = ChildJvm.start(IdProcess.class, settings, this::understood);
-    }
-
-    private boolean understood(String line) {
-      boolean drew = line.startsWith(IdProcess.DREW);
-      if (drew) {
-        drawn.set(Long.parseLong(line.substring(IdProcess.DREW.length())));
-      }
-      return drew;
-    }
+  private record Drawing(IdSettings settings, ChildJvm jvm) {
 
     /** Waits until it has more ids, unless it has all. */
     void awaitMore() {
-      long goal = Math.min(drawn.get() + SOME, settings.most());
-      Patience.until(settings + " draws more", () -> drawn.get() >= goal, jvm::said);
+      long goal = Math.min(jvm.progress() + SOME, settings.most());
+      Patience.until(settings + " draws more", () -> jvm.progress() >= goal, jvm::said);
     }
   }
 
   private Drawing begin() {
     long skew = SKEWS[all.size() % SKEWS.length];
     Path file = folder.resolve("ids-" + all.size());
-    Drawing begun =
-        new Drawing(new IdSettings(opener().getName(), address(), name, skew, file, MOST_OF_ONE));
+    IdSettings settings =
+        new IdSettings(opener().getName(), address(), name, skew, file, MOST_OF_ONE);
+    Drawing begun = new Drawing(settings, ChildJvm.start(IdProcess.class, settings));
     all.add(begun);
     return begun;
   }
@@ -133,7 +117,7 @@ public abstract class IdsAcrossProcesses {
         }
       }
       running.forEach(Drawing::awaitMore);
-      running.forEach(this::leave);
+      running.forEach(one -> one.jvm.leave(Patience.limit()));
     } finally {
       all.forEach(one -> one.jvm.kill());
     }
@@ -148,12 +132,6 @@ public abstract class IdsAcrossProcesses {
     running.set((running.indexOf(victim) + 1) % PROCESSES, begin());
     Patience.until("it stood still for long", () -> System.nanoTime() > end);
     victim.jvm.resume();
-  }
-
-  private void leave(Drawing one) {
-    one.jvm.send(IdProcess.LEAVE);
-    boolean ended = one.jvm.endsWithin(Patience.limit().toMillis());
-    assertTrue(ended && one.jvm.status() == 0, () -> one.settings + " said\n" + one.jvm.said());
   }
 
   /** Ignores the last line of a killed process: it may be a part of an id that was never used. */

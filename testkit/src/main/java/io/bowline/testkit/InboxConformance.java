@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Received;
+import io.bowline.testkit.engine.store.Concurrently;
 import io.bowline.testkit.engine.store.FragileDatabase;
 import io.bowline.testkit.engine.store.FragileDatabase.Fault;
 import io.bowline.testkit.engine.store.InboxMessages;
@@ -31,6 +32,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -316,39 +318,30 @@ public abstract class InboxConformance {
     }
     Random seeds = new Random(seed);
     Collections.shuffle(copies, seeds);
-    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    try {
-      List<Future<?>> all = new ArrayList<>();
-      for (int i = 0; i < copies.size(); i++) {
-        Received copy = copies.get(i);
-        // Neighbouring seeds begin with like numbers, and then nothing fails at all.
-        Random random = new Random(seeds.nextLong());
-        all.add(
-            threads.submit(
-                () -> {
-                  handle(billing((message, c) -> moody(message, c, random)), copy);
-                  return true;
-                }));
-      }
-      for (Future<?> one : all) {
-        one.get();
-      }
-    } finally {
-      threads.shutdownNow();
-    }
+    // Neighbouring seeds begin with similar numbers, and then nothing fails at all.
+    long[] ofCopies = LongStream.generate(seeds::nextLong).limit(copies.size()).toArray();
+    Concurrently.run(
+        THREADS,
+        thread -> {
+          for (int i = thread; i < copies.size(); i += THREADS) {
+            Random random = new Random(ofCopies[i]);
+            handle(billing((message, c) -> failAtRandom(message, c, random)), copies.get(i));
+          }
+        });
     for (int i = 0; i < MESSAGES; i++) {
       assertEquals(1, effects(message("m" + i)), "seed " + seed);
     }
   }
 
-  private void moody(Received message, Connection connection, Random random) throws SQLException {
+  private void failAtRandom(Received message, Connection connection, Random random)
+      throws SQLException {
     // Two calls of three fail: so of 40 messages some fail with each of their copies' first calls.
-    int mood = random.nextInt(6);
-    if (mood < 2) {
+    int draw = random.nextInt(6);
+    if (draw < 2) {
       throw new IllegalStateException("before");
     }
     deduct(message, connection);
-    if (mood < 4) {
+    if (draw < 4) {
       throw new IllegalStateException("after");
     }
   }

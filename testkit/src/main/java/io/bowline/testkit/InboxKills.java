@@ -16,7 +16,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.SplittableRandom;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -82,17 +81,19 @@ public abstract class InboxKills {
       int first = Math.max(0, messages - AGAIN);
       int some = messages - first + random.nextInt(OF_EACH_LIFE);
       messages += OF_EACH_LIFE;
-      Life life = new Life(first, messages);
+      ChildJvm consumer = start(first, messages);
       Patience.until(
-          some + " are done", () -> life.done.get() >= some || life.isOver(), life.jvm::said);
+          some + " are done",
+          () -> consumer.progress() >= some || consumer.endsWithin(0),
+          consumer::said);
       LockSupport.parkNanos(random.nextLong(5_000_000));
-      life.jvm.kill();
-      handled += life.done.get();
+      consumer.kill();
+      handled += consumer.progress();
     }
-    Life last = new Life(0, messages);
+    ChildJvm last = start(0, messages);
     int all = messages;
-    Patience.until("all " + all + " are done", () -> last.done.get() >= all, last.jvm::said);
-    last.leave();
+    Patience.until("all " + all + " are done", () -> last.progress() >= all, last::said);
+    last.leave(Patience.limit());
     System.out.printf(
         "[bowline] %s: %d kills, %d messages, handled %d times, %s%n",
         getClass().getSimpleName(), KILLS, messages, handled + messages, seed());
@@ -100,6 +101,12 @@ public abstract class InboxKills {
     assertEquals(
         messages, count("select count(distinct id) from " + table + " where n = 1"), seed());
     assertEquals(messages, count("select n from " + table + " where id = 'balance'"), seed());
+  }
+
+  private ChildJvm start(int first, int end) {
+    return ChildJvm.start(
+        InboxProcess.class,
+        new InboxSettings(opener().getName(), address(), topic, table, first, end));
   }
 
   private static String seed() {
@@ -119,37 +126,6 @@ public abstract class InboxKills {
         ResultSet row = select.executeQuery()) {
       assertTrue(row.next());
       return row.getInt(1);
-    }
-  }
-
-  /** Runs one process from start to end. */
-  private final class Life {
-    final AtomicInteger done = new AtomicInteger();
-    final ChildJvm jvm;
-
-    Life(int first, int end) {
-      InboxSettings settings =
-          new InboxSettings(opener().getName(), address(), topic, table, first, end);
-      jvm = ChildJvm.start(InboxProcess.class, settings, this::understood);
-    }
-
-    private boolean understood(String line) {
-      boolean counted = line.startsWith(InboxProcess.DONE);
-      if (counted) {
-        done.set(Integer.parseInt(line.substring(InboxProcess.DONE.length())));
-      }
-      return counted;
-    }
-
-    boolean isOver() {
-      return jvm.endsWithin(0);
-    }
-
-    void leave() {
-      jvm.send(InboxProcess.LEAVE);
-      assertTrue(jvm.endsWithin(Patience.limit().toMillis()), jvm::said);
-      assertEquals(0, jvm.status(), jvm::said);
-      jvm.kill();
     }
   }
 }

@@ -8,18 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.lock.HeldLock;
 import io.bowline.lock.KeyLock;
+import io.bowline.testkit.engine.store.Concurrently;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -141,7 +138,8 @@ public abstract class KeyLockConformance {
     AtomicInteger together = new AtomicInteger();
     List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
     CyclicBarrier start = new CyclicBarrier(THREADS);
-    all(
+    Concurrently.run(
+        THREADS,
         thread -> {
           for (int i = 0; i < TURNS; i++) {
             start.await(patience().toMillis(), TimeUnit.MILLISECONDS);
@@ -152,33 +150,10 @@ public abstract class KeyLockConformance {
               inside.decrementAndGet();
             }
           }
-          return true;
         });
     assertEquals(0, together.get(), "met another one inside");
     assertEquals(THREADS * TURNS, tokens.size());
     assertEquals(tokens.stream().sorted().distinct().toList(), tokens, "tokens in their order");
-  }
-
-  /** The work of the thread with this number. */
-  private interface Work {
-    boolean in(int thread) throws Exception;
-  }
-
-  private void all(Work work) throws Exception {
-    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    try {
-      List<Future<Boolean>> all = new ArrayList<>();
-      for (int thread = 0; thread < THREADS; thread++) {
-        int number = thread;
-        Callable<Boolean> one = () -> work.in(number);
-        all.add(threads.submit(one));
-      }
-      for (Future<Boolean> one : all) {
-        assertTrue(one.get(patience().multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS));
-      }
-    } finally {
-      threads.shutdownNow();
-    }
   }
 
   @Test

@@ -5,16 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.sequence.KeySequences;
 import io.bowline.sequence.SequenceKey;
+import io.bowline.testkit.engine.store.Concurrently;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -184,27 +182,8 @@ public abstract class KeySequencesConformance {
   }
 
   /** Draws numbers on all threads at once, half of them in one process and half in another. */
-  private List<List<Long>> together(Drawing drawing) throws Exception {
+  private List<List<Long>> together(Function<KeySequences, List<Long>> drawing) throws Exception {
     List<KeySequences> stores = List.of(open(), open());
-    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    try {
-      List<Callable<List<Long>>> tasks = new ArrayList<>();
-      for (int i = 0; i < THREADS; i++) {
-        KeySequences store = stores.get(i % 2);
-        tasks.add(() -> drawing.by(store));
-      }
-      List<List<Long>> all = new ArrayList<>();
-      for (Future<List<Long>> one : threads.invokeAll(tasks)) {
-        all.add(one.get());
-      }
-      return all;
-    } finally {
-      threads.shutdownNow();
-    }
-  }
-
-  /** The work of one thread. */
-  private interface Drawing {
-    List<Long> by(KeySequences store);
+    return Concurrently.results(THREADS, thread -> drawing.apply(stores.get(thread % 2)));
   }
 }

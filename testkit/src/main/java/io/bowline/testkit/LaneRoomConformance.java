@@ -59,7 +59,7 @@ abstract class LaneRoomConformance extends FaultConformance {
   }
 
   final Traffic traffic() {
-    return new Traffic(env(), new Connected(env().transport(), fixture().config(), opened -> {}));
+    return new Traffic(env(), env().connected());
   }
 
   final Subscription subscribe(Place place) {

@@ -14,6 +14,7 @@ import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
+import io.bowline.testkit.engine.store.Concurrently;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,9 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -141,21 +139,9 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void ofRelaysThatTakeAtOnceOneHasEachLane() throws Exception {
-    ExecutorService threads = Executors.newFixedThreadPool(4);
-    try {
-      List<Future<List<LaneLease>>> taking = new ArrayList<>();
-      for (int i = 0; i < 4; i++) {
-        taking.add(threads.submit(() -> takeAll(open(), relay(), LONG)));
-      }
-      List<Integer> lanes = new ArrayList<>();
-      for (Future<List<LaneLease>> one : taking) {
-        one.get().forEach(lease -> lanes.add(lease.lane()));
-      }
-      assertEquals(open().lanes(), new HashSet<>(lanes).size());
-      assertEquals(open().lanes(), lanes.size());
-    } finally {
-      threads.shutdownNow();
-    }
+    List<LaneLease> taken = Concurrently.collect(4, thread -> takeAll(open(), relay(), LONG));
+    assertEquals(open().lanes(), taken.stream().map(LaneLease::lane).distinct().count());
+    assertEquals(open().lanes(), taken.size());
   }
 
   @Test
@@ -311,7 +297,7 @@ public abstract class OutboxStoreConformance {
     List<Long> ids = List.of(rows.get(0).id(), rows.get(2).id());
     assertTrue(store.finish(lane, ids));
     assertEquals(List.of("2"), ids(read(store, lane)));
-    assertTrue(store.finish(lane, ids), "it may be said twice");
+    assertTrue(store.finish(lane, ids), "it may be repeated");
     assertEquals(List.of("2"), ids(read(open(), lane)));
   }
 
@@ -370,7 +356,7 @@ public abstract class OutboxStoreConformance {
       for (OutboxRow row : read(store, lease)) {
         if (row.message().id().orElseThrow().equals(id)) {
           assertTrue(store.park(lease, row, "too large"));
-          assertTrue(store.park(lease, row, "too large"), "it may be said twice");
+          assertTrue(store.park(lease, row, "too large"), "it may be repeated");
           return;
         }
       }

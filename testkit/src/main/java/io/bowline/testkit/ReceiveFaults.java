@@ -108,7 +108,7 @@ public abstract class ReceiveFaults extends FaultConformance {
       Set<String> held = scenario.freezeInMidWork(sleeper, SOME);
       scenario.awaitBegun(other, held);
       scenario.awaitInMidWork(other, SOME);
-      sleeper.thaw();
+      sleeper.jvm().resume();
       scenario.awaitDone(sleeper, held.size());
       scenario.kill(other);
       other = scenario.start();

@@ -211,7 +211,8 @@ public abstract class SendFaults extends FaultConformance {
     int confirmed = scenario.ledger().count(Outcome.CONFIRMED);
     scenario.send(300);
     scenario.awaitEnded(fixture().patience());
-    assertEquals(confirmed, scenario.ledger().count(Outcome.CONFIRMED), "confirmed by nobody");
+    assertEquals(
+        confirmed, scenario.ledger().count(Outcome.CONFIRMED), "confirmed without the broker");
     fault.heal();
     scenario.sendUntilConfirmed(confirmed + 100);
     scenario.awaitEnded(fixture().patience());
@@ -277,7 +278,7 @@ public abstract class SendFaults extends FaultConformance {
     SendReport report =
         env().returned("Closing in mid-fault", fault::heal, () -> scenario.close(confirm()));
     scenario.awaitEnded(Duration.ZERO);
-    assertEquals(100, report.confirmed(), "confirmed by nobody");
+    assertEquals(100, report.confirmed(), "confirmed without the broker");
     fault.heal();
     check(scenario);
   }

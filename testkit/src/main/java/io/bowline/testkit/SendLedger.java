@@ -103,7 +103,7 @@ public final class SendLedger {
   public synchronized void ended(String id, Outcome outcome) {
     Entry entry = entries.get(id);
     if (entry == null) {
-      contradict("a future completed that nobody got: " + id + " " + outcome);
+      contradict("an unknown future completed: " + id + " " + outcome);
       return;
     }
     entry.endings++;
@@ -119,7 +119,7 @@ public final class SendLedger {
   public synchronized void arrived(Arrived message) {
     Entry entry = entries.get(message.id());
     if (entry == null) {
-      contradict("sent by nobody: " + message);
+      contradict("never sent: " + message);
       return;
     }
     Arrived before = entry.arrived;

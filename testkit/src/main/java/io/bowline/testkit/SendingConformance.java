@@ -177,7 +177,7 @@ abstract class SendingConformance extends Conformance {
             });
     assertTrue(
         sends.stream().noneMatch(send -> send.isDone() && !send.isCompletedExceptionally()),
-        "confirmed by nobody");
+        "confirmed without the broker");
     broker.heal();
     sends.forEach(env()::isConfirmed);
   }

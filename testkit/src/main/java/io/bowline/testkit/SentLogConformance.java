@@ -10,6 +10,7 @@ import io.bowline.report.SentLog;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.report.SourceReport;
+import io.bowline.testkit.engine.store.Concurrently;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -18,10 +19,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -193,23 +190,11 @@ public abstract class SentLogConformance {
   @Test
   final void threadsAndProcessesAtOnceLoseNoMark() throws Exception {
     List<SentLog> logs = List.of(open(), open());
-    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    try {
-      List<Callable<Boolean>> tasks = new ArrayList<>();
-      for (int i = 0; i < THREADS; i++) {
-        int thread = i;
-        tasks.add(() -> writeAll(logs.get(thread % 2), thread));
-      }
-      for (Future<Boolean> one : threads.invokeAll(tasks)) {
-        assertEquals(true, one.get());
-      }
-    } finally {
-      threads.shutdownNow();
-    }
+    Concurrently.run(THREADS, thread -> writeAll(logs.get(thread % 2), thread));
     assertEquals(5 * EACH * THREADS, numbers(open(), 0, 2L * EACH * THREADS).size());
   }
 
-  private boolean writeAll(SentLog log, int thread) {
+  private void writeAll(SentLog log, int thread) {
     List<SentChain> lanes =
         new ArrayList<>(
             IntStream.range(0, 5).mapToObj(lane -> chain(topic, lane, "shop", 1)).toList());
@@ -218,7 +203,6 @@ public abstract class SentLogConformance {
       Collections.shuffle(lanes, random);
       log.add(lanes.stream().map(lane -> mark(lane, number, number)).toList());
     }
-    return true;
   }
 
   @Test

@@ -40,9 +40,9 @@ public class ServerFixture implements BrokerFixture {
   public TransportConfig nowhere() {
     TransportConfig config = config();
     int port = FreePorts.take(1).get(0);
-    String nobody = config.address().scheme() + "://127.0.0.1:" + port;
+    String unreachable = config.address().scheme() + "://127.0.0.1:" + port;
     return new TransportConfig(
-        BrokerAddress.parse(nobody),
+        BrokerAddress.parse(unreachable),
         config.properties(),
         config.connectTimeout(),
         config.confirmTimeout(),

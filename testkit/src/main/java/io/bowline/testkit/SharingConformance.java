@@ -13,7 +13,6 @@ import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Member;
 import io.bowline.testkit.engine.broker.Round;
 import io.bowline.testkit.engine.broker.Samples;
-import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
@@ -137,7 +136,8 @@ abstract class SharingConformance extends SettlingConformance {
     Member first = env().worker(place);
     Assumptions.assumeTrue(
         first.call(Subscription::holdsLanesAlone),
-        "Nothing to show: whoHoldsLanesAloneMissesNothingOfThem: here members share lanes untold");
+        "Nothing to show: whoHoldsLanesAloneMissesNothingOfThem: here members share lanes without"
+            + " notice");
     Round round = new Round(env(), place);
     round.untilHolds(env().patience(), () -> first.arrivals().size() >= 20);
     Member second = env().worker(place);
@@ -156,7 +156,7 @@ abstract class SharingConformance extends SettlingConformance {
   final void latenessIsPositiveBoundedAndNeverChanges() {
     Place place = env().place(1);
     env().store(place, 0, "a");
-    try (Subscription subscription = subscribe(place)) {
+    try (Subscription subscription = env().subscribe(place)) {
       Duration before = subscription.lateness();
       env().awaitOne(subscription);
       assertEquals(before, subscription.lateness());
@@ -174,7 +174,7 @@ abstract class SharingConformance extends SettlingConformance {
     env().store(place, 0, Samples.texts("a", 20));
     env().store(place, 1, Samples.texts("b", 20));
     Set<String> got = new TreeSet<>();
-    try (Subscription subscription = subscribe(place)) {
+    try (Subscription subscription = env().subscribe(place)) {
       env()
           .await(
               "40 messages",
@@ -194,7 +194,7 @@ abstract class SharingConformance extends SettlingConformance {
   final void pollOfZeroReturnsNone() {
     Place place = env().place(1);
     env().store(place, 0, "a", "b");
-    try (Subscription subscription = subscribe(place)) {
+    try (Subscription subscription = env().subscribe(place)) {
       env().awaitOne(subscription);
       for (int i = 0; i < 10; i++) {
         assertEquals(List.of(), subscription.poll(0, Duration.ofMillis(100)));
@@ -207,7 +207,7 @@ abstract class SharingConformance extends SettlingConformance {
   final void pollKeepsItsTimeout() {
     Place place = env().place(1);
     env().store(place, 0, "a");
-    try (Subscription subscription = subscribe(place)) {
+    try (Subscription subscription = env().subscribe(place)) {
       env().awaitOne(subscription);
       assertEquals(List.of(), pollEmpty(place, subscription, Duration.ZERO));
       long start = System.nanoTime();
@@ -233,7 +233,7 @@ abstract class SharingConformance extends SettlingConformance {
   final void anInterruptEndsThePollAndStaysSet() {
     Place place = env().place(1);
     env().store(place, 0, "a");
-    try (Subscription subscription = subscribe(place)) {
+    try (Subscription subscription = env().subscribe(place)) {
       env().awaitOne(subscription);
       Thread poller = Thread.currentThread();
       CompletableFuture<Void> alarm =
@@ -248,9 +248,5 @@ abstract class SharingConformance extends SettlingConformance {
       boolean cleared = Thread.interrupted();
       assertFalse(cleared, "an interrupt came late");
     }
-  }
-
-  private Subscription subscribe(Place place) {
-    return env().transport().subscribe(place.spec(), new IgnoringListener());
   }
 }

@@ -65,7 +65,6 @@ import org.junit.jupiter.api.Test;
  */
 @SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public abstract class TransportConformance extends CopyingConformance {
-
   /** For subclasses. */
   protected TransportConformance() {}
 
@@ -136,8 +135,7 @@ public abstract class TransportConformance extends CopyingConformance {
     BreakableBroker broker = env().breaksTheBroker();
     Place place = env().place(1);
     env().store(place, 0, "a");
-    try (Subscription subscription =
-        env().transport().subscribe(place.spec(), new IgnoringListener())) {
+    try (Subscription subscription = env().subscribe(place)) {
       env().awaitOne(subscription);
       broker.pause();
       List<Delivery> none =
@@ -202,7 +200,7 @@ public abstract class TransportConformance extends CopyingConformance {
     TransportException failure =
         env()
             .returned(
-                "Connecting to nobody",
+                "Connecting to an unreachable address",
                 () -> {},
                 () -> assertThrows(TransportException.class, () -> env().connect(nowhere)));
     assertEquals(Verdict.UNKNOWN, failure.verdict(), failure.getMessage());

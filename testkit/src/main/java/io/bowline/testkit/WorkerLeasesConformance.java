@@ -10,6 +10,7 @@ import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerLeases;
 import io.bowline.id.WorkerRange;
+import io.bowline.testkit.engine.store.Concurrently;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,10 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -207,10 +206,10 @@ public abstract class WorkerLeasesConformance {
     WorkerLeases store = open();
     WorkerLease lost = taken(store, ONE, MOMENT);
     WorkerLease next = awaitFree(store, ONE);
-    assertFalse(store.renew(lost, terms(MOMENT, NONE)), "somebody else has it");
+    assertFalse(store.renew(lost, terms(MOMENT, NONE)), "another owner has it");
     store.giveBack(lost, terms(MOMENT, NONE));
     passMoment(store);
-    assertTrue(take(store, ONE, terms(HOUR, NONE)).isEmpty(), "somebody else still has it");
+    assertTrue(take(store, ONE, terms(HOUR, NONE)).isEmpty(), "another owner still has it");
     assertTrue(store.renew(next, terms(HOUR, NONE)));
   }
 
@@ -258,23 +257,12 @@ public abstract class WorkerLeasesConformance {
 
   @Test
   final void manyAtOnceGetDifferentWorkerIds() throws Exception {
-    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
     WorkerRange range = new WorkerRange(10, 9 + THREADS * THREADS);
     LeaseTerms terms = terms(HOUR, NONE);
-    try {
-      List<Future<List<Integer>>> taking = new ArrayList<>();
-      for (int i = 0; i < THREADS; i++) {
-        WorkerLeases store = open();
-        taking.add(threads.submit(() -> workers(store, range, terms)));
-      }
-      Set<Integer> all = new TreeSet<>();
-      for (Future<List<Integer>> one : taking) {
-        all.addAll(one.get());
-      }
-      assertEquals(THREADS * THREADS, all.size());
-    } finally {
-      threads.shutdownNow();
-    }
+    List<WorkerLeases> stores = Stream.generate(this::open).limit(THREADS).toList();
+    List<Integer> all =
+        Concurrently.collect(THREADS, thread -> workers(stores.get(thread), range, terms));
+    assertEquals(THREADS * THREADS, Set.copyOf(all).size());
   }
 
   private static List<Integer> workers(WorkerLeases store, WorkerRange range, LeaseTerms terms) {

@@ -183,8 +183,8 @@ final class BrokenConnections {
         public Transport connect(TransportConfig config) {
           try {
             return super.connect(config);
-          } catch (TransportException nobody) {
-            throw new TransportException(nobody.verdict(), "Timed out", nobody);
+          } catch (TransportException unreachable) {
+            throw new TransportException(unreachable.verdict(), "Timed out", unreachable);
           }
         }
       };
@@ -192,17 +192,17 @@ final class BrokenConnections {
   }
 
   @CaughtBy("anAddressWithoutBrokerIsNamedInTime")
-  static final class WaitsForSomebodyAtTheAddress extends BrokenKit {
+  static final class WaitsForAListener extends BrokenKit {
     @Override
     protected BrokerFixture broker() {
-      return new BrokenFixture("WaitsForSomebodyAtTheAddress", healthy -> healthy) {
+      return new BrokenFixture("WaitsForAListener", healthy -> healthy) {
         @Override
         public Transport connect(TransportConfig config) {
           try {
             return super.connect(config);
-          } catch (TransportException nobody) {
+          } catch (TransportException unreachable) {
             awaitInterrupt();
-            throw nobody;
+            throw unreachable;
           }
         }
       };

@@ -99,7 +99,7 @@ final class BrokenLocks {
   }
 
   @CaughtBy("closingALockTwiceDoesNotFreeTheNextHolders")
-  static final class FreesWhoeverHoldsIt extends KeyLockConformance {
+  static final class FreesTheLockOfAnyHolder extends KeyLockConformance {
     private final Map<String, Boolean> names = new ConcurrentHashMap<>();
 
     private final class Carefree implements HeldLock {

@@ -156,7 +156,7 @@ final class CarelessDedupeStores {
     }
   }
 
-  /** Takes a claim whose lease is over for nobody's. */
+  /** Takes a claim whose lease is over for unclaimed. */
   @CaughtBy("anExpiredClaimIsValidUntilTheNextClaim")
   static final class DropsClaimsThatAreOver extends SharedStore {
     DropsClaimsThatAreOver() {

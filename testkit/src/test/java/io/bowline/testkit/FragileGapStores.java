@@ -22,7 +22,7 @@ final class FragileGapStores {
 
     private void ask() {
       if (away) {
-        throw new IllegalStateException("nobody answers");
+        throw new IllegalStateException("no answer");
       }
     }
 

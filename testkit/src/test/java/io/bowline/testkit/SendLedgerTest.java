@@ -96,7 +96,7 @@ class SendLedgerTest {
   @Test
   void aMessageThatWasNeverSentIsFound() {
     arrived("a", 1);
-    assertFinding("sent by nobody");
+    assertFinding("never sent");
   }
 
   @Test
@@ -120,7 +120,7 @@ class SendLedgerTest {
   @Test
   void anEndingOfNothingIsFound() {
     ended(Outcome.CONFIRMED, "a");
-    assertFinding("a future completed that nobody got: a");
+    assertFinding("an unknown future completed: a");
   }
 
   @Test

@@ -98,7 +98,7 @@ final class Ledger {
   private Sent known(String id) {
     Sent message = sent.get(id);
     if (message == null) {
-      throw new IllegalStateException("Nobody sent " + id);
+      throw new IllegalStateException("Never sent: " + id);
     }
     return message;
   }

@@ -127,13 +127,13 @@ final class VirtualTime {
       now = next.at;
       if (next.machine.alive) {
         next.task.run();
-        wakeWhoeverMay();
+        wakeRunnable();
       }
     }
     return true;
   }
 
-  private void wakeWhoeverMay() {
+  private void wakeRunnable() {
     for (Fiber fiber : waiting) {
       if (fiber.mayGoOn()) {
         long wait = fiber.woken();

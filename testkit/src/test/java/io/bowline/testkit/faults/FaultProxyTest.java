@@ -272,14 +272,14 @@ class FaultProxyTest {
   @Test
   void aServerThatIsNotThereIsAReset() throws IOException {
     InetAddress here = InetAddress.getLoopbackAddress();
-    try (Socket taken = new Socket()) { // nobody listens on its port, and nobody else gets it
+    try (Socket taken = new Socket()) { // its port is reserved, and has no listener
       taken.bind(new InetSocketAddress(here, 0));
       int port = FreePorts.take(1).get(0);
-      try (FaultProxy toNobody = FaultProxy.on(port, "127.0.0.1", taken.getLocalPort());
+      try (FaultProxy toClosedPort = FaultProxy.on(port, "127.0.0.1", taken.getLocalPort());
           Socket client = new Socket(here, port)) {
         client.setSoTimeout(PATIENT_MILLIS);
         assertReset(client);
-        toNobody.awaitOpenAtMost(0, SOON);
+        toClosedPort.awaitOpenAtMost(0, SOON);
       }
     }
   }

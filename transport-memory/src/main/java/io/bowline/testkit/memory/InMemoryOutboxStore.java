@@ -148,8 +148,8 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   private void free(LaneLease lease) {
-    LaneLease nobody = new LaneLease(lease.lane(), "", lease.epoch());
-    lanes.put(lease.lane(), new Lent(nobody, System.nanoTime()));
+    LaneLease unowned = new LaneLease(lease.lane(), "", lease.epoch());
+    lanes.put(lease.lane(), new Lent(unowned, System.nanoTime()));
   }
 
   @Override

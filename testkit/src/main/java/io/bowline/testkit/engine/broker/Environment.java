@@ -4,9 +4,14 @@ package io.bowline.testkit.engine.broker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.OtherMember;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.child.IgnoringListener;
+import io.bowline.transport.Connected;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
@@ -35,6 +40,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Assumptions;
 import org.opentest4j.AssertionFailedError;
 
@@ -81,6 +87,12 @@ public final class Environment implements AutoCloseable {
     return transport;
   }
 
+  /** The default transport, for Bowline's own producers and consumers. */
+  @SuppressWarnings("deprecation") // deprecated only for users
+  public Connected connected() {
+    return new Connected(transport, fixture.config(), opened -> {});
+  }
+
   /** Another transport, closed with the environment. */
   public Transport connect(TransportConfig config) {
     Transport opened = fixture.connect(config);
@@ -116,6 +128,13 @@ public final class Environment implements AutoCloseable {
             .map(text -> transport.send(Samples.message(place.topic(), lane, text)))
             .toList();
     sends.forEach(this::confirmed);
+  }
+
+  /** Sends messages by a new producer of this source, and checks that all are confirmed. */
+  public void send(String source, List<Message> messages) {
+    try (ReliableProducer producer = new ProducerBuilder(connected(), source).open()) {
+      Assertions.assertEquals(List.of(), producer.sendAll(messages).join().unconfirmed());
+    }
   }
 
   /** Sends a text under a key, to the key's lane. */
@@ -180,6 +199,11 @@ public final class Environment implements AutoCloseable {
     } catch (Exception e) {
       throw new AssertionError("Waiting for a send", e);
     }
+  }
+
+  /** A subscription that the caller polls and closes. */
+  public Subscription subscribe(Place place) {
+    return transport.subscribe(place.spec(), new IgnoringListener());
   }
 
   /** A member that accepts everything. */

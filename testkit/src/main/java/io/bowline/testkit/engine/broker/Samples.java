@@ -3,6 +3,7 @@ package io.bowline.testkit.engine.broker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.message.Lanes;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.transport.Outgoing;
@@ -40,6 +41,15 @@ public final class Samples {
 
   public static Outgoing message(String topic, int lane, @Nullable String key, byte[] body) {
     return message(new Outgoing("", topic, lane, key, Map.of(), body));
+  }
+
+  /** A key with this prefix that belongs to this lane; the same at each call. */
+  public static String key(String prefix, int lane, int lanes) {
+    return IntStream.iterate(0, i -> i + 1)
+        .mapToObj(i -> prefix + "-" + i)
+        .filter(key -> Lanes.of(key, lanes) == lane)
+        .findFirst()
+        .orElseThrow();
   }
 
   /** Bytes of every value. */

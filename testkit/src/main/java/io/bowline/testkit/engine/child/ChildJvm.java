@@ -14,6 +14,7 @@ import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -25,13 +26,15 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The parent's side of a JVM with the same class path. Its main class reads its settings from
- * standard input, prints {@link #JOINED} when it has joined, then other lines, and ends when
- * standard input ends.
+ * The parent's side of a JVM with the same class path. Its main class uses a {@link Parent} to read
+ * its settings and to report, and ends when standard input ends.
  */
 public final class ChildJvm {
   /** The line that a child prints when it is ready. */
-  public static final String JOINED = "joined";
+  static final String JOINED = "joined";
+
+  /** The beginning of a line with a count. */
+  static final String PROGRESS = "progress ";
 
   private static final int TAIL_LINES = 40;
   private static final List<String> OPTIONS = List.of("-Xmx192m", "-Dfile.encoding=UTF-8");
@@ -42,6 +45,7 @@ public final class ChildJvm {
   private final Deque<String> tail = new ArrayDeque<>();
   private final List<Thread> readers = new ArrayList<>();
   private final CompletableFuture<Boolean> joined = new CompletableFuture<>();
+  private volatile long progress;
 
   /** The settings of a child; their text form contains no secret. */
   public interface Settings {
@@ -54,13 +58,18 @@ public final class ChildJvm {
     this.input = new DataOutputStream(process.getOutputStream());
   }
 
+  /** Starts a child that reports only its progress, and returns when it has joined. */
+  public static ChildJvm start(Class<?> main, Settings settings) {
+    return start(main, settings, line -> false);
+  }
+
   /**
    * Starts a child, and returns when it has joined.
    *
    * @param understood receives each line, on another thread; lines that it does not understand are
    *     shown after a failure
    */
-  public static ChildJvm start(Class<?> main, Settings settings, Predicate<String> understood) {
+  static ChildJvm start(Class<?> main, Settings settings, Predicate<String> understood) {
     try {
       Path arguments = Files.createTempFile("bowline-member", ".args");
       JavaCommand java = JavaCommand.of(main).options(OPTIONS);
@@ -69,6 +78,7 @@ public final class ChildJvm {
       child.follow(child.process.getErrorStream(), child::complained);
       // Stays open: when it closes, the child knows that this JVM has ended.
       settings.write(child.input);
+      child.input.flush();
       child.awaitJoined(settings);
       return child;
     } catch (IOException e) {
@@ -128,6 +138,8 @@ public final class ChildJvm {
   private void heard(String line, Predicate<String> understood) {
     if (line.equals(JOINED)) {
       joined.complete(true);
+    } else if (line.startsWith(PROGRESS)) {
+      progress = Long.parseLong(line.substring(PROGRESS.length()));
     } else if (!understood.test(line)) {
       complained(line);
     }
@@ -153,14 +165,29 @@ public final class ChildJvm {
     return process.pid();
   }
 
-  /** Sends it another line. */
-  public void send(int what) {
+  /** The last count that it reported; 0 before the first. */
+  public long progress() {
+    return progress;
+  }
+
+  /**
+   * Asks it to end in order, and waits for that.
+   *
+   * @throws AssertionError if it fails, or has not ended within this time
+   */
+  public void leave(Duration within) {
     try {
-      input.write(what);
+      input.write('l');
       input.flush();
     } catch (IOException e) {
       throw new UncheckedIOException("Writing to process " + pid() + ", which said:\n" + said(), e);
     }
+    if (!endsWithin(within.toMillis()) || status() != 0) {
+      throw new AssertionError(
+          "Process %d did not end in order within %s; it said:%n%s"
+              .formatted(pid(), within, said()));
+    }
+    kill();
   }
 
   /** Waits until it has ended by itself; false after this time. */

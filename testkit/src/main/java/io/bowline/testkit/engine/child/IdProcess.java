@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.engine.child;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.bowline.id.IdsUnavailable;
 import io.bowline.id.MessageIds;
 import io.bowline.testkit.IdsAcrossProcesses.Opener;
 import java.io.BufferedWriter;
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.time.Clock;
 import java.time.Duration;
@@ -20,33 +16,28 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * The main class of a process that creates ids. It writes each one to a file, and prints at
  * intervals how many there are. If none is available it retries. It ends in order after {@link
- * #LEAVE}, and at once when its standard input ends.
+ * ChildJvm#leave}, and at once when its standard input ends.
  */
 public final class IdProcess {
-  public static final int LEAVE = 'l';
-  public static final String DREW = "drew ";
-
   private static final int AT_ONCE = 100;
   private static final long PAUSE = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final IdSettings settings;
-  private final PrintStream out;
+  private final Parent parent;
   private final CountDownLatch leaving = new CountDownLatch(1);
 
-  private IdProcess(IdSettings settings, PrintStream out) {
+  private IdProcess(IdSettings settings, Parent parent) {
     this.settings = settings;
-    this.out = out;
+    this.parent = parent;
   }
 
-  /** Runs until it receives {@link #LEAVE}, is killed, or its parent has ended. */
+  /** Runs until it is asked to leave, is killed, or its parent has ended. */
   public static void main(String[] arguments) throws Exception {
-    PrintStream out = new PrintStream(System.out, true, UTF_8);
-    System.setOut(System.err);
-    DataInputStream in = new DataInputStream(System.in);
-    IdProcess process = new IdProcess(IdSettings.read(in), out);
+    Parent parent = Parent.attach();
+    IdProcess process = new IdProcess(IdSettings.read(parent.input()), parent);
     Thread drawing = new Thread(process::draw, "drawing");
     drawing.start();
-    if (in.read() == LEAVE) {
+    if (parent.awaitLeave()) {
       process.leaving.countDown();
       drawing.join();
     }
@@ -56,12 +47,12 @@ public final class IdProcess {
   private void draw() {
     try (BufferedWriter file = Files.newBufferedWriter(settings.file())) {
       MessageIds ids = open();
-      out.println(ChildJvm.JOINED);
+      parent.joined();
       long drawn = 0;
       while (leaving.getCount() > 0 && drawn < settings.most()) {
         drawn += some(ids, file);
         file.flush();
-        out.println(DREW + drawn);
+        parent.progress(drawn);
         LockSupport.parkNanos(PAUSE);
       }
       leaving.await();
@@ -75,11 +66,7 @@ public final class IdProcess {
   }
 
   private MessageIds open() throws ReflectiveOperationException {
-    Opener opener =
-        Class.forName(settings.opener())
-            .asSubclass(Opener.class)
-            .getDeclaredConstructor()
-            .newInstance();
+    Opener opener = Parent.instance(settings.opener(), Opener.class);
     Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(settings.skewMillis()));
     while (true) {
       try {
@@ -101,8 +88,8 @@ public final class IdProcess {
       }
     } catch (IdsUnavailable notNow) {
       LockSupport.parkNanos(10 * PAUSE);
-    } catch (
-        RuntimeException trouble) { // as of a store whose row a process holds that stands still
+    } catch (RuntimeException trouble) {
+      // For example, a paused process holds the lock on a row of the store.
       System.err.println(trouble);
       LockSupport.parkNanos(10 * PAUSE);
     }

@@ -28,7 +28,6 @@ public record IdSettings(
     out.writeLong(skewMillis);
     out.writeUTF(file.toString());
     out.writeLong(most);
-    out.flush();
   }
 
   static IdSettings read(DataInputStream in) throws IOException {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.engine.child;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.bowline.Bowline;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
@@ -12,8 +10,6 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.InboxKills;
 import io.bowline.transport.TopicSpec;
-import java.io.DataInputStream;
-import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -25,47 +21,39 @@ import java.util.Set;
 /**
  * The main class of a consumer with an inbox. Its broker is in its own memory and starts empty with
  * it: it sends every message twice, under the same id. It prints how many were acknowledged, ends
- * in order after {@link #LEAVE}, and at once when its standard input ends.
+ * in order after {@link ChildJvm#leave}, and at once when its standard input ends.
  */
 public final class InboxProcess {
-  public static final int LEAVE = 'l';
-  public static final String DONE = "done ";
   private static final String GROUP = "billing";
   private static final int KEYS = 20;
 
   private final InboxSettings settings;
-  private final PrintStream out;
+  private final Parent parent;
   private final Set<String> done = new HashSet<>();
 
-  private InboxProcess(InboxSettings settings, PrintStream out) {
+  private InboxProcess(InboxSettings settings, Parent parent) {
     this.settings = settings;
-    this.out = out;
+    this.parent = parent;
   }
 
-  /** Runs until it receives {@link #LEAVE}, is killed, or its parent has ended. */
+  /** Runs until it is asked to leave, is killed, or its parent has ended. */
   public static void main(String[] arguments) throws Exception {
-    PrintStream out = new PrintStream(System.out, true, UTF_8);
-    System.setOut(System.err);
-    DataInputStream in = new DataInputStream(System.in);
-    InboxProcess process = new InboxProcess(InboxSettings.read(in), out);
+    Parent parent = Parent.attach();
+    InboxProcess process = new InboxProcess(InboxSettings.read(parent.input()), parent);
     try (Bowline bowline = Bowline.connect("memory://inbox")) {
       bowline.admin().ensure(TopicSpec.of(process.settings.topic()).lanes(4).groups(GROUP));
       ReliableConsumer consumer = process.start(bowline);
-      out.println(ChildJvm.JOINED);
+      parent.joined();
       process.send(bowline);
-      if (in.read() == LEAVE) {
-        out.println(consumer.close(ReliableConsumer.DEFAULT_DRAIN));
+      if (parent.awaitLeave()) {
+        parent.print(consumer.close(ReliableConsumer.DEFAULT_DRAIN));
       }
       Runtime.getRuntime().halt(0);
     }
   }
 
   private ReliableConsumer start(Bowline bowline) throws ReflectiveOperationException {
-    InboxKills.Opener opener =
-        Class.forName(settings.opener())
-            .asSubclass(InboxKills.Opener.class)
-            .getDeclaredConstructor()
-            .newInstance();
+    InboxKills.Opener opener = Parent.instance(settings.opener(), InboxKills.Opener.class);
     Handler inbox = opener.open(settings.address(), GROUP, this::deduct);
     return bowline
         .consumer(settings.topic(), GROUP)
@@ -80,7 +68,7 @@ public final class InboxProcess {
   /** Prints one line at a time, so that the last one has the highest count. */
   private synchronized void print(Received message) {
     if (done.add(message.id())) {
-      out.println(DONE + done.size());
+      parent.progress(done.size());
     }
   }
 

@@ -26,7 +26,6 @@ public record InboxSettings(
     out.writeUTF(table);
     out.writeInt(first);
     out.writeInt(end);
-    out.flush();
   }
 
   static InboxSettings read(DataInputStream in) throws IOException {

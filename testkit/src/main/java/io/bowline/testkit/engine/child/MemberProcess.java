@@ -7,10 +7,7 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,43 +23,35 @@ final class MemberProcess {
   private static final Duration WAIT = Duration.ofMillis(200);
 
   private final MemberSettings settings;
-  private final PrintStream out;
+  private final Parent parent;
   private int toAccept;
 
-  private MemberProcess(MemberSettings settings, PrintStream out) {
+  private MemberProcess(MemberSettings settings, Parent parent) {
     this.settings = settings;
-    this.out = out;
+    this.parent = parent;
     this.toAccept = settings.accepts();
   }
 
   /** Runs until it is killed, or standard input ends. */
   public static void main(String[] arguments) throws IOException {
-    PrintStream out = System.out;
-    // A client's log must not mix with what the parent reads.
-    System.setOut(System.err);
-    DataInputStream in = new DataInputStream(System.in);
-    MemberSettings settings = MemberSettings.read(in);
-    Thread watch = new Thread(() -> endWith(in), "parent-watch");
+    Parent parent = Parent.attach();
+    MemberSettings settings = MemberSettings.read(parent.input());
+    Thread watch =
+        new Thread(
+            () -> {
+              parent.awaitLeave();
+              Runtime.getRuntime().halt(0);
+            },
+            "parent-watch");
     watch.setDaemon(true);
     watch.start();
-    new MemberProcess(settings, new PrintStream(out, true, UTF_8)).run();
-  }
-
-  private static void endWith(InputStream in) {
-    try {
-      while (in.read() >= 0) {
-        // Nothing more is said; only the end matters.
-      }
-    } catch (IOException ended) {
-      System.err.println("The parent is gone: " + ended);
-    }
-    Runtime.getRuntime().halt(0);
+    new MemberProcess(settings, parent).run();
   }
 
   private void run() {
     try (Transport transport = Transports.open(settings.config());
         Subscription subscription = transport.subscribe(settings.spec(), new IgnoringListener())) {
-      out.println(ChildJvm.JOINED);
+      parent.joined();
       while (!Thread.currentThread().isInterrupted()) {
         pump(subscription);
       }
@@ -73,7 +62,7 @@ final class MemberProcess {
     List<String> accepted = new ArrayList<>();
     for (Delivery delivery : subscription.poll(10, WAIT)) {
       String text = new String(delivery.body(), UTF_8);
-      out.println(GOT + text);
+      parent.print(GOT + text);
       if (toAccept > 0 && subscription.accept(delivery)) {
         toAccept--;
         accepted.add(text);
@@ -81,7 +70,7 @@ final class MemberProcess {
     }
     if (!accepted.isEmpty()) {
       subscription.poll(0, Duration.ZERO);
-      accepted.forEach(text -> out.println(SETTLED + text));
+      accepted.forEach(text -> parent.print(SETTLED + text));
     }
   }
 }

@@ -27,7 +27,6 @@ public record MemberSettings(
     out.writeUTF(spec.group());
     out.writeInt(spec.maxUnsettled());
     out.writeInt(accepts);
-    out.flush();
   }
 
   static MemberSettings read(DataInputStream in) throws IOException {

@@ -22,7 +22,6 @@ import java.util.Optional;
  * there is none.
  */
 public final class ContainersEngine {
-
   private static final Path USUAL_SOCKET = Path.of("/var/run/docker.sock");
 
   /** The time limit for the connection, and that for the answer. */
@@ -63,7 +62,7 @@ public final class ContainersEngine {
       channel.read(answer);
       // Engines reached over TLS answer a plain ping by 400: they are there all the same.
       return new String(answer.array(), StandardCharsets.US_ASCII).startsWith("HTTP/1.");
-    } catch (IOException nobodyThere) {
+    } catch (IOException noEngine) {
       return false;
     }
   }

@@ -5,15 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
-import io.bowline.producer.ProducerBuilder;
-import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.engine.broker.Environment;
 import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Member;
 import io.bowline.testkit.engine.child.ChildJvm;
 import io.bowline.testkit.engine.scenario.ServiceSettings.Pace;
-import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,14 +40,11 @@ public final class CrashScenario {
     env.atEnd(() -> remove(journal));
     this.settings =
         new ServiceSettings(address, fixture.config(), "fatal", journal, List.of(place), PACE, 0);
-    Connected broker = new Connected(env.transport(), fixture.config(), opened -> {});
     List<Message> messages =
         List.of(BEFORE, CrashingProcess.FATAL, BEHIND).stream()
             .map(text -> Message.to(place.topic()).key("k").text(text))
             .toList();
-    try (ReliableProducer producer = new ProducerBuilder(broker, "shop").open()) {
-      assertTrue(producer.sendAll(messages).join().allConfirmed());
-    }
+    env.send("shop", messages);
   }
 
   private static Path journal() {
@@ -84,7 +78,7 @@ public final class CrashScenario {
 
   /** Whether the next process crashed by the message. */
   private boolean ends() {
-    ChildJvm jvm = ChildJvm.start(CrashingProcess.class, settings, line -> false);
+    ChildJvm jvm = ChildJvm.start(CrashingProcess.class, settings);
     try {
       env.await("an end, or what is behind", () -> jvm.endsWithin(10) || did(BEHIND), jvm::said);
       boolean ended = jvm.endsWithin(0);

@@ -1,20 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.engine.scenario;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.child.ChildJvm;
+import io.bowline.testkit.engine.child.Parent;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Objects;
 
@@ -46,17 +42,14 @@ public final class CrashingProcess {
 
   /** Runs until the message arrives, it is killed, or its parent has ended. */
   public static void main(String[] arguments) throws IOException {
-    PrintStream out = new PrintStream(System.out, true, UTF_8);
-    // A client's log must not mix with what the parent reads.
-    System.setOut(System.err);
-    DataInputStream in = new DataInputStream(System.in);
-    ServiceSettings settings = ServiceSettings.read(in);
+    Parent parent = Parent.attach();
+    ServiceSettings settings = ServiceSettings.read(parent.input());
     Place place = settings.places().get(0);
     try (EffectWriter effects = new EffectWriter(settings.journal(), settings.name());
         AttemptFile attempts = new AttemptFile(attempts(settings.journal()));
         Transport transport = Transports.open(settings.config())) {
       Connected broker = new Connected(transport, settings.config(), opened -> {});
-      out.println(ChildJvm.JOINED); // before it joins: the message may be the first that comes
+      parent.joined(); // before it joins: the message may be the first that comes
       ReliableConsumer consumer =
           new ConsumerBuilder(broker, place.topic(), place.group())
               .retry(Retry.attempts(LIMIT))
@@ -64,9 +57,7 @@ public final class CrashingProcess {
               .attempts(attempts)
               .start(message -> handle(message, effects));
       Objects.requireNonNull(consumer);
-      while (in.read() >= 0) {
-        // Nothing more is said; only the end matters.
-      }
+      parent.awaitLeave();
       Runtime.getRuntime().halt(0);
     }
   }

@@ -42,7 +42,7 @@ final class Effects {
     String whole = line.substring(0, line.length() - EffectWriter.END.length());
     String[] parts = whole.split(" ", PARTS);
     if (parts.length < PARTS) {
-      finding("a line that nobody writes: " + line);
+      finding("a line of an unknown kind: " + line);
     } else if (parts[0].equals(EffectWriter.MISSES)) {
       finding(parts[1] + " misses what was not lost: " + parts[6]);
     } else if (parts[0].equals(EffectWriter.BEGAN)) {
@@ -69,7 +69,7 @@ final class Effects {
     all++;
     SendLedger ledger = ledgers.get(parts[2]);
     if (ledger == null) {
-      finding("an effect of a topic that nobody sent to: " + id);
+      finding("an effect of a topic without sends: " + id);
       return;
     }
     boolean keyed = !parts[4].equals(EffectWriter.NONE);

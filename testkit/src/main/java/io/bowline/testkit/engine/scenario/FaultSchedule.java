@@ -106,7 +106,7 @@ public final class FaultSchedule {
     ChildService sleeper = inWork();
     Set<String> held = scenario.freezeInMidWork(sleeper, 0);
     scenario.await("others to do " + held, () -> othersBegan(sleeper, held));
-    sleeper.thaw();
+    sleeper.jvm().resume();
   }
 
   private boolean othersBegan(ChildService sleeper, Set<String> held) {
@@ -114,7 +114,7 @@ public final class FaultSchedule {
         .allMatch(
             id ->
                 scenario.services().stream()
-                    .filter(each -> each != sleeper)
+                    .filter(each -> !each.equals(sleeper))
                     .anyMatch(each -> scenario.effects().begun(each.name()).contains(id)));
   }
 

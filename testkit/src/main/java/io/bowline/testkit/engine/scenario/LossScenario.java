@@ -7,14 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.Gap;
-import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.engine.broker.Environment;
 import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.child.IgnoringListener;
+import io.bowline.testkit.engine.broker.Samples;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Subscription;
 import java.time.Duration;
@@ -26,7 +25,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Assumptions;
 
@@ -58,23 +56,15 @@ public final class LossScenario {
     this.fixture = fixture;
     this.with = with.consumer;
     this.place = env.place(lanes);
-    this.broker = new Connected(env.transport(), fixture.config(), opened -> {});
+    this.broker = env.connected();
     this.producer = with.producer.apply(new ProducerBuilder(broker, "shop")).open();
     for (int lane = 0; lane < lanes; lane++) {
-      keys.add(keyOf(lane, lanes));
+      keys.add(Samples.key("key", lane, lanes));
     }
     env.atEnd(producer::close);
-    try (Subscription asked = env.transport().subscribe(place.spec(), new IgnoringListener())) {
+    try (Subscription asked = env.subscribe(place)) {
       lateness = asked.lateness();
     }
-  }
-
-  private static String keyOf(int lane, int lanes) {
-    return IntStream.iterate(0, i -> i + 1)
-        .mapToObj(i -> "key-" + i)
-        .filter(key -> Lanes.of(key, lanes) == lane)
-        .findFirst()
-        .orElseThrow();
   }
 
   /** Sends this many messages to each lane, with the names {@code lane:number}. */

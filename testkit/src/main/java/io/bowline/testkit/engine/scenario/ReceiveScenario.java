@@ -117,7 +117,7 @@ public final class ReceiveScenario {
 
   private void end() {
     sending.forEach(SendScenario::stop);
-    services.values().forEach(ChildService::kill);
+    services.values().forEach(service -> service.jvm().kill());
     journal.close();
   }
 
@@ -152,7 +152,7 @@ public final class ReceiveScenario {
   public void kill(ChildService service) {
     disturbances++;
     services.remove(service.name());
-    service.kill();
+    service.jvm().kill();
   }
 
   /**
@@ -163,13 +163,13 @@ public final class ReceiveScenario {
     disturbances++;
     while (true) {
       awaitInMidWork(service, more);
-      service.freeze();
+      service.jvm().pause();
       read();
       Set<String> held = effects.inHand(service.name());
       if (!held.isEmpty()) {
         return held;
       }
-      service.thaw();
+      service.jvm().resume();
     }
   }
 
@@ -177,7 +177,7 @@ public final class ReceiveScenario {
   public void leave(ChildService service) {
     disturbances++;
     services.remove(service.name());
-    service.leave(env.patience());
+    service.jvm().leave(env.patience());
   }
 
   /** Records another event after which messages may be redelivered. */

@@ -49,7 +49,6 @@ record ServiceSettings(
     out.writeInt(pace.maxInMemory);
     out.writeInt(pace.maxSpan);
     out.writeInt(gaps);
-    out.flush();
   }
 
   static ServiceSettings read(DataInputStream in) throws IOException {

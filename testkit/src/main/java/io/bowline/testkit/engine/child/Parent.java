@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.child;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+
+/** A child's side of a {@link ChildJvm}: its standard input and output. */
+public final class Parent {
+  private final PrintStream out = new PrintStream(System.out, true, UTF_8);
+  private final DataInputStream in = new DataInputStream(System.in);
+
+  private Parent() {}
+
+  /**
+   * Takes over standard output: all else that is printed, as by clients, goes to standard error.
+   */
+  public static Parent attach() {
+    Parent parent = new Parent();
+    System.setOut(System.err);
+    return parent;
+  }
+
+  /** The stream that begins with the child's settings. */
+  public DataInputStream input() {
+    return in;
+  }
+
+  /** Reports that the child is ready. */
+  public void joined() {
+    print(ChildJvm.JOINED);
+  }
+
+  /** Reports a count, which the parent reads by {@link ChildJvm#progress}. */
+  void progress(long count) {
+    print(ChildJvm.PROGRESS + count);
+  }
+
+  public void print(Object line) {
+    out.println(line);
+  }
+
+  /** Waits for {@link ChildJvm#leave}; returns false if the parent has ended instead. */
+  public boolean awaitLeave() {
+    try {
+      return in.read() >= 0;
+    } catch (IOException ended) {
+      System.err.println("The parent is gone: " + ended);
+      return false;
+    }
+  }
+
+  /** Creates an object of a class that the parent has named. */
+  static <T> T instance(String name, Class<T> type) throws ReflectiveOperationException {
+    return Class.forName(name).asSubclass(type).getDeclaredConstructor().newInstance();
+  }
+}
