@@ -7,7 +7,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,20 +27,9 @@ final class BeanServiceProcess {
 
   /** Starts the service. It ends with this JVM, which closes its standard input. */
   static BeanServiceProcess start(String address, String topic, String database, Ledger ledger) {
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    ProcessBuilder builder =
-        new ProcessBuilder(
-            java,
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            BeanService.class.getName(),
-            address,
-            topic,
-            database);
-    builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
-    builder.redirectError(ProcessBuilder.Redirect.INHERIT);
     try {
-      return new BeanServiceProcess(builder.start(), ledger);
+      return new BeanServiceProcess(
+          OwnJvm.start(BeanService.class, address, topic, database), ledger);
     } catch (IOException failure) {
       throw new UncheckedIOException("The bean service could not be started", failure);
     }

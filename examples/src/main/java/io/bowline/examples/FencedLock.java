@@ -8,7 +8,6 @@ import io.bowline.jdbc.JdbcSchema;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -59,14 +58,14 @@ public final class FencedLock {
       statement.execute("drop table if exists settled");
       statement.execute(
           "create table settled (who varchar(64) primary key, settler varchar(64), times integer)");
-      statement.execute("insert into settled values ('user-7', 'nobody', 0)");
+      statement.execute("insert into settled values ('user-7', 'none', 0)");
     }
   }
 
   private static String settler(Connection open) throws SQLException {
     try (Statement statement = open.createStatement();
         ResultSet row = statement.executeQuery("select settler, times from settled")) {
-      return row.next() ? row.getString(1) + " " + row.getInt(2) : "nobody";
+      return row.next() ? row.getString(1) + " " + row.getInt(2) : "none";
     }
   }
 
@@ -113,17 +112,7 @@ public final class FencedLock {
     private final BufferedReader said;
 
     Holder(String name) throws IOException {
-      String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-      ProcessBuilder builder =
-          new ProcessBuilder(
-              java,
-              "-XX:+UseSerialGC",
-              "-XX:TieredStopAtLevel=1",
-              LockHolder.class.getName(),
-              home.url(),
-              name);
-      builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
-      process = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+      process = OwnJvm.start(LockHolder.class, home.url(), name);
       said = process.inputReader(UTF_8);
     }
 

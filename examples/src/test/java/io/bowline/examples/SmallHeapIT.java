@@ -117,7 +117,7 @@ class SmallHeapIT {
   private static void finishes(BrokerServer server, int sends) throws Exception {
     String topic = "many." + Long.toString(System.nanoTime(), 36);
     try (Bowline bowline = Patience.connect(server.address())) {
-      bowline.admin().ensure(TopicSpec.of(topic).lanes(8).groups("nobody"));
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(8).groups("idle"));
     }
     String said =
         child(HEAP_MIB, ManySends.class, server.address(), topic, Integer.toString(sends));
