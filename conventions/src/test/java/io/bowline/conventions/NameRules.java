@@ -22,7 +22,8 @@ final class NameRules {
 
   private static final Set<String> METAPHORS =
       Set.of("Scene", "Story", "World", "Turmoil", "Venue", "Door");
-  private static final Pattern RIDDLE = Pattern.compile("(what|whatever|who|whose|whoever)[A-Z].*");
+  private static final Pattern PRONOUN_FIRST =
+      Pattern.compile("(what|whatever|who|whose|whoever)[A-Z].*");
 
   /** Subclasses of these released kits skip tests by name, so the names cannot change. */
   private static final Pattern TRANSPORT_KITS =
@@ -49,13 +50,13 @@ final class NameRules {
         || Arrays.stream(name.split("(?=[A-Z])")).anyMatch(METAPHORS::contains);
   }
 
-  static Stream<Finding> riddles(SourceFile file) {
+  static Stream<Finding> pronounsFirst(SourceFile file) {
     return file.all(MethodDeclaration.class)
         .filter(
             method ->
                 method.getAnnotations().stream()
                     .anyMatch(one -> one.getNameAsString().matches(".*Test(Factory)?")))
-        .filter(method -> RIDDLE.matcher(method.getNameAsString()).matches())
+        .filter(method -> PRONOUN_FIRST.matcher(method.getNameAsString()).matches())
         .filter(method -> !TRANSPORT_KITS.matcher(file.name()).matches())
         .map(
             method ->

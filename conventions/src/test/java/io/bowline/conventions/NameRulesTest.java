@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 
 /** Empty names are found, and names that only look like them are not. */
 final class NameRulesTest {
-
   @Test
   void aMetaphorIsFound() {
     String text =
@@ -33,7 +32,7 @@ final class NameRulesTest {
           void whatIsLeft() {}
         }
         """;
-    finds(NameRules::riddles, CORE, text, 2, 3);
+    finds(NameRules::pronounsFirst, CORE, text, 2, 3);
   }
 
   @Test

@@ -39,7 +39,7 @@ final class SourceRulesTest {
 
   @Test
   void testNamesBeginWithTheirSubject() {
-    holds(NameRules::riddles);
+    holds(NameRules::pronounsFirst);
   }
 
   @Test
