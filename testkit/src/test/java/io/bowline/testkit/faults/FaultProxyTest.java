@@ -192,8 +192,9 @@ class FaultProxyTest {
 
   @Test
   void whileFrozenNothingPassesAndNothingIsReported() throws IOException {
-    try (Socket client = client(300)) {
+    try (Socket client = client()) {
       echoes(client, "a");
+      client.setSoTimeout(300);
       proxy.freeze();
       say(client, "held");
       assertThrows(SocketTimeoutException.class, () -> client.getInputStream().read());
@@ -212,8 +213,9 @@ class FaultProxyTest {
 
   @Test
   void onlyPresentConnectionsAreHalfOpen() throws IOException {
-    try (Socket client = client(300)) {
+    try (Socket client = client()) {
       echoes(client, "a");
+      client.setSoTimeout(300);
       proxy.freezePresent();
       say(client, "held");
       assertThrows(SocketTimeoutException.class, () -> client.getInputStream().read());
@@ -222,6 +224,7 @@ class FaultProxyTest {
       }
       assertEquals(2, server.received().length);
       proxy.cutAll();
+      client.setSoTimeout(PATIENT_MILLIS);
       assertReset(client);
     }
   }
