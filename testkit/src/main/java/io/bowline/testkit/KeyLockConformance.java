@@ -138,8 +138,9 @@ public abstract class KeyLockConformance {
     AtomicInteger together = new AtomicInteger();
     List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
     CyclicBarrier start = new CyclicBarrier(THREADS);
-    Concurrently.run(
+    Concurrently.results(
         THREADS,
+        patience(),
         thread -> {
           for (int i = 0; i < TURNS; i++) {
             start.await(patience().toMillis(), TimeUnit.MILLISECONDS);
@@ -150,6 +151,7 @@ public abstract class KeyLockConformance {
               inside.decrementAndGet();
             }
           }
+          return true;
         });
     assertEquals(0, together.get(), "met another one inside");
     assertEquals(THREADS * TURNS, tokens.size());

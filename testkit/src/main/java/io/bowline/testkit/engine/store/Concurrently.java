@@ -2,6 +2,7 @@
 package io.bowline.testkit.engine.store;
 
 import io.bowline.testkit.Patience;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -34,13 +35,19 @@ public final class Concurrently {
    */
   public static <T> List<T> results(int tasks, Task<T> task)
       throws ExecutionException, InterruptedException, TimeoutException {
+    return results(tasks, Patience.limit(), task);
+  }
+
+  /** Waits for each result for twice the patience, so that a wait within a task ends first. */
+  public static <T> List<T> results(int tasks, Duration patience, Task<T> task)
+      throws ExecutionException, InterruptedException, TimeoutException {
     ExecutorService threads = Executors.newFixedThreadPool(tasks);
     try {
       List<Future<T>> running =
           IntStream.range(0, tasks).mapToObj(i -> threads.submit(() -> task.run(i))).toList();
       List<T> results = new ArrayList<>();
       for (Future<T> one : running) {
-        results.add(one.get(2 * Patience.limit().toSeconds(), TimeUnit.SECONDS));
+        results.add(one.get(2 * patience.toMillis(), TimeUnit.MILLISECONDS));
       }
       return results;
     } finally {
