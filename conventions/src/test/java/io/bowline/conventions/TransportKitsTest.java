@@ -13,6 +13,15 @@ import org.junit.jupiter.api.Test;
 final class TransportKitsTest {
   @Test
   void everyTransportRunsTheWholeKitOfIsolationInTheShortTier() {
+    assertAllRun("Isolation");
+  }
+
+  @Test
+  void everyTransportRunsTheWholeKitOfOutagesInTheShortTier() {
+    assertAllRun("Outage");
+  }
+
+  private static void assertAllRun(String kit) {
     List<SourceFile> files = Repository.files();
     Set<String> without = new TreeSet<>();
     files.stream()
@@ -21,11 +30,11 @@ final class TransportKitsTest {
         .forEach(without::add);
     assertFalse(without.isEmpty(), "no transport was found");
     files.stream()
-        .filter(file -> file.name().matches(".*Isolation(IT|Test)[.]java"))
-        .filter(file -> file.text().contains(" extends IsolationConformance "))
+        .filter(file -> file.name().matches(".*" + kit + "(IT|Test)[.]java"))
+        .filter(file -> file.text().contains(" extends " + kit + "Conformance "))
         .filter(file -> !file.text().contains("impossible()") && !file.text().contains("@Tag"))
         .map(file -> file.name().startsWith("InMemory") ? "transport-memory" : file.module())
         .forEach(without::remove);
-    assertEquals(Set.of(), without, "transports without a subclass of IsolationConformance");
+    assertEquals(Set.of(), without, "transports without a subclass of " + kit + "Conformance");
   }
 }

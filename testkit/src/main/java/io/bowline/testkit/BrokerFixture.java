@@ -82,6 +82,23 @@ public interface BrokerFixture {
   }
 
   /**
+   * A fault during which the broker confirms no send to this topic, for a cause that passes, while
+   * other topics work. It is in effect when {@link BrokerFault#strike} returns, which may store
+   * messages to find that out. Empty by default: tests that need it are then skipped.
+   */
+  default Optional<BrokerFault> topicOutage(String topic) {
+    return Optional.empty();
+  }
+
+  /**
+   * A {@link #topicOutage} of only one lane of a topic. Empty by default: tests then take the whole
+   * topic offline.
+   */
+  default Optional<BrokerFault> laneOutage(String topic, int lane) {
+    return Optional.empty();
+  }
+
+  /**
    * A new client, which the test closes. Empty by default: tests that need one are then skipped.
    */
   default Optional<PlainClient> plainClient() {

@@ -57,7 +57,7 @@ abstract class FaultConformance extends Conformance {
     return healedAtLast(Objects.requireNonNull(fault));
   }
 
-  private BrokerFault healedAtLast(BrokerFault fault) {
+  final BrokerFault healedAtLast(BrokerFault fault) {
     Runnable ending = fault::heal;
     return BrokerFault.of(
         () -> {

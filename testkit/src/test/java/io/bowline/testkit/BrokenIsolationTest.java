@@ -6,6 +6,7 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectMetho
 
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -17,8 +18,8 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 
 /**
- * The kit of isolation is itself right: red on each broken transport. That it is green on a healthy
- * one, {@code InMemoryIsolationTest} shows.
+ * The kits of isolation and outages are red on each broken transport. {@code InMemoryIsolationTest}
+ * and {@code InMemoryOutageTest} show that they are green on a healthy one.
  */
 @Tag("long")
 final class BrokenIsolationTest {
@@ -34,7 +35,8 @@ final class BrokenIsolationTest {
   }
 
   private static Stream<Class<?>> broken() {
-    return Arrays.stream(BrokenIsolation.class.getDeclaredClasses())
+    return Stream.of(BrokenIsolation.class, BrokenOutages.class)
+        .flatMap(all -> Arrays.stream(all.getDeclaredClasses()))
         .filter(type -> type.isAnnotationPresent(CaughtBy.class));
   }
 
@@ -54,11 +56,11 @@ final class BrokenIsolationTest {
   @Test
   void everyBehaviourCatchesSomething() {
     Set<String> idle = new TreeSet<>();
-    for (Class<?> type = IsolationConformance.class; type != null; type = type.getSuperclass()) {
-      Arrays.stream(type.getDeclaredMethods())
-          .filter(method -> method.isAnnotationPresent(Test.class))
-          .forEach(method -> idle.add(method.getName()));
-    }
+    Stream.of(IsolationConformance.class, OutageConformance.class)
+        .flatMap(kit -> Stream.<Class<?>>iterate(kit, Objects::nonNull, Class::getSuperclass))
+        .flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
+        .filter(method -> method.isAnnotationPresent(Test.class))
+        .forEach(method -> idle.add(method.getName()));
     broken().forEach(type -> idle.removeAll(red.of(type)));
     assertEquals(Set.of(), idle, "behaviours that no broken transport fails");
   }

@@ -108,6 +108,28 @@ final class PlainRabbit implements PlainClient {
         new String(message.getBody(), UTF_8));
   }
 
+  /** Binds a new queue to these lanes, which rejects every message. */
+  void bindFullQueue(String queue, String topic, int... lanes) {
+    Map<String, Object> full =
+        Map.of("x-queue-type", "classic", "x-max-length", 0, "x-overflow", "reject-publish");
+    try {
+      channel.queueDeclare(queue, true, false, false, full);
+      for (int lane : lanes) {
+        channel.queueBind(queue, topic, RabbitNames.routingKey(lane));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  void deleteQueue(String queue) {
+    try {
+      channel.queueDelete(queue);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private Delivery next(String queue) {
     List<Delivery> got = new CopyOnWriteArrayList<>();
     try {

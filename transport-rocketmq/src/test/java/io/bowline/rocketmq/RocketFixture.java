@@ -30,11 +30,11 @@ class RocketFixture extends ServerFixture {
                 operator.master, RocketNames.group(group), true));
   }
 
-  private interface Act {
+  interface Act {
     void by(Operator operator) throws Exception;
   }
 
-  private static boolean byOperator(Act act) {
+  static boolean byOperator(Act act) {
     try (Operator operator = new Operator(Servers.rocketmq().address())) {
       act.by(operator);
       return true;

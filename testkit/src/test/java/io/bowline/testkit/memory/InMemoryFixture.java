@@ -13,6 +13,7 @@ import io.bowline.testkit.PlainClient;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Predicate;
 
 /** An in-memory broker under the kit. Its other members are other transports, crashed on demand. */
 public class InMemoryFixture implements BrokerFixture {
@@ -103,6 +105,21 @@ public class InMemoryFixture implements BrokerFixture {
       case SILENT -> Optional.of(BrokerFault.of(broker::pause, broker::resume));
       default -> BrokerFault.of(kind, this);
     };
+  }
+
+  @Override
+  public Optional<BrokerFault> topicOutage(String topic) {
+    return outage(message -> message.topic().equals(topic));
+  }
+
+  @Override
+  public Optional<BrokerFault> laneOutage(String topic, int lane) {
+    return outage(message -> message.topic().equals(topic) && message.lane() == lane);
+  }
+
+  private Optional<BrokerFault> outage(Predicate<Outgoing> which) {
+    return Optional.of(
+        BrokerFault.of(() -> broker.failMatching(which), () -> broker.failMatching(any -> false)));
   }
 
   /** A healthy one, whatever {@link #connect} returns. */

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Condition;
@@ -104,6 +105,15 @@ public final class InMemoryBroker {
    */
   public void failNext(int sends, Verdict verdict) {
     change(() -> intake.failNext(sends, verdict));
+  }
+
+  /**
+   * Fails the sends that match as {@link Verdict#NOT_STORED}, like an offline topic or lane, until
+   * the next call: {@code failMatching(message -> false)} ends it.
+   */
+  public void failMatching(Predicate<Outgoing> which) {
+    Objects.requireNonNull(which, "which");
+    change(() -> intake.failMatching(which));
   }
 
   /**

@@ -13,6 +13,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * Stores sent messages one after another on a separate thread, which also delivers the results:
@@ -31,6 +32,7 @@ final class Intake {
   private int failing;
   private Verdict failure = Verdict.UNKNOWN;
   private int cutting;
+  private Predicate<Outgoing> offline = message -> false;
 
   Intake(InMemoryBroker broker) {
     this.broker = broker;
@@ -46,7 +48,7 @@ final class Intake {
   }
 
   /**
-   * Ends the sends in flight as UNKNOWN. The caller of this and the next three methods holds the
+   * Ends the sends in flight as UNKNOWN. The caller of this and the next four methods holds the
    * broker's lock.
    */
   void cut() {
@@ -56,6 +58,10 @@ final class Intake {
   void failNext(int sends, Verdict verdict) {
     failing = sends;
     failure = verdict;
+  }
+
+  void failMatching(Predicate<Outgoing> which) {
+    offline = which;
   }
 
   void cutAfterStoring(int sends) {
@@ -101,6 +107,9 @@ final class Intake {
       failing--;
       Verdict verdict = failure;
       return () -> sending.fail(verdict, "failed on purpose, not stored");
+    }
+    if (offline.test(sending.message())) {
+      return () -> sending.fail(Verdict.NOT_STORED, "offline on purpose");
     }
     return store(sending);
   }

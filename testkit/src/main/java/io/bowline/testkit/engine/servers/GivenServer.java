@@ -4,7 +4,7 @@ package io.bowline.testkit.engine.servers;
 import io.bowline.testkit.servers.BrokerServer;
 
 /** A broker that was started elsewhere: tests cannot stop it, and it keeps running at the end. */
-record GivenServer(String address) implements BrokerServer {
+public record GivenServer(String address) implements BrokerServer {
 
   @Override
   public String origin() {

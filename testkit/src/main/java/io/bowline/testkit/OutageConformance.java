@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.Parked;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.retry.Retry;
+import io.bowline.telemetry.Telemetry;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.Traffic;
+import io.bowline.testkit.memory.InMemoryOutboxStore;
+import io.bowline.transport.BrokerState;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportConfig;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that a topic or lane that stores nothing for a while delays no other, in a producer and in
+ * the relay of an outbox, and that its own messages follow afterwards. Subclass it like {@link
+ * IsolationConformance}, with a fixture that has {@link BrokerFixture#topicOutage} and, if a lane
+ * can fail alone, {@link BrokerFixture#laneOutage}.
+ */
+@SuppressWarnings("deprecation") // uses types that are deprecated only for users
+public abstract class OutageConformance extends FaultConformance {
+  private static final Duration BACKOFF = Duration.ofMillis(100);
+
+  /** More rows than a relay holds of one lane of its outbox (4,000). */
+  private static final int ROWS = 4_500;
+
+  /** More keys than a relay has in flight for one lane of its outbox (256). */
+  private static final int KEYS = 300;
+
+  /** For subclasses. */
+  protected OutageConformance() {}
+
+  @Test
+  final void anOfflineTopicLeavesRoomInTheWindowForOthers() {
+    int window = isLong() ? ProducerBuilder.DEFAULT_WINDOW_MESSAGES : 512;
+    Place offline = env().place(Traffic.LANES);
+    Place healthy = env().place(Traffic.LANES);
+    List<String> keys = keys().limit(KEYS).toList();
+    ReliableProducer producer =
+        open(producer().window(window, ProducerBuilder.DEFAULT_WINDOW_BYTES));
+    env().confirmed(producer.send(first(offline)));
+    BrokerFault outage = strike(fixture().topicOutage(offline.topic()));
+    List<Message> burst = messages(offline, keys, window + window / 4);
+    List<CompletableFuture<Receipt>> waiting = new CopyOnWriteArrayList<>();
+    Thread caller = new Thread(() -> burst.forEach(one -> waiting.add(producer.send(one))));
+    env().atEnd(caller::interrupt);
+    caller.start();
+    env()
+        .await(
+            "a send to wait for the window",
+            () ->
+                waiting.size() > window * 7 / 8 && caller.getState() == Thread.State.TIMED_WAITING,
+            waiting::size);
+    messages(healthy, keys, 100).forEach(one -> env().confirmed(producer.send(one)));
+    assertTrue(waiting.size() <= window, "the window took more sends than it holds");
+    assertNoneEnded(waiting);
+    outage.heal();
+    IntStream.range(0, burst.size())
+        .forEach(
+            i -> {
+              env().await("room in the window", () -> waiting.size() > i, waiting::size);
+              env().confirmed(waiting.get(i));
+            });
+  }
+
+  @Test
+  final void aRefusedLanePausesAndProbesWhileOthersContinue() {
+    Place place = env().place(Traffic.LANES);
+    Optional<BrokerFault> ofLane = fixture().laneOutage(place.topic(), 0);
+    Place healthy = ofLane.isPresent() ? place : env().place(Traffic.LANES);
+    MeterRegistry meters = new SimpleMeterRegistry();
+    // A client may repeat a refused send by itself until the confirm timeout.
+    Connected broker = connect(fixture().config().confirmTimeout(soon()));
+    ReliableProducer producer =
+        open(new ProducerBuilder(broker.telemetry(Telemetry.NONE.meters(meters)), "shop"));
+    Gauge paused = meters.get("bowline.producer.paused.lanes").gauge();
+    env().confirmed(producer.send(first(place)));
+    BrokerFault outage = strike(ofLane.or(() -> fixture().topicOutage(place.topic())));
+    List<Message> refused = messages(place, Traffic.keys("refused", 0, 50), 150);
+    long begun = System.nanoTime();
+    List<CompletableFuture<Receipt>> waiting = refused.stream().map(producer::send).toList();
+    env().await("the lane to pause", () -> paused.value() > 0, () -> "no paused lane");
+    last(aWhile());
+    double retries =
+        meters.get("bowline.producer.retries").tag("topic", place.topic()).counter().count();
+    assertTrue(retries <= fewAttempts(refused, begun), () -> retries + " attempts failed");
+    messages(healthy, Traffic.keys("healthy", 1, 50), 150).stream()
+        .map(producer::send)
+        .toList()
+        .forEach(env()::confirmed);
+    assertNoneEnded(waiting);
+    outage.heal();
+    waiting.forEach(env()::confirmed);
+    long most = refused.size() + fewAttempts(refused, begun);
+    env().await("the pause to end", () -> paused.value() == 0, paused::value);
+    long copies =
+        receiveInOrder(place, refused).arrivals().stream()
+            .filter(arrival -> arrival.text().startsWith("refused"))
+            .map(arrival -> arrival.delivery().position())
+            .distinct()
+            .count();
+    assertTrue(copies <= most, () -> copies + " copies of " + refused.size() + " messages");
+  }
+
+  @Test
+  final void aRelayPassesAnOfflineTopicAndParksOnlyAFaultyMessage() {
+    Place offline = env().place(Traffic.LANES);
+    Place healthy = env().place(Traffic.LANES);
+    InMemoryOutboxStore outbox = new InMemoryOutboxStore("orders");
+    ProducerBuilder producer = producer().window(KEYS / 2, 2L * fixture().tooLarge());
+    OutboxRelay relay = OutboxRelay.of(outbox, producer).backoff(BACKOFF, BACKOFF).start();
+    env().atEnd(() -> relay.close(soon()));
+    outbox.append(List.of(first(offline)));
+    awaitRows(outbox, 0);
+    BrokerFault outage = strike(fixture().topicOutage(offline.topic()));
+    // All rows are in one lane of the outbox, the healthy ones last.
+    List<String> keys =
+        keys().filter(key -> Lanes.of(key, outbox.lanes()) == 0).limit(KEYS + 1).toList();
+    Message faulty = Message.to(healthy.topic()).id("faulty").key(keys.get(KEYS));
+    List<Message> others = messages(healthy, keys.subList(0, 50), 150);
+    outbox.append(messages(offline, keys.subList(0, KEYS), ROWS));
+    outbox.append(List.of(faulty.body(new byte[fixture().tooLarge()])));
+    outbox.append(others);
+    receiveInOrder(healthy, others);
+    awaitRows(outbox, ROWS + 1);
+    env().await("a parked key", () -> outbox.pending().parked() > 0, relay::health);
+    outage.heal();
+    awaitRows(outbox, 1);
+    assertEquals(List.of("faulty"), outbox.parked(10).stream().map(Parked::messageId).toList());
+  }
+
+  /** One for each message that was in flight when the lane paused, and one for each back-off. */
+  private static long fewAttempts(List<Message> refused, long begun) {
+    // Twice as many, since jitter shortens a back-off.
+    return refused.size() + 2 * (System.nanoTime() - begun) / BACKOFF.toNanos();
+  }
+
+  private ProducerBuilder producer() {
+    return new ProducerBuilder(connect(fixture().config()), "shop");
+  }
+
+  private Connected connect(TransportConfig config) {
+    TransportConfig reporting = config.events(new BrokerState());
+    return new Connected(env().connect(reporting), reporting, opened -> {});
+  }
+
+  private ReliableProducer open(ProducerBuilder builder) {
+    ReliableProducer producer =
+        builder
+            .retry(Retry.forever().backoff(BACKOFF, BACKOFF))
+            .deadline(Duration.ofDays(1))
+            .maxBlock(env().patience())
+            .open();
+    env().atEnd(() -> producer.close(Duration.ZERO));
+    return producer;
+  }
+
+  private BrokerFault strike(Optional<BrokerFault> outage) {
+    Assumptions.assumeTrue(outage.isPresent(), "no way to take a topic offline");
+    BrokerFault fault = healedAtLast(outage.get());
+    fault.strike();
+    return fault;
+  }
+
+  /** Sent before an outage: a client that first sees a topic in one may be slow to see its end. */
+  private static Message first(Place place) {
+    return Message.to(place.topic()).id("first").text("first");
+  }
+
+  private static Stream<String> keys() {
+    return Stream.iterate(0, i -> i + 1).map(i -> "key-" + i);
+  }
+
+  /** Messages with these keys in turn. Each has its own text, which begins with its key. */
+  private static List<Message> messages(Place place, List<String> keys, int count) {
+    List<Message> messages = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      String key = keys.get(i % keys.size());
+      messages.add(Message.to(place.topic()).id(place.topic() + i).key(key).text(key + " " + i));
+    }
+    return messages;
+  }
+
+  private static void assertNoneEnded(List<CompletableFuture<Receipt>> sends) {
+    assertFalse(sends.stream().anyMatch(CompletableFuture::isDone), "a send ended in the outage");
+  }
+
+  /** The patience applies to each step of progress. */
+  private void awaitRows(InMemoryOutboxStore outbox, long left) {
+    for (long rows = outbox.pending().rows(); rows > left; rows = outbox.pending().rows()) {
+      long before = rows;
+      env().await(left + " rows", () -> outbox.pending().rows() < before, outbox::pending);
+    }
+    assertEquals(left, outbox.pending().rows(), "rows in the outbox");
+  }
+
+  /** Waits for these messages, and checks the order in which those of each key first arrive. */
+  private Member receiveInOrder(Place place, List<Message> sent) {
+    List<String> texts = sent.stream().map(one -> new String(one.body(), UTF_8)).toList();
+    Member member = env().worker(place);
+    env().awaitTexts(member, texts.toArray(String[]::new));
+    assertEquals(
+        byKey(texts.stream()), byKey(member.texts().stream().distinct().filter(texts::contains)));
+    return member;
+  }
+
+  private static Map<String, List<String>> byKey(Stream<String> texts) {
+    return texts.collect(Collectors.groupingBy(text -> text.substring(0, text.indexOf(' '))));
+  }
+}

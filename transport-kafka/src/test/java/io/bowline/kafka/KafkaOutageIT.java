@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka;
+
+import io.bowline.testkit.BrokerFault;
+import io.bowline.testkit.BrokerFixture;
+import io.bowline.testkit.OutageConformance;
+import io.bowline.testkit.ServerFixture;
+import io.bowline.testkit.engine.servers.GivenServer;
+import io.bowline.testkit.servers.LocalKafkaCluster;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.function.IntPredicate;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.errors.NotEnoughReplicasException;
+import org.junit.jupiter.api.AfterAll;
+
+/**
+ * An outage stays local on a real Kafka. No partition of a single broker can fail alone, so this is
+ * a cluster whose third node is down: a partition refuses sends while it needs that replica.
+ */
+final class KafkaOutageIT extends OutageConformance {
+  /** With Kafka's default timeouts, so that the two other nodes stay in sync on a busy machine. */
+  private final LocalKafkaCluster cluster =
+      LocalKafkaCluster.startNew(
+          Map.of("broker.session.timeout.ms", "9000", "replica.lag.time.max.ms", "30000"));
+
+  private final PlainKafka kafka = new PlainKafka(cluster.address());
+
+  @AfterAll
+  void stopCluster() {
+    kafka.close();
+    cluster.close();
+  }
+
+  @Override
+  protected BrokerFixture broker() {
+    cluster.kill(3);
+    PlainKafka.await(() -> listedNodes().equals(List.of(1, 2)));
+    return new ServerFixture(new GivenServer(cluster.address())) {
+      @Override
+      public Optional<BrokerFault> topicOutage(String topic) {
+        return outage(topic, any -> true);
+      }
+
+      @Override
+      public Optional<BrokerFault> laneOutage(String topic, int lane) {
+        return outage(topic, one -> one == lane);
+      }
+
+      @Override
+      public int tooLarge() {
+        return 1_100_000;
+      }
+    };
+  }
+
+  private List<Integer> listedNodes() {
+    return PlainKafka.get(kafka.admin.describeCluster().nodes()).stream()
+        .map(Node::id)
+        .sorted()
+        .toList();
+  }
+
+  private Optional<BrokerFault> outage(String topic, IntPredicate lanes) {
+    return Optional.of(
+        BrokerFault.of(
+            () -> strike(topic, lanes), () -> kafka.set(topic, TopicFindings.MIN_IN_SYNC, "2")));
+  }
+
+  /** A partition needs no more replicas in sync than it has, so the healthy ones keep two. */
+  private void strike(String topic, IntPredicate lanes) {
+    List<Integer> all = partitions(topic).stream().map(TopicPartitionInfo::partition).toList();
+    var two = Optional.of(new NewPartitionReassignment(List.of(1, 2)));
+    for (int lane : all) {
+      if (!lanes.test(lane)) {
+        var change = Map.of(new TopicPartition(topic, lane), two);
+        PlainKafka.get(kafka.admin.alterPartitionReassignments(change).all());
+      }
+    }
+    kafka.set(topic, TopicFindings.MIN_IN_SYNC, "3");
+    try (KafkaProducer<byte[], byte[]> producer =
+        kafka.producer(Map.of("retries", 0, "enable.idempotence", false))) {
+      all.stream()
+          .filter(lanes::test)
+          .forEach(lane -> PlainKafka.await(() -> refuses(producer, topic, lane)));
+    }
+  }
+
+  private static boolean refuses(KafkaProducer<byte[], byte[]> producer, String topic, int lane) {
+    try {
+      PlainKafka.write(producer, new ProducerRecord<>(topic, lane, null, new byte[0]));
+      return false;
+    } catch (AssertionError failure) {
+      return failure.getCause() instanceof ExecutionException failed
+          && failed.getCause() instanceof NotEnoughReplicasException;
+    }
+  }
+
+  private List<TopicPartitionInfo> partitions(String topic) {
+    var all = PlainKafka.get(kafka.admin.describeTopics(List.of(topic)).allTopicNames());
+    return Objects.requireNonNull(all.get(topic)).partitions();
+  }
+}
