@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.FieldSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The modules with a {@code module-info} export their API, hide their engines, and run. */
 final class ModulesTest {
@@ -94,6 +94,10 @@ final class ModulesTest {
         record Order(int beans) {}
 
         public static void main(String[] arguments) throws Exception {
+          if (Boolean.parseBoolean(arguments[0])) { // before any class of core
+            Class.forName("io.bowline.testkit.memory.InMemoryBroker")
+                .getMethod("named", String.class).invoke(null, "first");
+          }
           var database = new org.h2.jdbcx.JdbcDataSource();
           database.setURL("jdbc:h2:mem:shop;DB_CLOSE_DELAY=-1");
           JdbcSchema.of(database).create();
@@ -165,9 +169,10 @@ final class ModulesTest {
     assertEquals(Set.of(), missing, "Use the API, or add an 'exports … to' to the module-info");
   }
 
-  @ParameterizedTest(name = "transport on the class path: {0}")
-  @ValueSource(booleans = {false, true})
-  void aModularProgramSendsThroughAnOutboxAndReceives(boolean mixed) throws Exception {
+  @ParameterizedTest(name = "transport on the class path: {0}, and used first: {1}")
+  @CsvSource({"false, false", "true, false", "true, true"})
+  void aModularProgramSendsThroughAnOutboxAndReceives(boolean mixed, boolean first)
+      throws Exception {
     assertEquals("", compile(SHOP));
 
     String modules = modulePath() + File.pathSeparator + folder.resolve("classes");
@@ -186,7 +191,8 @@ final class ModulesTest {
                 "-p",
                 modules,
                 "-m",
-                "shop/shop.Shop")
+                "shop/shop.Shop",
+                String.valueOf(first))
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("output").toFile())
             .start();

@@ -17,6 +17,8 @@ import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Member;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.Transports;
+import java.lang.invoke.MethodHandles;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +31,15 @@ import org.junit.jupiter.api.Test;
 abstract class SettlingConformance extends SendingConformance {
   /** How long a lane may take to move to a new member, on brokers with lanes of members. */
   static final Duration REBALANCE = Duration.ofSeconds(10);
+
+  static {
+    // If core is a module, initializing Transports exports its engines to the class path.
+    try {
+      MethodHandles.lookup().ensureInitialized(Transports.class);
+    } catch (IllegalAccessException impossible) {
+      throw new LinkageError("Transports is not accessible", impossible);
+    }
+  }
 
   @Test
   final void acceptedDoesNotComeBack() {

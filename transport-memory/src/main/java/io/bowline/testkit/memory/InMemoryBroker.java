@@ -5,7 +5,9 @@ import io.bowline.engine.Names;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.Transports;
 import io.bowline.transport.Verdict;
+import java.lang.invoke.MethodHandles;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +44,15 @@ public final class InMemoryBroker {
   public static final int MESSAGE_LIMIT = 4 * 1024 * 1024;
 
   private static final Map<String, InMemoryBroker> NAMED = new ConcurrentHashMap<>();
+
+  static {
+    // If core is a module, initializing Transports exports its engines to the class path.
+    try {
+      MethodHandles.lookup().ensureInitialized(Transports.class);
+    } catch (IllegalAccessException impossible) {
+      throw new LinkageError("Transports is not accessible", impossible);
+    }
+  }
 
   private final String name;
   private final ReentrantLock lock = new ReentrantLock();
