@@ -54,4 +54,21 @@ public final class Durations {
       words.add(count + " " + unit);
     }
   }
+
+  /**
+   * Returns a setting that stores count in milliseconds.
+   *
+   * @throws IllegalArgumentException if it is shorter than 1 ms
+   */
+  public static Duration atLeastOneMilli(String what, Duration value) {
+    if (value.toMillis() < 1) {
+      throw new IllegalArgumentException("A " + what + " is at least 1 ms, but it was " + value);
+    }
+    return value;
+  }
+
+  /** The shorter of two durations. */
+  public static Duration min(Duration one, Duration other) {
+    return one.compareTo(other) < 0 ? one : other;
+  }
 }

@@ -2,7 +2,6 @@
 package io.bowline.engine;
 
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
@@ -13,15 +12,7 @@ public final class OncePerMinute {
   private static final long PAUSE = Duration.ofMinutes(1).toNanos();
   private static final int MAX_CAUSES = 256;
 
-  private final Map<String, Long> logged =
-      new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
-          return size() > MAX_CAUSES;
-        }
-      };
+  private final Map<String, Long> logged = new BoundedMap<>(MAX_CAUSES);
 
   /** With no warnings yet. */
   public OncePerMinute() {}

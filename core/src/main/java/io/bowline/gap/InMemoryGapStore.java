@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
+import io.bowline.engine.BoundedMap;
 import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -23,7 +22,7 @@ public final class InMemoryGapStore implements GapStore {
   private record ChainId(String source, long epoch) {}
 
   private static final class Kept {
-    final Map<ChainId, ChainState> chains = new LinkedHashMap<>();
+    final Map<ChainId, ChainState> chains = new BoundedMap<>(MAX_CHAINS_OF_LANE);
     long claim;
   }
 
@@ -58,11 +57,6 @@ public final class InMemoryGapStore implements GapStore {
       ChainId id = new ChainId(chain.source(), chain.epoch());
       kept.chains.remove(id); // it goes to the end
       kept.chains.put(id, chain);
-    }
-    Iterator<ChainState> oldestFirst = kept.chains.values().iterator();
-    while (kept.chains.size() > MAX_CHAINS_OF_LANE) {
-      oldestFirst.next();
-      oldestFirst.remove();
     }
     return true;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.id;
 
+import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
@@ -44,7 +45,8 @@ public final class BlockIds implements MessageIds {
   private final int blockSize;
   private final Duration maxWait;
   private final ExecutorService fetcher =
-      Machine.REAL.pool(1, BlockIds::daemon, new ThreadPoolExecutor.DiscardPolicy());
+      Machine.REAL.pool(
+          1, Threads.daemons("bowline-id-blocks"), new ThreadPoolExecutor.DiscardPolicy());
   private volatile Block current = new Block(1, 0);
   private volatile boolean failing;
 
@@ -88,12 +90,6 @@ public final class BlockIds implements MessageIds {
   /** Configures ids with numbers of this store. */
   public static BlockIdsBuilder of(IdBlocks store) {
     return new BlockIdsBuilder(store);
-  }
-
-  private static Thread daemon(Runnable task) {
-    Thread thread = new Thread(task, "bowline-id-blocks");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /** Reserves the first block. */

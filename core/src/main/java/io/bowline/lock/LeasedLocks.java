@@ -3,6 +3,7 @@ package io.bowline.lock;
 
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.Names;
+import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
@@ -51,7 +52,8 @@ public final class LeasedLocks implements KeyLock {
   private final CountDownLatch closed = new CountDownLatch(1);
   private final long renewedWithLeft;
   private final Runnable stopListening;
-  private final ScheduledExecutorService keeper = Machine.REAL.timer(LeasedLocks::daemon, true);
+  private final ScheduledExecutorService keeper =
+      Machine.REAL.timer(Threads.daemons("bowline-locks"), true);
 
   /** Whether the last renewal failed and was logged. Used by the renewing thread. */
   private boolean troubled;
@@ -66,12 +68,6 @@ public final class LeasedLocks implements KeyLock {
     this.nanos = nanos;
     renewedWithLeft = LeaseMargin.usableNanos(length) - length.dividedBy(RENEWED_AFTER).toNanos();
     stopListening = store.tellWhatIsOver(this::over);
-  }
-
-  private static Thread daemon(Runnable task) {
-    Thread thread = new Thread(task, "bowline-locks");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /** With leases of 30 s. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
-import java.util.LinkedHashMap;
+import io.bowline.engine.BoundedMap;
 import java.util.Map;
 import java.util.OptionalLong;
 
@@ -13,15 +13,7 @@ public final class RecentEpochs implements EpochStore {
   /** The most sources; the one closed longest ago is forgotten first. */
   static final int MAX_SOURCES = 1_000;
 
-  private final Map<String, Long> closed =
-      new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
-          return size() > MAX_SOURCES;
-        }
-      };
+  private final Map<String, Long> closed = new BoundedMap<>(MAX_SOURCES);
 
   /** An empty store. */
   public RecentEpochs() {}

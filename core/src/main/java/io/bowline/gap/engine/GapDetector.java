@@ -11,6 +11,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Watermark;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -167,7 +168,8 @@ public final class GapDetector {
           (id, range) -> {
             KeyNumbers missing = new KeyNumbers(id.key(), range.from(), range.to());
             Gap.Chain chain = new Gap.Chain(topic, group, id.source(), id.epoch(), id.lane());
-            open.report(new Gap(chain, 0, 0, List.of(missing), range.since(), State.GAP));
+            Instant since = Instant.ofEpochMilli(range.since());
+            open.report(new Gap(chain, 0, 0, List.of(missing), since, State.GAP));
           });
     }
     return open.takeNews();

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap.engine;
 
-import io.bowline.gap.engine.KeyChain.MissingRange;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -63,7 +61,7 @@ final class KeyGaps {
     if (chain == null) {
       return;
     }
-    chain.arrived(number, Instant.ofEpochMilli(now));
+    chain.arrived(number, now);
     if (chain.waiting()) {
       waiting.put(id, chain);
     } else {
@@ -76,9 +74,8 @@ final class KeyGaps {
   }
 
   /** Reports numbers missing since before this time, each once. */
-  void due(long before, BiConsumer<KeyId, MissingRange> report) {
-    Instant moment = Instant.ofEpochMilli(before);
-    waiting.forEach((id, chain) -> chain.due(moment).forEach(range -> report.accept(id, range)));
+  void due(long before, BiConsumer<KeyId, Missing> report) {
+    waiting.forEach((id, chain) -> chain.due(before).forEach(range -> report.accept(id, range)));
     waiting.values().removeIf(chain -> !chain.waiting());
   }
 

@@ -8,13 +8,23 @@ import java.util.function.Consumer;
 
 /** The missing ranges of a chain in ascending order, both suspected and reported. Pure. */
 final class MissingRanges {
-  /** The maximum number of ranges of a chain; beyond it, the lowest are dropped. */
+  /** The maximum number of ranges of a lane's chain; beyond it, the lowest are dropped. */
   static final int MAX = 256;
 
   private final List<Missing> ranges = new ArrayList<>(0);
 
   /** Whether any range is unconfirmed, so that confirmations have to be checked. */
   private boolean someNotPromised;
+
+  private final int max;
+
+  MissingRanges() {
+    this(MAX);
+  }
+
+  MissingRanges(int max) {
+    this.max = max;
+  }
 
   boolean isEmpty() {
     return ranges.isEmpty();
@@ -87,7 +97,7 @@ final class MissingRanges {
 
   /** Reports ranges that were confirmed by then, or are confirmed and beyond the limit. */
   void due(long promisedBy, Consumer<Missing> report) {
-    int crowded = ranges.size() - MAX;
+    int crowded = ranges.size() - max;
     for (int i = 0; i < ranges.size(); i++) {
       Missing range = ranges.get(i);
       if (!range.reported()
@@ -102,7 +112,7 @@ final class MissingRanges {
 
   /** Drops ranges beyond the limit; returns the last number dropped, or 0. */
   long forgetCrowded() {
-    int crowded = ranges.size() - MAX;
+    int crowded = ranges.size() - max;
     if (crowded <= 0) {
       return 0;
     }
@@ -113,7 +123,7 @@ final class MissingRanges {
 
   /** Whether there are unreported missing numbers. */
   boolean suspects() {
-    for (int i = 0; i < ranges.size(); i++) {
+    for (int i = 0; i < ranges.size(); i++) { // no stream: a key asks this at each arrival
       if (!ranges.get(i).reported()) {
         return true;
       }

@@ -2,6 +2,7 @@
 package io.bowline.id.engine;
 
 import io.bowline.engine.LeaseMargin;
+import io.bowline.engine.Threads;
 import io.bowline.id.IdsUnavailable;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
@@ -37,7 +38,7 @@ public final class LeasedWorker implements Worker {
   private final Settings settings;
   private final BlockingQueue<Boolean> wake = new ArrayBlockingQueue<>(1);
   private final CountDownLatch closing = new CountDownLatch(1);
-  private final Thread keeper = new Thread(this::keep, "bowline-worker-lease");
+  private final Thread keeper = Threads.daemon("bowline-worker-lease", this::keep);
 
   /**
    * Used by the renewing thread, and by the constructor before that starts; so is the next field.
@@ -67,7 +68,6 @@ public final class LeasedWorker implements Worker {
   public LeasedWorker(WorkerLeases store, Settings settings) {
     this.store = store;
     this.settings = settings;
-    keeper.setDaemon(true);
   }
 
   /** Leases a worker id, and renews it from then on. */
@@ -112,11 +112,7 @@ public final class LeasedWorker implements Worker {
     last = lastTick;
     closing.countDown();
     hurry();
-    try {
-      keeper.join(LONGEST_CLOSE.toMillis());
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    Threads.join(keeper, LONGEST_CLOSE);
   }
 
   private void keep() {

@@ -45,7 +45,7 @@ public final class NumberSet {
     return ranges().stream().mapToLong(range -> range.to() - range.from() + 1).sum();
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return size == 0;
   }
 
@@ -55,13 +55,8 @@ public final class NumberSet {
   }
 
   public boolean contains(long number) {
-    return endOf(number) >= number;
-  }
-
-  /** The last number of the range with this one; a lower number if it is in none. */
-  long endOf(long number) {
     int at = firstEndingAtOrAfter(number);
-    return at < size && ends[at] <= number ? ends[at + 1] : number - 1;
+    return at < size && ends[at] <= number;
   }
 
   /** The index of the first range that does not end before this number. */
@@ -121,18 +116,8 @@ public final class NumberSet {
     if (size + further > ends.length) {
       ends = Arrays.copyOf(ends, Math.max(4, Math.max(size + further, 2 * ends.length)));
     }
-    if (further > 0) {
-      for (int at = size - 1; at >= behind; at--) {
-        ends[at + further] = ends[at];
-      }
-    } else if (further < 0) {
-      for (int at = behind; at < size; at++) {
-        ends[at + further] = ends[at];
-      }
-    }
-    for (int i = 0; i < by.length; i++) {
-      ends[first + i] = by[i];
-    }
+    System.arraycopy(ends, behind, ends, behind + further, size - behind);
+    System.arraycopy(by, 0, ends, first, by.length);
     size += further;
   }
 
@@ -143,9 +128,24 @@ public final class NumberSet {
     return last;
   }
 
+  /** The first number of the range with this index, counted from the lowest. */
+  public long from(int index) {
+    return ends[2 * index];
+  }
+
+  public void clear() {
+    size = 0;
+  }
+
   public List<Range> ranges() {
-    List<Range> ranges = new ArrayList<>(size / 2);
-    for (int i = 0; i < size; i += 2) {
+    return ranges(count());
+  }
+
+  /** The lowest ranges, at most this many. */
+  public List<Range> ranges(int max) {
+    int count = Math.min(max, count());
+    List<Range> ranges = new ArrayList<>(count);
+    for (int i = 0; i < 2 * count; i += 2) {
       ranges.add(new Range(ends[i], ends[i + 1]));
     }
     return ranges;

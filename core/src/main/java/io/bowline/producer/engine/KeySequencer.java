@@ -2,7 +2,6 @@
 package io.bowline.producer.engine;
 
 import io.bowline.producer.engine.lane.LaneSend;
-import io.bowline.producer.engine.lane.LaneSender;
 import io.bowline.producer.engine.send.SendOutcomes;
 import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.KeySequences;
@@ -63,7 +62,7 @@ final class KeySequencer {
       boolean locked = lock(stripesOf(sends), held, start);
       boolean numbered = locked ? number(sends, start) : reject(sends, BUSY, null);
       if (numbered) {
-        sends.forEach(send -> LaneSender.of(send).offer(send));
+        sends.forEach(send -> send.lane().offer(send));
       }
       return numbered;
     } catch (InterruptedException interrupted) {

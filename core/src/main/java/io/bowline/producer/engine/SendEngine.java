@@ -9,7 +9,6 @@ import io.bowline.producer.SendReport;
 import io.bowline.producer.SendResult;
 import io.bowline.producer.engine.SendAdmission.Refusal;
 import io.bowline.producer.engine.lane.LaneSend;
-import io.bowline.producer.engine.lane.LaneSender;
 import io.bowline.producer.engine.lane.SendChecks;
 import io.bowline.producer.engine.lane.SendProgress;
 import io.bowline.producer.engine.lane.TopicLanes;
@@ -122,7 +121,7 @@ public final class SendEngine implements ReliableProducer {
     long start = clock.nanos();
     List<LaneSend> sends = factory.create(messages, start);
     List<LaneSend> run = new ArrayList<>();
-    Set<LaneSender> full = new HashSet<>();
+    Set<LaneSend.Lane> full = new HashSet<>();
     boolean room = true;
     for (LaneSend send : sends) {
       if (send.hasFailed()) {
@@ -144,18 +143,18 @@ public final class SendEngine implements ReliableProducer {
    * @param full the lanes in which a message of this batch found no room
    */
   private Admitted enterInBatch(
-      LaneSend send, long start, List<LaneSend> run, Set<LaneSender> full) {
+      LaneSend send, long start, List<LaneSend> run, Set<LaneSend.Lane> full) {
     Admitted found = findLane(send, start);
     if (found != Admitted.YES) {
       return found;
     }
-    if (full.contains(LaneSender.of(send))) {
+    if (full.contains(send.lane())) {
       refused(send, EARLIER);
       return Admitted.NOT_IN_LANE;
     }
     Admitted entered = sequencing == null ? enter(send, start) : join(run, send, start, sequencing);
     if (entered == Admitted.NOT_IN_LANE) {
-      full.add(LaneSender.of(send));
+      full.add(send.lane());
     }
     return entered;
   }
@@ -215,7 +214,7 @@ public final class SendEngine implements ReliableProducer {
       if (sequencing != null && send.key != null) {
         sequencing.offer(List.of(send), start);
       } else {
-        LaneSender.of(send).offer(send);
+        send.lane().offer(send);
       }
     }
     return entered;
@@ -307,6 +306,6 @@ public final class SendEngine implements ReliableProducer {
    * Ends the send before it asks for the state, so that its lane cannot hand it over in between.
    */
   private void abandon(LaneSend send) {
-    outcomes.failed(send, () -> send.failure(LaneSender.of(send).abandoned(send), CLOSED, null));
+    outcomes.failed(send, () -> send.failure(send.lane().abandoned(send), CLOSED, null));
   }
 }

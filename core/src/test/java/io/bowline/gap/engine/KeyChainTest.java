@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class KeyChainTest {
-  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+  private static final long NOW = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
   private final KeyChain chain = new KeyChain(new KeyNumber(10, 0, false));
 
   private void arrives(long... numbers) {
@@ -114,7 +114,7 @@ class KeyChainTest {
       arrives(number);
     }
     assertTrue(chain.waiting());
-    Instant longBefore = NOW.minusSeconds(1);
+    long longBefore = NOW - 1_000;
     assertEquals(1, chain.due(longBefore).size());
     assertEquals(KeyChain.MAX_OPEN_RANGES, chain.due(NOW).size());
   }
@@ -122,7 +122,7 @@ class KeyChainTest {
   @Test
   void noNumberIsReportedBeforeItsTime() {
     arrives(12);
-    assertEquals(List.of(), chain.due(NOW.minusNanos(1)));
+    assertEquals(List.of(), chain.due(NOW - 1));
     assertTrue(chain.waiting());
   }
 }

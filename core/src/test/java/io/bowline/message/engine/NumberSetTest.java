@@ -22,8 +22,8 @@ class NumberSetTest {
     spans.add(9, 9);
     spans.add(7, 8);
     assertEquals(List.of(new Range(5, 9)), spans.ranges());
-    assertEquals(9, spans.endOf(6));
-    assertEquals(9, spans.endOf(10));
+    assertTrue(spans.contains(9));
+    assertFalse(spans.contains(10));
   }
 
   @Test

@@ -3,8 +3,8 @@ package io.bowline.producer.engine.lane;
 
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
+import io.bowline.message.engine.NumberSet;
 import io.bowline.producer.Outcome;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +27,7 @@ final class LaneChain {
   private final UnconfirmedNumbers open = new UnconfirmedNumbers();
 
   /** Ascending, and no two of them touch. */
-  private final List<Range> voided = new ArrayList<>(0);
+  private final NumberSet voided = new NumberSet();
 
   private long opens = 1;
 
@@ -63,15 +63,13 @@ final class LaneChain {
   /** The first number that has no outcome, or is voided and does not fit into one message. */
   private long notPromised(long next) {
     long first = Math.min(next, open.first());
-    return voided.size() > LaneNumber.MAX_VOIDED
-        ? Math.min(first, voided.get(LaneNumber.MAX_VOIDED).from())
+    return voided.count() > LaneNumber.MAX_VOIDED
+        ? Math.min(first, voided.from(LaneNumber.MAX_VOIDED))
         : first;
   }
 
   private List<Range> toAnnounce() {
-    return voided.isEmpty()
-        ? List.of()
-        : voided.subList(0, Math.min(voided.size(), LaneNumber.MAX_VOIDED));
+    return voided.isEmpty() ? List.of() : voided.ranges(LaneNumber.MAX_VOIDED);
   }
 
   /**
@@ -128,23 +126,7 @@ final class LaneChain {
       opens = 0;
     }
     for (Range range : number.voided()) {
-      announced(range);
-    }
-  }
-
-  private void announced(Range known) {
-    for (int i = voided.size() - 1; i >= 0; i--) {
-      Range range = voided.get(i);
-      if (range.to() < known.from() || range.from() > known.to()) {
-        continue;
-      }
-      voided.remove(i);
-      if (range.to() > known.to()) {
-        voided.add(i, new Range(known.to() + 1, range.to()));
-      }
-      if (range.from() < known.from()) {
-        voided.add(i, new Range(range.from(), known.from() - 1));
-      }
+      voided.remove(range.from(), range.to());
     }
   }
 
@@ -167,20 +149,8 @@ final class LaneChain {
   }
 
   private void voided(long number) {
-    int at = voided.size();
-    while (at > 0 && voided.get(at - 1).from() > number) {
-      at--;
-    }
-    long from = number;
-    long to = number;
-    if (at < voided.size() && voided.get(at).from() == number + 1) {
-      to = voided.remove(at).to();
-    }
-    if (at > 0 && voided.get(at - 1).to() == number - 1) {
-      from = voided.remove(--at).from();
-    }
-    voided.add(at, new Range(from, to));
-    if (voided.size() > MAX_VOIDED) {
+    voided.add(number, number);
+    if (voided.count() > MAX_VOIDED) {
       voided.clear();
       opens = open.last() + 1;
     }

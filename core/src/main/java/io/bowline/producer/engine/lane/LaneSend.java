@@ -4,6 +4,8 @@ package io.bowline.producer.engine.lane;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.producer.Outcome;
+import io.bowline.producer.engine.flow.ProducerFlow;
 import io.bowline.producer.engine.flow.WindowShare;
 import io.bowline.producer.engine.send.PendingSend;
 import io.bowline.producer.engine.send.SendAttempts;
@@ -67,11 +69,21 @@ public final class LaneSend extends PendingSend implements SendCallback {
   /** Null until its lane is known; written before it enters the window. */
   private @Nullable Lane lane;
 
-  /** Receives the results of attempts, on the client's thread. */
-  interface Lane {
+  /** The lane of a send. It receives the results of attempts on the client's thread. */
+  public interface Lane {
+    void offer(LaneSend send);
+
     void attemptConfirmed(LaneSend send, int attempt, Receipt receipt);
 
     void attemptFailed(LaneSend send, int attempt, TransportException failure);
+
+    long check(LaneSend send, ProducerFlow.Progress progress, long now);
+
+    void checkLine(long now);
+
+    long age(long periods);
+
+    Outcome abandoned(LaneSend send);
   }
 
   /** The state of a message in the queue of its key; after a closing it may be outdated. */
@@ -95,7 +107,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
     share = ofLane;
   }
 
-  Lane lane() {
+  public Lane lane() {
     return Objects.requireNonNull(lane);
   }
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * wait for them. Thread-safe.
  */
 @SuppressWarnings("deprecation") // uses types that are deprecated only for users
-public final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
+final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final LaneId laneId;
   private final SendDispatcher dispatcher;
   private final KeyQueues queues;
@@ -70,11 +70,6 @@ public final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settl
     this.chain = new LaneChain(laneId.lane(), dispatcher.stamping.instance.previous());
     this.digests = new Digest(laneId.topic());
     this.watermarks = new LaneWatermarks(laneId, this, chain, dispatcher);
-  }
-
-  /** The lane that {@link #adopt adopted} a send. */
-  public static LaneSender of(LaneSend send) {
-    return (LaneSender) send.lane();
   }
 
   void adopt(LaneSend send) {
@@ -147,6 +142,7 @@ public final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settl
   }
 
   /** Accepts a message, unless a closing has given it up. */
+  @Override
   public void offer(LaneSend send) {
     send.digest = digests.of(send.message.body()); // outside the lock: bodies may be large
     enter();
@@ -560,7 +556,8 @@ public final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settl
    *
    * @return the nanoseconds until the deadline ends its attempt, or the largest value
    */
-  long check(LaneSend send, ProducerFlow.Progress progress, long now) {
+  @Override
+  public long check(LaneSend send, ProducerFlow.Progress progress, long now) {
     enter();
     try {
       if (send.state == State.IN_FLIGHT) {
@@ -596,7 +593,8 @@ public final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settl
   }
 
   /** Ends the messages that have waited in the line for too long. */
-  void checkLine(long now) {
+  @Override
+  public void checkLine(long now) {
     enter();
     try {
       flow.lastConfirm(now);
@@ -615,7 +613,8 @@ public final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settl
   }
 
   /** Lowers an unused limit; returns the highest load since the last call. */
-  long age(long periods) {
+  @Override
+  public long age(long periods) {
     enter();
     try {
       return flow.age(periods);
@@ -637,6 +636,7 @@ public final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settl
   }
 
   /** The outcome of a message that the closing gives up. */
+  @Override
   public Outcome abandoned(LaneSend send) {
     enter();
     try {

@@ -52,10 +52,10 @@ public final class SendChecks {
   /** Returns the time until the next check. */
   private long check(long now) {
     ProducerFlow.Progress progress = dispatcher.flow.check(now);
-    Set<LaneSender> lanes = new LinkedHashSet<>(topics.used().toList());
+    Set<LaneSend.Lane> lanes = new LinkedHashSet<>(topics.used().toList());
     long next = interval;
     for (LaneSend send : dispatcher.outcomes.open()) {
-      LaneSender lane = LaneSender.of(send);
+      LaneSend.Lane lane = send.lane();
       lanes.add(lane); // its topic may have fewer lanes by now
       next = Math.min(next, lane.check(send, progress, now));
     }
@@ -64,7 +64,7 @@ public final class SendChecks {
     if (periods > 0) {
       agedAt = now;
       long peak = 0;
-      for (LaneSender lane : lanes) {
+      for (LaneSend.Lane lane : lanes) {
         peak += lane.age(periods);
       }
       dispatcher.flow.age(peak, periods);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.send;
 
+import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import java.time.Duration;
 import java.util.List;
@@ -60,8 +61,7 @@ public final class SendThreads {
   }
 
   private static Thread daemon(Runnable task, String name) {
-    Thread thread = new Thread(task, name);
-    thread.setDaemon(true);
+    Thread thread = Threads.daemon(name, task);
     thread.setUncaughtExceptionHandler(
         (failed, failure) -> log.error("Thread {} failed", failed.getName(), failure));
     return thread;
