@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.engine.Durations;
 import io.bowline.jdbc.engine.lease.DedupeRows;
 import io.bowline.jdbc.engine.lease.DedupeRows.Found;
 import io.bowline.jdbc.engine.lease.LeaseOwner;
@@ -71,7 +72,7 @@ public final class JdbcDedupeStore implements DedupeStore {
    * @throws IllegalArgumentException unless it is at least 1 ms
    */
   public JdbcDedupeStore lease(Duration other) {
-    return new JdbcDedupeStore(transactions, atLeastOne("lease", other), remembers);
+    return new JdbcDedupeStore(transactions, Durations.atLeastOneMilli("lease", other), remembers);
   }
 
   /**
@@ -80,14 +81,8 @@ public final class JdbcDedupeStore implements DedupeStore {
    * @throws IllegalArgumentException unless it is at least 1 ms
    */
   public JdbcDedupeStore remembers(Duration other) {
-    return new JdbcDedupeStore(transactions, lease, atLeastOne("time to remember", other));
-  }
-
-  private static Duration atLeastOne(String what, Duration value) {
-    if (value.toMillis() < 1) {
-      throw new IllegalArgumentException("A " + what + " is at least 1 ms, but it was " + value);
-    }
-    return value;
+    return new JdbcDedupeStore(
+        transactions, lease, Durations.atLeastOneMilli("time to remember", other));
   }
 
   @Override

@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +62,10 @@ public final class RedisAccess implements AutoCloseable {
   /** A login with a character that ends the host, so that its beginning would be taken for one. */
   private static final Pattern CUT_LOGIN = Pattern.compile("://[^/?#@]+[/?#][^=@]*@");
 
-  private final Connector connector;
+  private final Supplier<Link> connector;
+
+  /** Shuts the client down if this access has created it. */
+  private final Runnable closeClient;
 
   /** The connection, or the attempt to open one, for which all callers wait together. */
   private @Nullable CompletableFuture<Link> link;
@@ -69,16 +73,9 @@ public final class RedisAccess implements AutoCloseable {
   private long mayLeaveAt = System.nanoTime();
   private boolean closed;
 
-  /** Opens connections of one kind. */
-  private interface Connector {
-    Link open();
-
-    /** Closes a client that was created here. */
-    void close();
-  }
-
-  private RedisAccess(Connector connector) {
+  private RedisAccess(Supplier<Link> connector, Runnable closeClient) {
     this.connector = connector;
+    this.closeClient = closeClient;
   }
 
   /**
@@ -100,7 +97,7 @@ public final class RedisAccess implements AutoCloseable {
             .build();
     RedisClient client = RedisClient.create(uri);
     client.setOptions(options);
-    return new RedisAccess(new OfClient(client, true));
+    return new RedisAccess(() -> Link.of(client.connect(CODEC)), client::shutdown);
   }
 
   private static ClientOptions.Builder neverTwice(ClientOptions.Builder options) {
@@ -148,36 +145,12 @@ public final class RedisAccess implements AutoCloseable {
    * ClientOptions.replayFilter(command -> true)} prevents that.
    */
   public static RedisAccess of(RedisClient client) {
-    return new RedisAccess(new OfClient(client, false));
+    return new RedisAccess(() -> Link.of(client.connect(CODEC)), () -> {});
   }
 
   /** Uses a client of a cluster, which the caller closes. See {@link #of(RedisClient)}. */
   public static RedisAccess of(RedisClusterClient client) {
-    return new RedisAccess(new OfCluster(client));
-  }
-
-  private record OfClient(RedisClient client, boolean ours) implements Connector {
-    @Override
-    public Link open() {
-      return Link.of(client.connect(CODEC));
-    }
-
-    @Override
-    public void close() {
-      if (ours) {
-        client.shutdown();
-      }
-    }
-  }
-
-  private record OfCluster(RedisClusterClient client) implements Connector {
-    @Override
-    public Link open() {
-      return Link.of(client.connect(CODEC));
-    }
-
-    @Override
-    public void close() {}
+    return new RedisAccess(() -> Link.of(client.connect(CODEC)), () -> {});
   }
 
   /**
@@ -188,8 +161,9 @@ public final class RedisAccess implements AutoCloseable {
    * @return its answer: texts as bytes, numbers as Long
    * @throws RedisStoreException if it failed, or its result is unknown
    */
-  List<Object> run(String what, Script script, List<String> keys, byte[]... values) {
+  List<Object> run(String what, Script script, List<String> keys, Object... arguments) {
     String[] names = keys.toArray(String[]::new);
+    byte[][] values = Values.of(arguments);
     try {
       Link open = link();
       long begun = System.nanoTime();
@@ -282,7 +256,7 @@ public final class RedisAccess implements AutoCloseable {
 
   private void connect(CompletableFuture<Link> attempt) {
     try {
-      Link open = connector.open();
+      Link open = connector.get();
       attempt.complete(open);
       synchronized (this) {
         if (closed) {
@@ -342,7 +316,7 @@ public final class RedisAccess implements AutoCloseable {
       if (open != null) {
         open.connection.close();
       }
-      connector.close();
+      closeClient.run();
     }
   }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.redis;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.bowline.attempt.AttemptKey;
 import io.bowline.attempt.AttemptStore;
 import java.time.Duration;
@@ -69,9 +67,8 @@ public final class RedisAttemptStore implements AttemptStore {
 
   @Override
   public List<Integer> begin(List<AttemptKey> messages) {
-    byte[] kept = Long.toString(KEPT.toMillis()).getBytes(UTF_8);
     String what = "Counting attempts at " + messages.size() + " messages";
-    return redis.run(what, BEGIN, keys(messages), kept).stream()
+    return redis.run(what, BEGIN, keys(messages), KEPT.toMillis()).stream()
         .map(count -> Math.toIntExact((Long) count))
         .toList();
   }

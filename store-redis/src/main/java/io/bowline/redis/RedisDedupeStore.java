@@ -4,6 +4,7 @@ package io.bowline.redis;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.engine.Durations;
 import io.bowline.message.engine.DerivedId;
 import java.time.Duration;
 import java.util.List;
@@ -122,7 +123,7 @@ public final class RedisDedupeStore implements DedupeStore {
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
   public RedisDedupeStore lease(Duration other) {
-    return new RedisDedupeStore(redis, atLeastOne("lease", other), remembers);
+    return new RedisDedupeStore(redis, Durations.atLeastOneMilli("lease", other), remembers);
   }
 
   /**
@@ -132,14 +133,7 @@ public final class RedisDedupeStore implements DedupeStore {
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
   public RedisDedupeStore remembers(Duration other) {
-    return new RedisDedupeStore(redis, lease, atLeastOne("time to remember", other));
-  }
-
-  private static Duration atLeastOne(String what, Duration value) {
-    if (value.toMillis() < 1) {
-      throw new IllegalArgumentException("A " + what + " is at least 1 ms, but it was " + value);
-    }
-    return value;
+    return new RedisDedupeStore(redis, lease, Durations.atLeastOneMilli("time to remember", other));
   }
 
   @Override
@@ -163,9 +157,9 @@ public final class RedisDedupeStore implements DedupeStore {
         what + " " + message,
         script,
         List.of(Keys.of("dedupe", message.topic(), message.group(), message.messageId())),
-        Values.of(claim.token()),
-        Values.of(lease.toMillis()),
-        Values.of(remembers.plus(lease).toMillis()));
+        claim.token(),
+        lease.toMillis(),
+        remembers.plus(lease).toMillis());
   }
 
   @Override

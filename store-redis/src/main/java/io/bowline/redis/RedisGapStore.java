@@ -98,17 +98,13 @@ public final class RedisGapStore implements GapStore {
   @Override
   public Claim claim(GroupLane lane) {
     String what = "Claiming " + lane;
-    redis.run(what, LIST, List.of(lanes(lane.topic(), lane.group())), bytes(lane.lane()));
-    List<Object> found = redis.run(what, CLAIM, keys(lane), bytes(owner));
+    redis.run(what, LIST, List.of(lanes(lane.topic(), lane.group())), lane.lane());
+    List<Object> found = redis.run(what, CLAIM, keys(lane), owner);
     return new Claim(lane, (Long) found.get(0), chains(found.subList(1, found.size())));
   }
 
   private static List<ChainState> chains(List<Object> found) {
     return found.stream().map(state -> ChainStateCodec.read((byte[]) state)).toList();
-  }
-
-  private static byte[] bytes(Object text) {
-    return text.toString().getBytes(UTF_8);
   }
 
   private static String lanes(String topic, String group) {
@@ -127,18 +123,13 @@ public final class RedisGapStore implements GapStore {
 
   /** Saves with this turn number: does nothing if a later save came first. */
   boolean save(Claim claim, List<ChainState> changed, long turn) {
-    List<byte[]> values = new ArrayList<>();
-    values.add(bytes(claim.number()));
-    values.add(bytes(owner));
-    values.add(bytes(turn));
-    values.add(bytes(MAX_CHAINS_OF_LANE));
+    List<Object> values = new ArrayList<>(List.of(claim.number(), owner, turn, MAX_CHAINS_OF_LANE));
     for (ChainState chain : changed) {
-      values.add(bytes(Long.toHexString(chain.epoch()) + "/" + chain.source()));
+      values.add(Long.toHexString(chain.epoch()) + "/" + chain.source());
       values.add(ChainStateCodec.write(chain));
     }
     GroupLane lane = claim.lane();
-    List<Object> saved =
-        redis.run("Saving " + lane, SAVE, keys(lane), values.toArray(byte[][]::new));
+    List<Object> saved = redis.run("Saving " + lane, SAVE, keys(lane), values.toArray());
     return (Long) saved.get(0) != NO_LONGER_OURS;
   }
 

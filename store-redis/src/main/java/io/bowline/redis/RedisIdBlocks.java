@@ -55,12 +55,7 @@ public final class RedisIdBlocks implements IdBlocks {
   @Override
   public IdBlock reserve(int most) {
     List<Object> result =
-        redis.run(
-            "Reserving numbers for ids",
-            RESERVE,
-            List.of(key),
-            Values.of(most),
-            Values.of(seen.get()));
+        redis.run("Reserving numbers for ids", RESERVE, List.of(key), most, seen.get());
     long last = Values.number(result.get(0));
     seen.accumulateAndGet(last, Math::max);
     return new IdBlock(last - most + 1, most);

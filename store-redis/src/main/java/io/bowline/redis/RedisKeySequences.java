@@ -58,17 +58,15 @@ public final class RedisKeySequences implements KeySequences {
     }
     String slot = Keys.of("sequence", Names.required("source", source));
     Map<String, Integer> topics = new LinkedHashMap<>();
-    List<byte[]> values = new ArrayList<>(2 * keys.size());
+    List<Object> values = new ArrayList<>(2 * keys.size());
     for (SequenceKey key : keys) {
       String topic = slot + ":" + key.topic();
       Integer known = topics.putIfAbsent(topic, topics.size() + 1);
-      values.add(Values.of(known == null ? topics.size() : known));
-      values.add(Values.of(key.key()));
+      values.add(known == null ? topics.size() : known);
+      values.add(key.key());
     }
     String what = "Assigning numbers to " + keys.size() + " keys of source " + source;
-    return redis
-        .run(what, NEXT, List.copyOf(topics.keySet()), values.toArray(byte[][]::new))
-        .stream()
+    return redis.run(what, NEXT, List.copyOf(topics.keySet()), values.toArray()).stream()
         .map(Values::number)
         .toList();
   }

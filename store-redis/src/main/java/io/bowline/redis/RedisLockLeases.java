@@ -108,9 +108,9 @@ public final class RedisLockLeases implements LockLeases {
             "Taking the lock of " + name,
             TAKE,
             key(name),
-            Values.of(owner),
-            Values.of(length.toMillis()),
-            Values.of(KEPT.toMillis()));
+            owner,
+            length.toMillis(),
+            KEPT.toMillis());
     return result.isEmpty()
         ? Optional.empty()
         : Optional.of(new LockLease(name, owner, Values.number(result.get(0))));
@@ -123,18 +123,14 @@ public final class RedisLockLeases implements LockLeases {
             "Renewing the lock of " + lease.name(),
             RENEW,
             key(lease.name()),
-            Values.of(lease.owner()),
-            Values.of(length.toMillis()),
-            Values.of(KEPT.toMillis()));
+            lease.owner(),
+            length.toMillis(),
+            KEPT.toMillis());
     return Values.number(result.get(0)) == 1;
   }
 
   @Override
   public void giveBack(LockLease lease) {
-    redis.run(
-        "Releasing the lock of " + lease.name(),
-        GIVE_BACK,
-        key(lease.name()),
-        Values.of(lease.owner()));
+    redis.run("Releasing the lock of " + lease.name(), GIVE_BACK, key(lease.name()), lease.owner());
   }
 }

@@ -120,8 +120,8 @@ public final class RedisWorkerLeases implements WorkerLeases {
     return new RedisWorkerLeases(redis, Names.required("name of worker leases", name));
   }
 
-  private static byte[] silence(LeaseTerms terms) {
-    return Values.of(terms.length().plus(terms.coolDown()).toMillis());
+  private static long silence(LeaseTerms terms) {
+    return terms.length().plus(terms.coolDown()).toMillis();
   }
 
   /**
@@ -140,12 +140,12 @@ public final class RedisWorkerLeases implements WorkerLeases {
             TAKE,
             List.of(key),
             silence(terms),
-            Values.of(owner),
-            Values.of(terms.from()),
-            Values.of(terms.upTo()),
-            Values.of(range.first()),
-            Values.of(count),
-            Values.of(ThreadLocalRandom.current().nextInt(count)));
+            owner,
+            terms.from(),
+            terms.upTo(),
+            range.first(),
+            count,
+            ThreadLocalRandom.current().nextInt(count));
     long worker = Values.number(result.get(0));
     if (worker == CLOSED) {
       throw new IllegalStateException(
@@ -168,9 +168,9 @@ public final class RedisWorkerLeases implements WorkerLeases {
             RENEW,
             List.of(key),
             silence(terms),
-            Values.of(lease.owner()),
-            Values.of(terms.upTo()),
-            Values.of(lease.worker()));
+            lease.owner(),
+            terms.upTo(),
+            lease.worker());
     return Values.number(result.get(0)) == 1;
   }
 
@@ -181,9 +181,9 @@ public final class RedisWorkerLeases implements WorkerLeases {
         GIVE_BACK,
         List.of(key),
         silence(terms),
-        Values.of(lease.owner()),
-        Values.of(terms.upTo()),
-        Values.of(lease.worker()),
-        Values.of(terms.coolDown().toMillis()));
+        lease.owner(),
+        terms.upTo(),
+        lease.worker(),
+        terms.coolDown().toMillis());
   }
 }

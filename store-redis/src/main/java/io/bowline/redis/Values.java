@@ -3,16 +3,20 @@ package io.bowline.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Arrays;
+
 /** Arguments and results of scripts. */
 final class Values {
   private Values() {}
 
-  static byte[] of(String text) {
-    return text.getBytes(UTF_8);
-  }
-
-  static byte[] of(long number) {
-    return of(Long.toString(number));
+  /** Encodes arguments: bytes as they are, texts and numbers as UTF-8. */
+  static byte[][] of(Object[] arguments) {
+    byte[][] encoded = new byte[arguments.length][];
+    Arrays.setAll(
+        encoded,
+        i ->
+            arguments[i] instanceof byte[] bytes ? bytes : arguments[i].toString().getBytes(UTF_8));
+    return encoded;
   }
 
   /**

@@ -73,11 +73,10 @@ final class Answer implements BackgroundCallback {
   /** The answer may have arrived at the last moment. */
   private CuratorEvent orGivenUp(String why) {
     ZooKeeperStoreException failure = failure(why);
-    return event.completeExceptionally(failure) ? thrown(failure) : event.join();
-  }
-
-  private static CuratorEvent thrown(ZooKeeperStoreException failure) {
-    throw failure;
+    if (event.completeExceptionally(failure)) {
+      throw failure;
+    }
+    return event.join();
   }
 
   private ZooKeeperStoreException failure(String why) {

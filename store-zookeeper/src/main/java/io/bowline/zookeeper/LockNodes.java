@@ -37,20 +37,23 @@ final class LockNodes {
     return client.getZookeeperClient().isConnected();
   }
 
-  private static Answer answer(String what) {
-    return new Answer(what, unused -> {});
+  /** The answer to a request about a node; empty if the node does not exist. */
+  private static Optional<CuratorEvent> ask(
+      String what, Answer.Question question, Duration within) {
+    Answer answer = new Answer(what, unused -> {});
+    CuratorEvent event = answer.to(question, within);
+    return switch (Answer.code(event)) {
+      case OK -> Optional.of(event);
+      case NONODE -> Optional.empty();
+      default -> throw answer.refusal(event);
+    };
   }
 
   /** The children of a node; empty if the node does not exist. */
   List<String> below(String what, String place) {
-    Answer answer = answer(what);
-    CuratorEvent event =
-        answer.to(to -> client.getChildren().inBackground(to).forPath(place), WITHIN);
-    return switch (Answer.code(event)) {
-      case OK -> event.getChildren();
-      case NONODE -> List.of();
-      default -> throw answer.refusal(event);
-    };
+    return ask(what, to -> client.getChildren().inBackground(to).forPath(place), WITHIN)
+        .map(CuratorEvent::getChildren)
+        .orElse(List.of());
   }
 
   /**
@@ -105,36 +108,19 @@ final class LockNodes {
       throw new ZooKeeperStoreException(
           what + " in ZooKeeper is delayed until there is a connection", null);
     }
-    Answer answer = answer(what);
-    CuratorEvent event =
-        answer.to(to -> client.delete().guaranteed().inBackground(to).forPath(path), WITHIN);
-    Code code = Answer.code(event);
-    if (code != Code.OK && code != Code.NONODE) {
-      throw answer.refusal(event);
-    }
+    ask(what, to -> client.delete().guaranteed().inBackground(to).forPath(path), WITHIN);
   }
 
   /** Whether a node exists and was created before ours. */
   boolean isOlder(String what, String path, Stat ours) {
-    Answer answer = answer(what);
-    CuratorEvent event =
-        answer.to(to -> client.checkExists().inBackground(to).forPath(path), WITHIN);
-    return switch (Answer.code(event)) {
-      case OK -> event.getStat().getCzxid() < ours.getCzxid();
-      case NONODE -> false;
-      default -> throw answer.refusal(event);
-    };
+    return ask(what, to -> client.checkExists().inBackground(to).forPath(path), WITHIN)
+        .filter(event -> event.getStat().getCzxid() < ours.getCzxid())
+        .isPresent();
   }
 
   /** Writes a node; empty if it does not exist. */
   Optional<Stat> touch(String what, String path, String name, Duration within) {
-    Answer answer = answer(what);
-    CuratorEvent event =
-        answer.to(to -> client.setData().inBackground(to).forPath(path, shown(name)), within);
-    return switch (Answer.code(event)) {
-      case OK -> Optional.of(event.getStat());
-      case NONODE -> Optional.empty();
-      default -> throw answer.refusal(event);
-    };
+    return ask(what, to -> client.setData().inBackground(to).forPath(path, shown(name)), within)
+        .map(CuratorEvent::getStat);
   }
 }

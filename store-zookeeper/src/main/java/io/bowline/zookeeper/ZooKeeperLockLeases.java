@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.zookeeper;
 
+import io.bowline.engine.Durations;
 import io.bowline.engine.Names;
 import io.bowline.lock.LeasedLocks;
 import io.bowline.lock.LockLease;
@@ -168,23 +169,15 @@ public final class ZooKeeperLockLeases implements LockLeases {
       return false;
     }
     String what = "Renewing the lock of " + lease.name();
-    demandConnection(what);
-    if (session(what) != held.session) {
-      return false;
-    }
-    Duration within = shorter(ANSWER_WITHIN, length.dividedBy(3));
-    Optional<Stat> written = nodes.touch(what, held.path, lease.name(), within);
-    return written.isPresent() && isIn(held.session, written.get());
-  }
-
-  private static Duration shorter(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? one : other;
-  }
-
-  private void demandConnection(String what) {
     if (!nodes.isConnected()) {
       throw unconnected(what);
     }
+    if (session(what) != held.session) {
+      return false;
+    }
+    Duration within = Durations.min(ANSWER_WITHIN, length.dividedBy(3));
+    Optional<Stat> written = nodes.touch(what, held.path, lease.name(), within);
+    return written.isPresent() && isIn(held.session, written.get());
   }
 
   private static ZooKeeperStoreException unconnected(String what) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.durable;
 
+import io.bowline.engine.Threads;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.outbox.OutboxTransaction;
@@ -10,8 +11,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
@@ -25,7 +25,7 @@ public final class DurableWriter implements AutoCloseable {
   private final JdbcOutbox outbox;
   private final boolean forced;
   private final LinkedBlockingQueue<Storing> waiting = new LinkedBlockingQueue<>();
-  private final FutureTask<Boolean> writing = new FutureTask<>(this::writeOn, true);
+  private final CompletableFuture<Void> writing;
   private boolean closed;
 
   /**
@@ -41,9 +41,9 @@ public final class DurableWriter implements AutoCloseable {
     this.transactions = new Transactions(file);
     this.outbox = outbox;
     this.forced = forced;
-    Thread thread = new Thread(writing, "bowline-durable-writer");
-    thread.setDaemon(true);
-    thread.start();
+    this.writing =
+        CompletableFuture.runAsync(
+            this::writeOn, task -> Threads.start("bowline-durable-writer", task));
   }
 
   /**
@@ -59,8 +59,8 @@ public final class DurableWriter implements AutoCloseable {
       waiting.add(storing);
     }
     try {
-      return Uninterrupted.get(storing.written);
-    } catch (ExecutionException failure) {
+      return storing.written.join(); // an interrupt does not end the wait
+    } catch (CompletionException failure) {
       if (failure.getCause() instanceof RuntimeException why) {
         throw why;
       }
@@ -140,8 +140,8 @@ public final class DurableWriter implements AutoCloseable {
       waiting.add(new Storing(List.of(), new CompletableFuture<>(), true));
     }
     try {
-      Uninterrupted.get(writing);
-    } catch (ExecutionException failure) {
+      writing.join();
+    } catch (CompletionException failure) {
       throw new IllegalStateException("Writing to " + file.path() + " ended", failure.getCause());
     }
   }

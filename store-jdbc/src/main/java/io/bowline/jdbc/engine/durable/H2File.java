@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.durable;
 
+import io.bowline.engine.Threads;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.JdbcStoreException;
 import java.io.PrintWriter;
@@ -16,9 +17,9 @@ import java.sql.Statement;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.Logger;
@@ -104,13 +105,19 @@ public final class H2File implements DataSource, AutoCloseable {
 
   /** Opens or closes the file on a separate thread, because H2 fails in an interrupted one. */
   private static <T> T uninterrupted(Callable<T> work) throws SQLException {
-    FutureTask<T> task = new FutureTask<>(work);
-    Thread thread = new Thread(task, "bowline-durable-file");
-    thread.setDaemon(true);
-    thread.start();
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Threads.start(
+        "bowline-durable-file",
+        () -> {
+          try {
+            result.complete(work.call());
+          } catch (Exception | Error failure) {
+            result.completeExceptionally(failure);
+          }
+        });
     try {
-      return Uninterrupted.get(task);
-    } catch (ExecutionException failure) {
+      return result.join();
+    } catch (CompletionException failure) {
       if (failure.getCause() instanceof SQLException sql) {
         throw sql;
       }

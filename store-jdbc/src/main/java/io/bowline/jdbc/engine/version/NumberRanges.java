@@ -48,11 +48,6 @@ public record NumberRanges(List<Range> ranges) {
     return from > to || ranges.stream().anyMatch(range -> range.from() <= from && to <= range.to());
   }
 
-  /** Whether it contains a number above this one. */
-  boolean hasAbove(long number) {
-    return !ranges.isEmpty() && ranges.get(ranges.size() - 1).to() > number;
-  }
-
   /** Adds all numbers from one to another, if there are any. */
   public NumberRanges with(long from, long to) {
     if (from > to) {
@@ -65,6 +60,9 @@ public record NumberRanges(List<Range> ranges) {
 
   /** Removes a number. */
   NumberRanges without(long number) {
+    if (!has(number)) {
+      return this;
+    }
     NumberSet set = NumberSet.of(ranges);
     set.remove(number, number);
     return new NumberRanges(set.ranges());

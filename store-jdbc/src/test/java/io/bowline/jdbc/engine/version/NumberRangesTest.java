@@ -2,7 +2,6 @@
 package io.bowline.jdbc.engine.version;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Seed;
@@ -58,7 +57,6 @@ final class NumberRangesTest {
   private static void assertSame(NavigableSet<Long> numbers, NumberRanges ranges) {
     for (long n = 1; n < 45; n++) {
       assertEquals(numbers.contains(n), ranges.has(n), n + " of " + ranges + ", seed " + SEED);
-      assertEquals(!numbers.tailSet(n + 1).isEmpty(), ranges.hasAbove(n));
       assertTrue(ranges.hasAll(n, n - 1));
       assertEquals(
           numbers.contains(n) && numbers.contains(n + 1) && numbers.contains(n + 2),
@@ -75,10 +73,11 @@ final class NumberRangesTest {
     }
     NumberRanges behind = many.bounded(1_000);
     assertTrue(behind.text().startsWith("1-5,7-7,"), behind.text());
-    assertTrue(behind.hasAbove(2L * NumberRanges.MOST + 2));
+    assertTrue(behind.has(2L * NumberRanges.MOST + 3));
     NumberRanges ahead = many.bounded(2);
     assertTrue(ahead.text().startsWith("1-1,3-3,"), ahead.text());
-    assertFalse(ahead.hasAbove(2L * NumberRanges.MOST));
+    assertEquals(2L * NumberRanges.MOST - 1, ahead.ranges().get(NumberRanges.MOST - 1).to());
+    assertEquals(NumberRanges.MOST, ahead.ranges().size());
   }
 
   @Test
