@@ -7,7 +7,6 @@ import io.bowline.audit.Finding.Check;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.TopicDescription;
-import org.apache.kafka.common.TopicPartitionInfo;
 
 /** Findings about settings of a cluster that affect all its topics. Pure. */
 final class ClusterFindings {
@@ -50,12 +49,7 @@ final class ClusterFindings {
     return commits.judge(
         check,
         one -> {
-          int replicas =
-              one.partitions().stream()
-                  .map(TopicPartitionInfo::replicas)
-                  .mapToInt(List::size)
-                  .min()
-                  .orElse(0);
+          int replicas = TopicFindings.replicas(one);
           String read = "%s has replication factor %d".formatted(one.name(), replicas);
           return replicas >= TopicFindings.REPLICAS
               ? check.pass(read, "Committed offsets survive the loss of a broker.")
@@ -69,35 +63,32 @@ final class ClusterFindings {
 
   /** KIP-966: replicas outside the in-sync set that may become leader are known. */
   private Finding eligibleLeaders() {
-    Check check = Check.notice("eligible-leader-replicas", WHERE);
-    return features.judge(
-        check,
-        levels -> {
-          int level = levels.getOrDefault(ELIGIBLE, (short) 0);
-          String read = ELIGIBLE + " " + level;
-          return level > 0
-              ? check.pass(
-                  read, "The controller knows which replicas out of sync have all messages.")
-              : check.fail(
-                  read,
-                  "If the last replica in sync fails, the next leader may lack messages.",
-                  "kafka-features.sh --bootstrap-server … upgrade --feature " + ELIGIBLE + "=1");
-        });
+    return feature(
+        Check.notice("eligible-leader-replicas", WHERE),
+        ELIGIBLE,
+        1,
+        "The controller knows which replicas out of sync have all messages.",
+        "If the last replica in sync fails, the next leader may lack messages.");
   }
 
   private Finding transactions() {
-    Check check = Check.notice("transaction-version", WHERE);
+    return feature(
+        Check.notice("transaction-version", WHERE),
+        TRANSACTION,
+        SAFE_TRANSACTIONS,
+        "A delayed write cannot end up in a later transaction.",
+        "A delayed write can leave a transaction open. Bowline uses none, others may.");
+  }
+
+  /** Passes if a feature of the cluster has at least the wanted level. */
+  private Finding feature(Check check, String name, int wanted, String good, String bad) {
+    String upgrade = "kafka-features.sh --bootstrap-server … upgrade --feature " + name + "=";
     return features.judge(
         check,
         levels -> {
-          int level = levels.getOrDefault(TRANSACTION, (short) 0);
-          String read = TRANSACTION + " " + level;
-          return level >= SAFE_TRANSACTIONS
-              ? check.pass(read, "A delayed write cannot end up in a later transaction.")
-              : check.fail(
-                  read,
-                  "A delayed write can leave a transaction open. Bowline uses none, others may.",
-                  "kafka-features.sh --bootstrap-server … upgrade --feature " + TRANSACTION + "=2");
+          int level = levels.getOrDefault(name, (short) 0);
+          String read = name + " " + level;
+          return level >= wanted ? check.pass(read, good) : check.fail(read, bad, upgrade + wanted);
         });
   }
 }

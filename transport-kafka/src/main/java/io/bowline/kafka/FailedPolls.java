@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.engine.Causes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -12,7 +12,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.jspecify.annotations.Nullable;
 
@@ -35,9 +34,6 @@ final class FailedPolls {
   static final long FIRST_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private static final long LONGEST_TURN_NANOS = TimeUnit.SECONDS.toNanos(4);
-
-  /** The most causes of an exception that are read. */
-  private static final int MOST_CAUSES = 10;
 
   private static final Pattern CODEC = Pattern.compile("zstd|snappy|lz4", Pattern.CASE_INSENSITIVE);
 
@@ -228,18 +224,11 @@ final class FailedPolls {
 
   /** Whether the library of a compression codec cannot be loaded. */
   static boolean isOfCodec(Throwable seen) {
-    List<Throwable> causes = causes(seen);
-    return causes.stream().anyMatch(Error.class::isInstance)
-        && CODEC.matcher(causes.get(causes.size() - 1).toString()).find();
-  }
-
-  private static List<Throwable> causes(Throwable seen) {
-    return Stream.iterate(seen, Objects::nonNull, Throwable::getCause).limit(MOST_CAUSES).toList();
+    return Causes.include(seen, Error.class) && CODEC.matcher(Causes.root(seen).toString()).find();
   }
 
   private static String explained(Throwable seen, String otherwise) {
-    List<Throwable> causes = causes(seen);
-    String root = causes.get(causes.size() - 1).toString();
+    String root = Causes.root(seen).toString();
     return root.strip().replaceAll("\\s+", " ").replaceFirst("\\.$", "")
         + ". "
         + (isOfCodec(seen)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
-import io.bowline.transport.SubscriptionSpec;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -25,10 +24,6 @@ final class HeldLanes {
   private long assignments;
   private String note = "";
   private boolean commits = true;
-
-  HeldLanes(String topic) {
-    this(topic, SubscriptionSpec.DEFAULT_MAX_SPAN);
-  }
 
   /**
    * @param maxSpan the most offsets of a lane between the oldest message that was not accepted and

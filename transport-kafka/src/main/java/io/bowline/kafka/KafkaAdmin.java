@@ -11,6 +11,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -33,24 +34,14 @@ final class KafkaAdmin implements BrokerAdmin {
     this.admin = admin;
     this.patience = patience;
     this.audit = new KafkaAudit(admin, patience, largestRequest);
-    this.provision = new TopicProvision(admin, patience, audit::settings);
-  }
-
-  private KafkaAdmin(KafkaAdmin same, TopicProvision provision) {
-    this.admin = same.admin;
-    this.patience = same.patience;
-    this.audit = same.audit;
-    this.provision = provision;
+    this.provision = new TopicProvision(admin, patience, audit::settings, Map.of());
   }
 
   /** A new dead-letter topic accepts the largest message of its topic, with further headers. */
   @Override
   public Provisioning ensure(TopicSpec topic) {
-    return new KafkaAdmin(this, provision.withDeadLettersOf(topic)).ensureAll(topic);
-  }
-
-  private Provisioning ensureAll(TopicSpec topic) {
-    return BrokerAdmin.super.ensure(topic);
+    BrokerAdmin withDeadLetters = provision.withDeadLettersOf(topic)::provide;
+    return withDeadLetters.ensure(topic);
   }
 
   @Override

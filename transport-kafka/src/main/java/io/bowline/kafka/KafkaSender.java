@@ -2,6 +2,7 @@
 package io.bowline.kafka;
 
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
 import io.bowline.kafka.KafkaVerdicts.Moment;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -22,7 +23,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -66,7 +66,7 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
   private final Object checking = new Object();
   private final OncePerMinute warnings = new OncePerMinute();
   private final ScheduledExecutorService checks =
-      Executors.newSingleThreadScheduledExecutor(KafkaSender::thread);
+      Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-kafka-deadlines"));
   private volatile @Nullable ProducerInstance instance;
   private volatile boolean closed;
   private @Nullable ProducerInstance retiring;
@@ -101,12 +101,6 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
         Math.max(1, Math.min(MOST_LATE.toMillis(), config.confirmTimeout().toMillis() / 10));
     var unused =
         checks.scheduleWithFixedDelay(this::checkDeadlines, every, every, TimeUnit.MILLISECONDS);
-  }
-
-  private static Thread thread(Runnable task) {
-    Thread thread = new Thread(task, "bowline-kafka-deadlines");
-    thread.setDaemon(true);
-    return thread;
   }
 
   CompletableFuture<Receipt> send(Outgoing message) {
@@ -239,9 +233,7 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
   }
 
   private static void inBackground(Runnable disposal) {
-    Thread closer = new Thread(disposal, "bowline-kafka-dispose");
-    closer.setDaemon(true);
-    closer.start();
+    Threads.start("bowline-kafka-dispose", disposal);
   }
 
   private void dispose(ProducerInstance broken, Throwable why) {
@@ -370,23 +362,18 @@ final class KafkaSender implements AutoCloseable, ProducerInstance.Listener {
       last = instance;
     }
     // An interrupted close would leave the producer's thread running.
-    boolean interrupted = Thread.interrupted();
     try {
       if (last != null) {
-        closeInOrder(last, System.nanoTime() + atMost.toNanos());
+        Uninterrupted.once(
+            () -> closeInOrder(last, System.nanoTime() + atMost.toNanos()),
+            e -> LOG.warn("The Kafka producer failed to close: {}", e.toString()));
       }
-    } catch (RuntimeException e) {
-      interrupted |= e instanceof InterruptException;
-      LOG.warn("The Kafka producer failed to close: {}", e.toString());
     } finally {
       checks.shutdownNow();
       if (copies != null) {
         copies.close();
       }
       pressure.over();
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
     }
   }
 

@@ -496,16 +496,13 @@ final class KafkaSubscription implements Subscription {
 
   /** Commits what was accepted, whether or not the thread was interrupted. */
   void commitLast(Duration atMost) {
-    boolean interrupted = Thread.interrupted();
-    try {
-      commits.commit(atMost);
-    } catch (RuntimeException e) {
-      LOG.warn("The last commit of {} failed; messages will be redelivered: {}", who, e.toString());
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    Uninterrupted.once(
+        () -> commits.commit(atMost),
+        e ->
+            LOG.warn(
+                "The last commit of {} failed; messages will be redelivered: {}",
+                who,
+                e.toString()));
   }
 
   Duration patience() {

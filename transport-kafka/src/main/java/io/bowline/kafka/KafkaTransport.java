@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.engine.Durations;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
@@ -111,7 +112,7 @@ final class KafkaTransport implements Transport {
     String tried = "Reaching Kafka at " + hosts(config);
     KafkaFuture<?> answer = client.describeCluster().nodes();
     Duration whole = config.connectTimeout();
-    Duration soon = whole.compareTo(PROBE_AFTER) < 0 ? whole : PROBE_AFTER;
+    Duration soon = Durations.min(whole, PROBE_AFTER);
     if (isThere(answer, soon, tried)) {
       return;
     }
@@ -265,16 +266,9 @@ final class KafkaTransport implements Transport {
     }
     closed = true;
     sender.close();
-    boolean interrupted = Thread.interrupted();
-    try {
-      client.close(config.connectTimeout());
-    } catch (RuntimeException e) {
-      LOG.warn("Kafka's admin client failed to close: {}", e.toString());
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    Uninterrupted.once(
+        () -> client.close(config.connectTimeout()),
+        e -> LOG.warn("Kafka's admin client failed to close: {}", e.toString()));
     LOG.info("Closed {}", config.address());
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.engine.Causes;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.List;
@@ -179,10 +180,7 @@ final class KafkaVerdicts {
   }
 
   private static String words(Throwable seen) {
-    Throwable root = seen;
-    while (root.getCause() != null && seen instanceof AuthenticationException) {
-      root = root.getCause();
-    }
+    Throwable root = seen instanceof AuthenticationException ? Causes.root(seen) : seen;
     // The client's own message is only "SSL handshake failed".
     return root == seen ? named(seen) : named(seen) + " (" + named(root) + ")";
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.engine.Threads;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.SendCallback;
 import java.time.Duration;
@@ -8,9 +9,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -96,17 +95,7 @@ final class ProducerInstance {
 
   /** One thread, which exists only while it is needed. */
   static ExecutorService thread(String name) {
-    return new ThreadPoolExecutor(
-        0,
-        1,
-        1,
-        TimeUnit.MINUTES,
-        new LinkedBlockingQueue<>(),
-        task -> {
-          Thread thread = new Thread(task, name);
-          thread.setDaemon(true);
-          return thread;
-        });
+    return Threads.pool(name, 1, Duration.ofMinutes(1));
   }
 
   long now() {

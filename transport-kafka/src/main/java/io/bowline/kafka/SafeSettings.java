@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.engine.Durations;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
@@ -88,9 +89,7 @@ final class SafeSettings {
       throw refused(
           config, "property " + name + shown + ": " + reason.get() + ". Remove the property");
     }
-    if (!knows(ProducerConfig.configNames(), name)
-        && !knows(ConsumerConfig.configNames(), name)
-        && !knows(AdminClientConfig.configNames(), name)) {
+    if (!isKnown(name)) {
       LOG.warn(
           "Kafka's clients do not know the property {}. It is passed on, since a plug-in may read"
               + " it. Check its spelling",
@@ -98,8 +97,11 @@ final class SafeSettings {
     }
   }
 
-  private static boolean knows(Set<String> names, String name) {
-    return names.contains(name);
+  /** Whether one of Kafka's clients knows a property. */
+  private static boolean isKnown(String name) {
+    return ProducerConfig.configNames().contains(name)
+        || ConsumerConfig.configNames().contains(name)
+        || AdminClientConfig.configNames().contains(name);
   }
 
   private static TransportException refused(TransportConfig config, @Nullable String why) {
@@ -110,7 +112,7 @@ final class SafeSettings {
   Map<String, Object> producer() {
     Map<String, Object> settings = common(ProducerConfig.configNames());
     Duration confirm = config.confirmTimeout();
-    Duration block = least(MAX_BLOCK, confirm.dividedBy(10));
+    Duration block = Durations.min(MAX_BLOCK, confirm.dividedBy(10));
     Duration delivery = confirm.minus(block);
     // A linger delays callers that wait for each receipt, and pipelined sends fill batches without
     // it.
@@ -123,7 +125,8 @@ final class SafeSettings {
                   .formatted(confirm)
               + " the confirm timeout");
     }
-    settings.putIfAbsent("request.timeout.ms", millis(least(MAX_REQUEST, delivery.dividedBy(2))));
+    settings.putIfAbsent(
+        "request.timeout.ms", millis(Durations.min(MAX_REQUEST, delivery.dividedBy(2))));
     if (span(settings, "request.timeout.ms").orElse(room).compareTo(room) > 0) {
       // Otherwise a dead connection would outlast the sends that wait for it.
       settings.put("request.timeout.ms", millis(room));
@@ -196,7 +199,7 @@ final class SafeSettings {
   Map<String, Object> admin() {
     Map<String, Object> settings = common(AdminClientConfig.configNames());
     Duration wait = config.connectTimeout();
-    settings.putIfAbsent("request.timeout.ms", millis(least(MAX_REQUEST, wait)));
+    settings.putIfAbsent("request.timeout.ms", millis(Durations.min(MAX_REQUEST, wait)));
     // The client refuses a request timeout that exceeds that of the whole call.
     Duration request = span(settings, "request.timeout.ms").orElse(wait);
     Duration call = request.compareTo(wait) > 0 ? request : wait;
@@ -218,11 +221,7 @@ final class SafeSettings {
     Map<String, Object> settings = new HashMap<>();
     user.forEach(
         (name, value) -> {
-          boolean knownElsewhere =
-              knows(ProducerConfig.configNames(), name)
-                  || knows(ConsumerConfig.configNames(), name)
-                  || knows(AdminClientConfig.configNames(), name);
-          if (known.contains(name) || !knownElsewhere) {
+          if (known.contains(name) || !isKnown(name)) {
             settings.put(name, value);
           }
         });
@@ -260,10 +259,6 @@ final class SafeSettings {
         || lower.contains("secret")
         || lower.contains("key")
         || lower.contains("token");
-  }
-
-  private static Duration least(Duration a, Duration b) {
-    return a.compareTo(b) < 0 ? a : b;
   }
 
   /** Kafka reads these as an int, and treats zero as invalid or as no wait at all. */

@@ -56,11 +56,7 @@ final class TopicProvision {
    * @param patience the longest wait for one answer
    * @param settings of new topics
    */
-  TopicProvision(Admin admin, Duration patience, Function<String, Fact<KafkaSettings>> settings) {
-    this(admin, patience, settings, Map.of());
-  }
-
-  private TopicProvision(
+  TopicProvision(
       Admin admin,
       Duration patience,
       Function<String, Fact<KafkaSettings>> settings,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import java.util.function.Consumer;
 import org.apache.kafka.common.errors.InterruptException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +28,20 @@ final class Uninterrupted {
           LOG.debug("Positioning a lane was interrupted, and is repeated");
         }
       }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** Runs a step of closing with the flag cleared, so that the client does not skip it. */
+  static void once(Runnable step, Consumer<RuntimeException> failed) {
+    boolean interrupted = Thread.interrupted();
+    try {
+      step.run();
+    } catch (RuntimeException e) {
+      failed.accept(e); // an InterruptException has set the flag itself
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();

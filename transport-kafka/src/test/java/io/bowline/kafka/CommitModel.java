@@ -3,6 +3,7 @@ package io.bowline.kafka;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.bowline.transport.SubscriptionSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,7 +63,7 @@ final class CommitModel {
   private final String name;
   private final StringBuilder trace = new StringBuilder();
   private final ForgetfulCoordinator coordinator = new ForgetfulCoordinator();
-  private final HeldLanes held = new HeldLanes("t");
+  private final HeldLanes held = new HeldLanes("t", SubscriptionSpec.DEFAULT_MAX_SPAN);
   private final HeldDeliveries waiting = new HeldDeliveries();
   private final OffsetCommits commits =
       new OffsetCommits(coordinator, held, "t of g", Duration.ZERO);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
-import java.util.LinkedHashMap;
+import io.bowline.engine.BoundedMap;
 import java.util.Map;
 
 /**
@@ -13,15 +13,7 @@ final class Attempts {
   private final Map<String, Integer> arrivals;
 
   Attempts(int most) {
-    this.arrivals =
-        new LinkedHashMap<>() {
-          private static final long serialVersionUID = 1;
-
-          @Override
-          protected boolean removeEldestEntry(Map.Entry<String, Integer> eldest) {
-            return size() > most;
-          }
-        };
+    this.arrivals = new BoundedMap<>(most);
   }
 
   /** The delivery, with the higher count if one is known here. */

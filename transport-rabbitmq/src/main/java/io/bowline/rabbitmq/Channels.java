@@ -6,6 +6,7 @@ import com.rabbitmq.client.AlreadyClosedException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.Threads;
 import io.bowline.transport.TransportException;
 import java.io.IOException;
 
@@ -84,5 +85,10 @@ final class Channels implements AutoCloseable {
     } catch (IOException | AlreadyClosedException e) {
       // It is closed already.
     }
+  }
+
+  /** Closes a channel without waiting for the broker's answer. */
+  static void abortInBackground(Channel channel) {
+    Threads.start("bowline-rabbitmq-close", () -> abort(channel));
   }
 }

@@ -4,6 +4,7 @@ package io.bowline.rabbitmq;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.PossibleAuthenticationFailureException;
+import io.bowline.engine.Causes;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.security.cert.CertificateException;
 import java.util.Map;
 import java.util.Set;
 import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
 
 /** Finds the {@link VerdictRule} for a failed connection, and what to do about it. */
 final class ConnectFailures {
@@ -61,20 +61,20 @@ final class ConnectFailures {
       boolean limit = RabbitVerdicts.describe(seen).contains("limit");
       return limit ? VerdictRule.LIMIT : VerdictRule.NO_VHOST;
     }
-    if (code == AMQP.ACCESS_REFUSED || in(seen, AuthenticationFailureException.class) != null) {
+    if (code == AMQP.ACCESS_REFUSED || Causes.include(seen, AuthenticationFailureException.class)) {
       return VerdictRule.WRONG_CREDENTIALS;
     }
-    if (in(seen, TlsPortException.class) != null) {
+    if (Causes.include(seen, TlsPortException.class)) {
       return VerdictRule.ONLY_TLS;
     }
-    SSLException tls = in(seen, SSLException.class);
+    SSLException tls = Causes.find(seen, SSLException.class).orElse(null);
     if (tls != null) {
       return tls(tls);
     }
-    if (said(seen, "No compatible authentication mechanism")) {
+    if (RabbitVerdicts.describe(seen).contains("No compatible authentication mechanism")) {
       return VerdictRule.NO_MECHANISM;
     }
-    return in(seen, PossibleAuthenticationFailureException.class) != null
+    return Causes.include(seen, PossibleAuthenticationFailureException.class)
         ? VerdictRule.CUT_AT_LOGIN
         : VerdictRule.UNREACHABLE;
   }
@@ -86,23 +86,9 @@ final class ConnectFailures {
     }
     int alert = text.indexOf(ALERT);
     boolean refusing = alert >= 0 && !PASSING.contains(text.substring(alert + ALERT.length()));
-    boolean ours = in(seen, CertificateException.class) != null || text.contains("No appropriate");
+    boolean ours =
+        Causes.include(seen, CertificateException.class) || text.contains("No appropriate");
     return refusing || ours ? VerdictRule.TLS_REFUSED : VerdictRule.UNREACHABLE;
-  }
-
-  private static boolean said(Throwable seen, String words) {
-    return RabbitVerdicts.describe(seen).contains(words);
-  }
-
-  private static <T extends Throwable> @Nullable T in(Throwable seen, Class<T> type) {
-    Throwable at = seen;
-    for (int depth = 0; at != null && depth < 8; depth++) {
-      if (type.isInstance(at)) {
-        return type.cast(at);
-      }
-      at = at.getCause();
-    }
-    return null;
   }
 
   /** A plain AMQP connection was attempted to a TLS port. */

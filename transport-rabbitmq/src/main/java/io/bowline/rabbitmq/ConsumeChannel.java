@@ -45,7 +45,7 @@ final class ConsumeChannel {
   private final ConsumeTarget target;
   private final Collection<Integer> lanes;
   private final Channel channel;
-  private final PollSignal signal;
+  private final Signal signal;
   private final PrefetchLimit limit;
   private final Version server;
   private final String name = Long.toString(NAMES.nextLong() >>> 1, 36);
@@ -89,7 +89,7 @@ final class ConsumeChannel {
       ConsumeTarget target,
       Collection<Integer> lanes,
       Channel channel,
-      PollSignal signal,
+      Signal signal,
       PrefetchLimit limit) {
     this.target = target;
     this.lanes = lanes;
@@ -110,7 +110,7 @@ final class ConsumeChannel {
       Connection connection,
       ConsumeTarget target,
       Collection<Integer> lanes,
-      PollSignal signal,
+      Signal signal,
       PrefetchLimit limit)
       throws IOException {
     Channel channel = Channels.open(connection);
@@ -501,7 +501,7 @@ final class ConsumeChannel {
     } catch (IOException | AlreadyClosedException e) {
       // Then accepted messages are redelivered, as after every cut.
     }
-    RabbitConnections.inBackground("bowline-rabbitmq-close", () -> Channels.abort(channel));
+    Channels.abortInBackground(channel);
   }
 
   private void end(String why) {

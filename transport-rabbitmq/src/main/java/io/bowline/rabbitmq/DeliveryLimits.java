@@ -2,6 +2,7 @@
 package io.bowline.rabbitmq;
 
 import io.bowline.audit.Fact;
+import io.bowline.engine.Threads;
 import io.bowline.gap.Gap;
 import io.bowline.rabbitmq.ConsumeChannel.ConsumeTarget;
 import io.bowline.transport.LaneListener;
@@ -85,7 +86,7 @@ final class DeliveryLimits {
       answer =
           CompletableFuture.supplyAsync(
                   () -> facts.get().value().orElse(List.of()),
-                  task -> RabbitConnections.inBackground("bowline-rabbitmq-limits", task))
+                  task -> Threads.start("bowline-rabbitmq-limits", task))
               .exceptionally(this::unanswered);
     }
   }

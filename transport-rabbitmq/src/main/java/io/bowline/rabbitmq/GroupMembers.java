@@ -29,7 +29,7 @@ final class GroupMembers {
   private @Nullable String failure;
   private long askedAt;
 
-  GroupMembers(String queue, SupervisedConnection consuming, PollSignal signal) {
+  GroupMembers(String queue, SupervisedConnection consuming, Signal signal) {
     this.queue = queue;
     this.probe = new QueueProbe(consuming, List.of(queue), signal::ring);
   }
@@ -122,7 +122,7 @@ final class GroupMembers {
     Channel last = channel;
     channel = null;
     if (last != null) {
-      RabbitConnections.inBackground("bowline-rabbitmq-close", () -> Channels.abort(last));
+      Channels.abortInBackground(last);
     }
   }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownSignalException;
@@ -24,7 +23,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -144,19 +142,9 @@ final class GroupQueues {
               return new Provided(parts, kinds);
             });
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
-      awaitSettled();
+      new Signal().await(0, SETTLED_AFTER.toNanos()); // there is no event for this
     }
     return provided;
-  }
-
-  private static void awaitSettled() {
-    try {
-      // There is no event for this. The latch is only a pause that an interrupt can end.
-      boolean never = new CountDownLatch(1).await(SETTLED_AFTER.toMillis(), MILLISECONDS);
-      assert !never;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   private record Place(String topic, String group, int lane) {

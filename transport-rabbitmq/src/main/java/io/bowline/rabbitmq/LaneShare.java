@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class LaneShare {
   private final ConsumeTarget target;
   private final List<Integer> lanes;
-  private final PollSignal signal;
+  private final Signal signal;
   private final PrefetchLimit limit;
   private final DeliveryLimits deliveryLimits;
   private final QueueProbe probe;
@@ -46,7 +46,7 @@ final class LaneShare {
       ConsumeTarget target,
       List<Integer> lanes,
       SupervisedConnection consuming,
-      PollSignal signal,
+      Signal signal,
       PrefetchLimit limit,
       DeliveryLimits deliveryLimits) {
     this.deliveryLimits = deliveryLimits;

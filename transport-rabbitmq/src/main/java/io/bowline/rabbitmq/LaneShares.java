@@ -33,7 +33,7 @@ final class LaneShares {
   LaneShares(
       ConsumeTarget target,
       SupervisedConnection consuming,
-      PollSignal signal,
+      Signal signal,
       PrefetchLimit limit,
       DeliveryLimits deliveryLimits) {
     int count = Math.min(MOST, target.lanes());

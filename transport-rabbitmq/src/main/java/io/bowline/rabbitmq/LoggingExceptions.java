@@ -4,8 +4,7 @@ package io.bowline.rabbitmq;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Consumer;
-import com.rabbitmq.client.ExceptionHandler;
-import com.rabbitmq.client.TopologyRecoveryException;
+import com.rabbitmq.client.impl.ForgivingExceptionHandler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * Logs exceptions that the client would print. A callback that threw may have lost a confirm, so
  * its channel is closed, and its sends in flight are UNKNOWN.
  */
-final class LoggingExceptions implements ExceptionHandler {
+final class LoggingExceptions extends ForgivingExceptionHandler {
   private static final Logger log = LoggerFactory.getLogger(LoggingExceptions.class);
 
   @Override
@@ -42,25 +41,9 @@ final class LoggingExceptions implements ExceptionHandler {
     end(channel, method, seen);
   }
 
-  @Override
-  public void handleConnectionRecoveryException(Connection connection, Throwable seen) {
-    log.warn("Recovery is off, and yet failed", seen);
-  }
-
-  @Override
-  public void handleChannelRecoveryException(Channel channel, Throwable seen) {
-    log.warn("Recovery is off, and yet failed", seen);
-  }
-
-  @Override
-  public void handleTopologyRecoveryException(
-      Connection connection, Channel channel, TopologyRecoveryException seen) {
-    log.warn("Recovery is off, and yet failed", seen);
-  }
-
   private static void end(Channel channel, String callback, Throwable seen) {
     log.error("The {} callback of a channel failed; closing the channel", callback, seen);
     // On another thread: closing waits for an answer that this thread has to read.
-    RabbitConnections.inBackground("bowline-rabbitmq-close", () -> Channels.abort(channel));
+    Channels.abortInBackground(channel);
   }
 }

@@ -5,8 +5,6 @@ import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class Outstanding {
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition none = lock.newCondition();
+  private final Signal none = new Signal();
   private final int mostMessages;
   private final long mostBytes;
   private final AtomicInteger messages = new AtomicInteger();
@@ -76,29 +73,14 @@ final class Outstanding {
 
   private void left() {
     if (messages.decrementAndGet() == 0 && awaited) {
-      lock.lock();
-      try {
-        none.signalAll();
-      } finally {
-        lock.unlock();
-      }
+      none.ring();
     }
   }
 
   /** Waits until none is left; returns false after this time, or after an interrupt. */
   boolean awaitNone(Duration patience) {
-    long left = patience.toNanos();
     awaited = true; // set before the number is read, so that later ends signal this thread
-    lock.lock();
-    try {
-      while (messages.get() > 0 && left > 0) {
-        left = none.awaitNanos(left);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } finally {
-      lock.unlock();
-    }
+    none.awaitWhile(() -> messages.get() > 0, patience.toNanos());
     return messages.get() == 0;
   }
 }

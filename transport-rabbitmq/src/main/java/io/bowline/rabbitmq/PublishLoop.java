@@ -4,6 +4,7 @@ package io.bowline.rabbitmq;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
 import io.bowline.rabbitmq.RabbitTopics.Topic;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
@@ -11,9 +12,6 @@ import io.bowline.transport.Verdict;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +24,7 @@ import org.slf4j.LoggerFactory;
 final class PublishLoop implements PublishChannels.Events {
   private static final Logger log = LoggerFactory.getLogger(PublishLoop.class);
   private static final Duration RETRY = Duration.ofMillis(200);
+  private static final Duration IDLE = Duration.ofSeconds(1);
 
   /** How often lanes without a channel look for one that has become free. */
   private static final Duration RECHECK = Duration.ofMillis(10);
@@ -47,8 +46,8 @@ final class PublishLoop implements PublishChannels.Events {
   private final WriteWatch watch;
   private final Refusals refusals = new Refusals();
   private final OncePerMinute warnings = new OncePerMinute();
-  private final ExecutorService openers = threads(OPENERS, "bowline-rabbitmq-open");
-  private final ExecutorService lookups = threads(1, "bowline-rabbitmq-lookup");
+  private final ExecutorService openers = Threads.pool("bowline-rabbitmq-open", OPENERS, IDLE);
+  private final ExecutorService lookups = Threads.pool("bowline-rabbitmq-lookup", 1, IDLE);
   private volatile @Nullable PublishChannels channels;
 
   PublishLoop(
@@ -64,20 +63,6 @@ final class PublishLoop implements PublishChannels.Events {
     this.queue = queue;
     this.progress = progress;
     this.watch = watch;
-  }
-
-  /** Threads that exist only while there is work: at most one task for each lane. */
-  private static ExecutorService threads(int most, String name) {
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            most,
-            most,
-            1,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            work -> RabbitPublisher.daemon(work, name));
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
   }
 
   /** Publishes until the queue is closed. */
@@ -222,7 +207,7 @@ final class PublishLoop implements PublishChannels.Events {
     }
     String before = refusals.answer(message.topic());
     if (before != null) {
-      return RabbitVerdicts.refused(
+      return RabbitVerdicts.failed(
           VerdictRule.REFUSED_BEFORE,
           message,
           "was not sent: " + before,
@@ -231,7 +216,7 @@ final class PublishLoop implements PublishChannels.Events {
     int lanes = topic.lanes();
     return message.lane() >= 0 && message.lane() < lanes
         ? null
-        : RabbitVerdicts.refused(
+        : RabbitVerdicts.failed(
             VerdictRule.NO_TOPIC,
             message,
             "names a lane that is not one of " + lanes,

@@ -5,6 +5,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ChannelContinuationTimeoutException;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.Threads;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -66,7 +67,7 @@ final class QueueProbe {
           RabbitVerdicts.describe(seen),
           PAUSE.toSeconds());
       trial = new Trial();
-      RabbitConnections.inBackground("bowline-rabbitmq-trial", trial);
+      Threads.start("bowline-rabbitmq-trial", trial);
     }
     return true;
   }

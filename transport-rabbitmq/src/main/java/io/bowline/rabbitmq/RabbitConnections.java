@@ -7,6 +7,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultSaslConfig;
 import com.rabbitmq.client.ListAddressResolver;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.Threads;
 import io.bowline.rabbitmq.ConnectFailures.TlsPortException;
 import io.bowline.transport.BrokerEvents;
 import java.io.IOException;
@@ -168,32 +169,9 @@ final class RabbitConnections {
   void letGo(OpenConnection open) {
     Duration patience = settings.connectTimeout();
     int millis = (int) patience.toMillis();
-    boolean ended =
-        inBackground("bowline-rabbitmq-close", () -> open.connection().abort(millis))
-            .join(patience);
-    if (!ended) {
+    Thread closing = Threads.start("bowline-rabbitmq-close", () -> open.connection().abort(millis));
+    if (!Threads.join(closing, patience)) {
       open.cut();
-    }
-  }
-
-  /** Runs work for which the caller waits only a limited time. */
-  static Background inBackground(String name, Runnable work) {
-    Thread thread = new Thread(work, name);
-    thread.setDaemon(true);
-    thread.start();
-    return new Background(thread);
-  }
-
-  /** Work that a caller may wait for. */
-  record Background(Thread thread) {
-    /** Whether it ended within this time. */
-    boolean join(Duration patience) {
-      try {
-        thread.join(Math.max(1, patience.toMillis()));
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-      return !thread.isAlive();
     }
   }
 
@@ -231,10 +209,6 @@ final class RabbitConnections {
 
   private static ThreadFactory daemons() {
     AtomicInteger count = new AtomicInteger();
-    return work -> {
-      Thread thread = new Thread(work, "bowline-rabbitmq-client-" + count.incrementAndGet());
-      thread.setDaemon(true);
-      return thread;
-    };
+    return work -> Threads.daemon("bowline-rabbitmq-client-" + count.incrementAndGet(), work);
   }
 }

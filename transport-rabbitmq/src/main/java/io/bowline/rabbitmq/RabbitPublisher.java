@@ -3,6 +3,7 @@ package io.bowline.rabbitmq;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.bowline.engine.Threads;
 import io.bowline.rabbitmq.RabbitVerdicts.ClosedHereException;
 import io.bowline.rabbitmq.RabbitVerdicts.StuckWriteException;
 import io.bowline.transport.Outgoing;
@@ -55,16 +56,9 @@ final class RabbitPublisher implements PublishLane.Timeouts {
     this.largestBody = settings.maxMessageBytes();
     this.queue = new PublishQueue(() -> publishing.trouble().text());
     this.loop = new PublishLoop(publishing, topics, settings, queue, progress, watch);
-    this.thread = daemon(loop::run, "bowline-rabbitmq-publisher");
+    this.thread = Threads.daemon("bowline-rabbitmq-publisher", loop::run);
     this.timer =
-        Executors.newSingleThreadScheduledExecutor(
-            work -> daemon(work, "bowline-rabbitmq-deadlines"));
-  }
-
-  static Thread daemon(Runnable work, String name) {
-    Thread thread = new Thread(work, name);
-    thread.setDaemon(true);
-    return thread;
+        Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-rabbitmq-deadlines"));
   }
 
   void start() {
@@ -113,7 +107,7 @@ final class RabbitPublisher implements PublishLane.Timeouts {
     }
     if (!RabbitNames.fits(message.topic())) {
       String seen = "has a topic of more than " + RabbitNames.MAX_BYTES + " bytes";
-      return RabbitVerdicts.refused(VerdictRule.NO_TOPIC, message, seen, "choose a shorter one");
+      return RabbitVerdicts.failed(VerdictRule.NO_TOPIC, message, seen, "choose a shorter one");
     }
     if (message.body().length > largestBody) {
       return RabbitVerdicts.tooLarge(message, largestBody);
@@ -121,12 +115,11 @@ final class RabbitPublisher implements PublishLane.Timeouts {
     String objection = RabbitMessages.objection(message);
     return objection == null
         ? null
-        : RabbitVerdicts.refused(
-            VerdictRule.NOT_ALLOWED, message, objection, "choose another name");
+        : RabbitVerdicts.failed(VerdictRule.NOT_ALLOWED, message, objection, "choose another name");
   }
 
   private static TransportException closed(Outgoing message) {
-    return RabbitVerdicts.refused(
+    return RabbitVerdicts.failed(
         VerdictRule.CLOSED, message, "came after the transport was closed", "open another");
   }
 

@@ -46,7 +46,7 @@ final class RabbitSubscription implements Subscription {
   private final GroupQueues.Membership membership;
   private final ConsumeTarget target;
   private final LaneListener listener;
-  private final PollSignal signal = new PollSignal();
+  private final Signal signal = new Signal();
   private final LaneShares shares;
   private final GroupMembers members;
   private final HeldReleases held = new HeldReleases();
@@ -156,7 +156,7 @@ final class RabbitSubscription implements Subscription {
       filling = polled.isEmpty() && shares.anyChannel(ConsumeChannel::isFilling);
     } while (polled.isEmpty()
         && (filling || now() < end)
-        && waited(heard, filling ? SHORT_INTERVAL.toNanos() : untilNext(max, room, end)));
+        && signal.await(heard, filling ? SHORT_INTERVAL.toNanos() : untilNext(max, room, end)));
     return polled;
   }
 
@@ -165,17 +165,6 @@ final class RabbitSubscription implements Subscription {
     long now = now();
     long atMost = Math.min(end - now, CHECK_INTERVAL.toNanos());
     return max > 0 ? held.untilNext(room, now, atMost) : atMost;
-  }
-
-  /** Waits for an event; false if interrupted. */
-  private boolean waited(long heard, long nanos) {
-    try {
-      signal.await(heard, nanos);
-      return true;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
   }
 
   @Override
@@ -232,7 +221,7 @@ final class RabbitSubscription implements Subscription {
     } while (polled.isEmpty()
         && max > 0
         && shares.anyChannel(channel -> channel.expectsMore(leaving))
-        && waited(heard, SHORT_INTERVAL.toNanos()));
+        && signal.await(heard, SHORT_INTERVAL.toNanos()));
     return polled;
   }
 

@@ -160,11 +160,6 @@ final class RabbitVerdicts {
         "send slower, or raise max.outstanding.messages or max.outstanding.bytes");
   }
 
-  /** Messages that can never be written, or that were sent after closing. */
-  static TransportException refused(VerdictRule row, Outgoing message, String seen, String advice) {
-    return failed(row, message, seen, advice);
-  }
-
   /** A request or declaration failed. */
   static TransportException asking(String what, Throwable seen) {
     int code = code(seen).orElse(0);
@@ -213,8 +208,8 @@ final class RabbitVerdicts {
     return taken.isPresent() && message.body().length > taken.getAsInt();
   }
 
-  private static TransportException failed(
-      VerdictRule row, Outgoing message, String seen, String advice) {
+  /** The failure of a send, with the verdict of a rule. */
+  static TransportException failed(VerdictRule row, Outgoing message, String seen, String advice) {
     String text =
         "Message "
             + message.messageId()

@@ -89,7 +89,9 @@ final class ReturnCheck {
       if (seen.getConsumerCount() == 0 && real) {
         return OptionalLong.of(seen.getMessageCount());
       }
-      new PollSignal().await(0, PAUSE.toNanos()); // there is no event for this
+      if (!new Signal().await(0, PAUSE.toNanos())) { // there is no event for this
+        throw new InterruptedException();
+      }
     } while (System.nanoTime() - end < 0);
     return OptionalLong.empty();
   }

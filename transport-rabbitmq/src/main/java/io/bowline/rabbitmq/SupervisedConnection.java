@@ -3,15 +3,16 @@ package io.bowline.rabbitmq;
 
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.Threads;
 import io.bowline.rabbitmq.RabbitVerdicts.Trouble;
+import io.bowline.retry.Retry;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,41 +24,35 @@ import org.slf4j.LoggerFactory;
  */
 final class SupervisedConnection {
   private static final Logger log = LoggerFactory.getLogger(SupervisedConnection.class);
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
+
+  /**
+   * Half of a pause is random, so that clients do not all reconnect to a restarted broker at once.
+   */
+  private static final Retry RECONNECT =
+      Retry.forever().backoff(Duration.ofMillis(100), Duration.ofSeconds(5)).jitter(0.5);
 
   private final RabbitConnections connections;
   private final String role;
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
+  private final Signal changed = new Signal();
   private final Thread thread;
   private final ConnectionLog state;
   private final WriteBatch writes = new WriteBatch();
   private volatile @Nullable OpenConnection current;
-  private @Nullable Throwable failure;
-  private boolean reachedOnce;
-  private boolean started;
+  private volatile @Nullable Throwable failure;
   private volatile boolean closed;
-  private long changes;
+  private final AtomicBoolean started = new AtomicBoolean();
 
   SupervisedConnection(RabbitConnections connections, String role) {
     this.connections = connections;
     this.role = role;
     this.state = new ConnectionLog(role, connections.target(), connections.events());
-    this.thread = new Thread(this::supervise, "bowline-rabbitmq-" + role);
-    thread.setDaemon(true);
+    this.thread = Threads.daemon("bowline-rabbitmq-" + role, this::supervise);
   }
 
   /** Starts connecting, if it has not yet. */
   void start() {
-    lock.lock();
-    try {
-      if (!started && !closed) {
-        started = true;
-        thread.start();
-      }
-    } finally {
-      lock.unlock();
+    if (!started.get() && !closed && started.compareAndSet(false, true)) {
+      thread.start();
     }
   }
 
@@ -72,17 +67,14 @@ final class SupervisedConnection {
     if (open.isPresent()) {
       return open.get();
     }
-    lock.lock();
-    try {
-      if (closed) {
-        throw new TransportException(
-            Verdict.REFUSED, "The transport to " + connections.target() + " is closed");
-      }
-      IOException silence = new IOException("no answer within " + patience);
-      throw ConnectFailures.failure(connections.target(), failure == null ? silence : failure);
-    } finally {
-      lock.unlock();
+    if (closed) {
+      throw new TransportException(
+          Verdict.REFUSED, "The transport to " + connections.target() + " is closed");
     }
+    Throwable seen = failure;
+    throw ConnectFailures.failure(
+        connections.target(),
+        seen == null ? new IOException("no answer within " + patience) : seen);
   }
 
   /** The open connection, if there is one within this time. An interrupt ends the wait. */
@@ -92,32 +84,12 @@ final class SupervisedConnection {
 
   /** Waits until the connection opens, ends or is closed, at most this long. */
   void awaitChange(Duration patience) {
-    long left = patience.toNanos();
-    lock.lock();
-    try {
-      long before = changes;
-      while (changes == before && left > 0) {
-        left = changed.awaitNanos(left);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } finally {
-      lock.unlock();
-    }
+    changed.await(changed.rings(), patience.toNanos());
   }
 
   private Optional<Connection> awaitOpen(Duration patience, boolean untilRefused) {
-    long left = patience.toNanos();
-    lock.lock();
-    try {
-      while (!isOpen() && !closed && left > 0 && !(untilRefused && refusedForGood())) {
-        left = changed.awaitNanos(left);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } finally {
-      lock.unlock();
-    }
+    changed.awaitWhile(
+        () -> !isOpen() && !closed && !(untilRefused && refusedForGood()), patience.toNanos());
     OpenConnection open = current;
     return open != null && open.connection().isOpen()
         ? Optional.of(open.connection())
@@ -158,7 +130,7 @@ final class SupervisedConnection {
     if (stuck.connection().isOpen()) {
       log.warn("Cutting the connection to {} for {}: {}", stuck.host(), role, why);
     }
-    RabbitConnections.inBackground("bowline-rabbitmq-cut", stuck::cut);
+    Threads.start("bowline-rabbitmq-cut", stuck::cut);
   }
 
   /** Why sends wait, for error messages. */
@@ -167,24 +139,14 @@ final class SupervisedConnection {
     if (reason != null) {
       return new Trouble(true, " while the broker blocked publishers: " + reason);
     }
-    lock.lock();
-    try {
-      return new Trouble(
-          false, isOpen() ? "" : " without a connection: " + RabbitVerdicts.describe(failure));
-    } finally {
-      lock.unlock();
-    }
+    return new Trouble(
+        false, isOpen() ? "" : " without a connection: " + RabbitVerdicts.describe(failure));
   }
 
   /** Closes the connection within the connect timeout. Further calls have no effect. */
   void close() {
-    lock.lock();
-    try {
-      closed = true;
-      signalAll();
-    } finally {
-      lock.unlock();
-    }
+    closed = true;
+    changed.ring();
     OpenConnection last = current;
     if (last != null) {
       connections.letGo(last);
@@ -209,13 +171,8 @@ final class SupervisedConnection {
       return connections.connect(role, writes);
     } catch (IOException | RuntimeException e) {
       state.cannotConnect(e);
-      lock.lock();
-      try {
-        failure = e;
-        signalAll();
-      } finally {
-        lock.unlock();
-      }
+      failure = e;
+      changed.ring();
       return null;
     }
   }
@@ -224,25 +181,13 @@ final class SupervisedConnection {
   private void use(OpenConnection opened) {
     Connection connection = opened.connection();
     connection.addBlockedListener(state::blocked, this::unblocked);
-    boolean again;
-    lock.lock();
-    try {
-      again = reachedOnce;
-      current = opened;
-      reachedOnce = true;
-      signalAll();
-    } finally {
-      lock.unlock();
-    }
+    boolean again = current != null;
+    current = opened;
+    changed.ring();
     state.connected(opened.host(), again);
     connection.addShutdownListener(this::gone);
-    lock.lock();
-    try {
-      while (isOpen() && !closed) {
-        changed.awaitUninterruptibly();
-      }
-    } finally {
-      lock.unlock();
+    while (!changed.awaitWhile(() -> isOpen() && !closed, Long.MAX_VALUE)) {
+      ignoreInterrupt();
     }
     state.over();
     if (closed) {
@@ -251,15 +196,9 @@ final class SupervisedConnection {
   }
 
   private void gone(ShutdownSignalException reason) {
-    boolean lost;
-    lock.lock();
-    try {
-      failure = reason;
-      lost = !closed;
-      signalAll();
-    } finally {
-      lock.unlock();
-    }
+    boolean lost = !closed;
+    failure = reason;
+    changed.ring();
     if (lost) {
       state.lost(reason);
     }
@@ -267,36 +206,19 @@ final class SupervisedConnection {
 
   private void unblocked() {
     state.unblocked();
-    lock.lock();
-    try {
-      signalAll();
-    } finally {
-      lock.unlock();
-    }
+    changed.ring();
   }
 
   private void pause(int failures) {
-    long bound =
-        Math.min(LONGEST_PAUSE.toNanos(), FIRST_PAUSE.toNanos() << Math.min(failures - 1, 10));
-    // Half of the pause is random, so that clients do not all reconnect to a restarted broker at
-    // once.
-    long left = bound / 2 + ThreadLocalRandom.current().nextLong(bound / 2);
-    lock.lock();
-    try {
-      while (!closed && left > 0) {
-        left = changed.awaitNanos(left);
-      }
-    } catch (InterruptedException e) {
-      // This thread is only interrupted to end the pause.
-    } finally {
-      lock.unlock();
+    long left = RECONNECT.delayAfter(failures, ThreadLocalRandom.current()).toNanos();
+    if (!changed.awaitWhile(() -> !closed, left)) {
+      ignoreInterrupt();
     }
   }
 
-  /** With the lock held. */
-  private void signalAll() {
-    changes++;
-    changed.signalAll();
+  /** Only closing ends this thread; with its flag set, it would reconnect without pauses. */
+  private static void ignoreInterrupt() {
+    Thread.interrupted();
   }
 
   boolean isOpen() {
@@ -306,8 +228,9 @@ final class SupervisedConnection {
 
   /** Stops waiting, because retrying would only repeat a wrong password. */
   private boolean refusedForGood() {
-    return !reachedOnce
-        && failure != null
-        && ConnectFailures.row(failure).verdict() == Verdict.REFUSED;
+    Throwable seen = failure; // first: a later failure may be that of an opened connection
+    return seen != null
+        && current == null
+        && ConnectFailures.row(seen).verdict() == Verdict.REFUSED;
   }
 }

@@ -133,7 +133,7 @@ final class VerdictRuleTest {
           Stream.of(RabbitVerdicts.neverPublished(MESSAGE, LONG, new Trouble(true, " alarm")));
       case FULL -> Stream.of(RabbitVerdicts.full(MESSAGE, "10 messages"));
       case NO_TOPIC, REFUSED_BEFORE, NOT_ALLOWED, CLOSED ->
-          Stream.of(RabbitVerdicts.refused(row, MESSAGE, "seen", "advice"));
+          Stream.of(RabbitVerdicts.failed(row, MESSAGE, "seen", "advice"));
       case CHANNEL_CLOSED, CONNECTION_CLOSED, CONNECTION_LOST, ENDED_BY_US ->
           ends(row).map(end -> cut(row, end));
       case WRITE_FAILED, WRITE_STUCK -> ends(row).map(end -> cut(row, end));

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.MQClientException;
+import org.apache.rocketmq.client.impl.MQClientAPIImpl;
 import org.apache.rocketmq.common.MixAll;
 import org.apache.rocketmq.remoting.protocol.ResponseCode;
 import org.apache.rocketmq.remoting.protocol.body.ClusterInfo;
@@ -19,18 +22,33 @@ import org.jspecify.annotations.Nullable;
 
 /** The brokers, as a name server reports them. */
 final class Brokers {
+  /** How long a request of the internal API waits for its answer. */
+  static final long ANSWER_MILLIS = 5_000;
+
   private Brokers() {}
 
-  /** Those that hold a topic; none if there is no such topic. */
-  static Collection<BrokerData> of(DefaultMQAdminExt admin, String topic) throws Exception {
+  /** The client's internal API, for requests that the admin does not offer. */
+  static MQClientAPIImpl api(DefaultMQAdminExt admin) {
+    return admin.getDefaultMQAdminExtImpl().getMqClientInstance().getMQClientAPIImpl();
+  }
+
+  /** Asks a name server; empty if it answers with the code for a missing entry. */
+  static <T> Optional<T> find(int missing, Callable<T> request) throws Exception {
     try {
-      return admin.examineTopicRouteInfo(topic).getBrokerDatas();
+      return Optional.ofNullable(request.call());
     } catch (MQClientException e) {
-      if (e.getResponseCode() == ResponseCode.TOPIC_NOT_EXIST) {
-        return Set.of();
+      if (e.getResponseCode() == missing) {
+        return Optional.empty();
       }
       throw e;
     }
+  }
+
+  /** Those that hold a topic; none if there is no such topic. */
+  static Collection<BrokerData> of(DefaultMQAdminExt admin, String topic) throws Exception {
+    return find(
+            ResponseCode.TOPIC_NOT_EXIST, () -> admin.examineTopicRouteInfo(topic).getBrokerDatas())
+        .orElse(List.of());
   }
 
   /**
@@ -115,5 +133,12 @@ final class Brokers {
           Verdict.UNKNOWN, "Broker " + broker + " has no master at present; retry later");
     }
     return address;
+  }
+
+  /** Throws a broker's answer, unless it says that a permission is missing. */
+  static void rethrowUnlessForbidden(MQBrokerException answer) throws MQBrokerException {
+    if (answer.getResponseCode() != ResponseCode.NO_PERMISSION) {
+      throw answer;
+    }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.engine.Causes;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
@@ -16,7 +17,6 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the certificate of a proxy before the client connects, to report a wrong one at once and
@@ -67,16 +67,16 @@ final class CertificateCheck {
   }
 
   private static String said(SSLException failure) {
-    CertificateExpiredException expired = find(failure, CertificateExpiredException.class);
+    Throwable expired = Causes.find(failure, CertificateExpiredException.class).orElse(null);
     if (expired != null) {
       return "has a certificate that expired (" + expired.getMessage() + "): renew it there";
     }
-    CertificateNotYetValidException early = find(failure, CertificateNotYetValidException.class);
+    Throwable early = Causes.find(failure, CertificateNotYetValidException.class).orElse(null);
     if (early != null) {
       return "has a certificate that is not valid yet (" + early.getMessage() + ")";
     }
     if (RocketVerdicts.provesNoTrust(failure)) {
-      CertificateException other = find(failure, CertificateException.class);
+      CertificateException other = Causes.find(failure, CertificateException.class).orElse(null);
       String text = String.valueOf((other == null ? failure : other).getMessage());
       return text.contains("certification path") || text.contains("trustAnchors")
           ? "has a certificate of an authority that is not trusted here ("
@@ -88,14 +88,5 @@ final class CertificateCheck {
     return String.valueOf(failure.getMessage()).contains("unrecognized SSL message")
         ? "does not speak TLS: name the gRPC port of a proxy, 8081 by default, or set ssl=false"
         : "broke off the TLS handshake: " + failure.getMessage();
-  }
-
-  private static <T extends Throwable> @Nullable T find(Throwable failure, Class<T> type) {
-    for (Throwable at = failure; at != null; at = at.getCause()) {
-      if (type.isInstance(at)) {
-        return type.cast(at);
-      }
-    }
-    return null;
   }
 }

@@ -134,19 +134,13 @@ final class GroupBacklog {
       if (e.getResponseCode() == ResponseCode.TOPIC_NOT_EXIST) {
         return new Page(List.of(), 0, 0);
       }
-      requireNoPermission(e);
+      Brokers.rethrowUnlessForbidden(e);
     }
     try {
       return queue.read(0, 1);
     } catch (MQBrokerException e) {
-      requireNoPermission(e);
+      Brokers.rethrowUnlessForbidden(e);
       return null;
-    }
-  }
-
-  private static void requireNoPermission(MQBrokerException e) throws MQBrokerException {
-    if (e.getResponseCode() != ResponseCode.NO_PERMISSION) {
-      throw e;
     }
   }
 

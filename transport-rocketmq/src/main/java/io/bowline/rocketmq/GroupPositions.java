@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import java.util.Map;
 import java.util.OptionalLong;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.OffsetNotFoundException;
 import org.apache.rocketmq.common.message.MessageQueue;
 import org.apache.rocketmq.remoting.protocol.ResponseCode;
+import org.apache.rocketmq.remoting.protocol.admin.TopicOffset;
 import org.apache.rocketmq.remoting.protocol.header.QueryConsumerOffsetRequestHeader;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
@@ -13,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The settings and positions of groups on one broker. */
 final class GroupPositions {
-  private static final long ANSWER_MILLIS = 5_000;
 
   private final DefaultMQAdminExt admin;
   private final String broker;
@@ -44,13 +45,23 @@ final class GroupPositions {
     question.setSetZeroIfNotFound(false);
     try {
       return OptionalLong.of(
-          admin
-              .getDefaultMQAdminExtImpl()
-              .getMqClientInstance()
-              .getMQClientAPIImpl()
-              .queryConsumerOffset(broker, question, ANSWER_MILLIS));
+          Brokers.api(admin).queryConsumerOffset(broker, question, Brokers.ANSWER_MILLIS));
     } catch (OffsetNotFoundException e) {
       return OptionalLong.empty();
+    }
+  }
+
+  /**
+   * Gives a group the first offset in each queue of a topic where it has no position. A proxy would
+   * start it near the end of such a queue, and so skip existing messages.
+   */
+  void ensureStart(String topic, String group) throws Exception {
+    Map<MessageQueue, TopicOffset> queues = admin.examineTopicStats(broker, topic).getOffsetTable();
+    for (Map.Entry<MessageQueue, TopicOffset> queue : queues.entrySet()) {
+      if (of(group, queue.getKey()).isEmpty()) {
+        long first = Math.max(0, queue.getValue().getMinOffset());
+        admin.updateConsumeOffset(broker, group, queue.getKey(), first);
+      }
     }
   }
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import static io.bowline.rocketmq.Brokers.ANSWER_MILLIS;
+import static io.bowline.rocketmq.Brokers.api;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import org.apache.rocketmq.client.exception.MQClientException;
 import org.apache.rocketmq.client.impl.CommunicationMode;
-import org.apache.rocketmq.client.impl.MQClientAPIImpl;
 import org.apache.rocketmq.client.impl.consumer.PullResultExt;
 import org.apache.rocketmq.common.MixAll;
 import org.apache.rocketmq.common.filter.ExpressionType;
@@ -33,7 +34,6 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
  * @param master the address of its broker
  */
 record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue queue, String group) {
-  private static final long ANSWER_MILLIS = 5_000;
 
   /**
    * Messages from an offset on, whose bodies may be compressed.
@@ -45,15 +45,14 @@ record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue queue, St
 
   /** The queues of a topic at the brokers that have a master; none if there is no such topic. */
   static List<GroupQueue> of(DefaultMQAdminExt admin, String topic, String group) throws Exception {
-    TopicRouteData route;
-    try {
-      // Unlike the admin's method, it logs no warning for a missing topic.
-      route = api(admin).getTopicRouteInfoFromNameServer(topic, ANSWER_MILLIS, false);
-    } catch (MQClientException e) {
-      if (e.getResponseCode() == ResponseCode.TOPIC_NOT_EXIST) {
-        return List.of();
-      }
-      throw e;
+    // Unlike the admin's method, this one logs no warning for a missing topic.
+    TopicRouteData route =
+        Brokers.find(
+                ResponseCode.TOPIC_NOT_EXIST,
+                () -> api(admin).getTopicRouteInfoFromNameServer(topic, ANSWER_MILLIS, false))
+            .orElse(null);
+    if (route == null) {
+      return List.of();
     }
     List<GroupQueue> all = new ArrayList<>();
     for (BrokerData broker : route.getBrokerDatas()) {
@@ -69,10 +68,6 @@ record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue queue, St
       }
     }
     return all;
-  }
-
-  private static MQClientAPIImpl api(DefaultMQAdminExt admin) {
-    return admin.getDefaultMQAdminExtImpl().getMqClientInstance().getMQClientAPIImpl();
   }
 
   /** The offset of the group's next message; empty if the group has never started here. */

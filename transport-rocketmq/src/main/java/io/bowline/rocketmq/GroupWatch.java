@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.engine.Threads;
 import java.time.Duration;
 import java.util.Map;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.common.message.MessageQueue;
-import org.apache.rocketmq.remoting.protocol.ResponseCode;
 import org.apache.rocketmq.remoting.protocol.admin.TopicOffset;
 import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
@@ -48,7 +48,7 @@ final class GroupWatch {
   void start() {
     attempt(this::checkRetention);
     attempt(this::checkDeadLetters);
-    RocketClient.daemon("bowline-rocketmq-watch", this::run);
+    Threads.start("bowline-rocketmq-watch", this::run);
   }
 
   private void run() {
@@ -97,9 +97,7 @@ final class GroupWatch {
     try {
       soon |= mayReadDeadLetters && deadLetters.check();
     } catch (MQBrokerException e) {
-      if (e.getResponseCode() != ResponseCode.NO_PERMISSION) {
-        throw e;
-      }
+      Brokers.rethrowUnlessForbidden(e);
       mayReadDeadLetters = false;
       log.warn(
           "The broker has dead letters of its own for group {}, and new ones cannot be reported:"
@@ -147,14 +145,12 @@ final class GroupWatch {
   }
 
   private void warn(Exception cause) {
-    member
-        .warnings()
-        .about(
-            "watch",
-            "Cannot read the retry topics and the broker's dead letters of {}, retrying: {}."
-                + " Messages may wait there. Check that the name servers and the brokers' own ports"
-                + " can be reached",
-            member.who(),
-            RocketVerdicts.described(cause));
+    member.warn(
+        "watch",
+        "Cannot read the retry topics and the broker's dead letters of {}, retrying: {}."
+            + " Messages may wait there. Check that the name servers and the brokers' own ports"
+            + " can be reached",
+        member.who(),
+        RocketVerdicts.described(cause));
   }
 }

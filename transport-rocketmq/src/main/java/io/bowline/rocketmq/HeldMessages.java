@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.engine.BoundedMap;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -108,12 +109,12 @@ final class HeldMessages {
   private final WaitingLanes waiting = new WaitingLanes();
   private final PriorityQueue<Held> released =
       new PriorityQueue<>(Comparator.comparingLong((Held each) -> each.readyAt));
-  private final RecentPositions<Boolean> accepted = new RecentPositions<>(REMEMBERED);
+  private final Map<MessagePosition, Boolean> accepted = new BoundedMap<>(REMEMBERED);
 
   /** When the broker confirmed an acknowledgement, by {@link System#nanoTime}. */
-  private final RecentPositions<Long> confirmed = new RecentPositions<>(REMEMBERED);
+  private final Map<MessagePosition, Long> confirmed = new BoundedMap<>(REMEMBERED);
 
-  private final RecentPositions<Integer> attempts = new RecentPositions<>(REMEMBERED);
+  private final Map<MessagePosition, Integer> attempts = new BoundedMap<>(REMEMBERED);
 
   /** The broker confirmed this acknowledgement. */
   void confirmed(Held one, long now) {
@@ -140,9 +141,9 @@ final class HeldMessages {
     if (at == null || receivedAt - at < IN_FLIGHT_NANOS || failedAt - at >= 0) {
       return false;
     }
-    accepted.forget(place);
-    attempts.forget(place);
-    confirmed.forget(place);
+    accepted.remove(place);
+    attempts.remove(place);
+    confirmed.remove(place);
     return true;
   }
 

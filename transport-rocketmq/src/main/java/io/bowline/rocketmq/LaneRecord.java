@@ -9,7 +9,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
-import org.apache.rocketmq.client.exception.MQClientException;
 import org.apache.rocketmq.client.impl.MQClientAPIImpl;
 import org.apache.rocketmq.remoting.exception.RemotingException;
 import org.apache.rocketmq.remoting.protocol.RemotingCommand;
@@ -17,7 +16,6 @@ import org.apache.rocketmq.remoting.protocol.RequestCode;
 import org.apache.rocketmq.remoting.protocol.ResponseCode;
 import org.apache.rocketmq.remoting.protocol.header.namesrv.PutKVConfigRequestHeader;
 import org.apache.rocketmq.remoting.protocol.route.QueueData;
-import org.apache.rocketmq.remoting.protocol.route.TopicRouteData;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +28,6 @@ import org.slf4j.LoggerFactory;
 final class LaneRecord {
   private static final Logger log = LoggerFactory.getLogger(LaneRecord.class);
   private static final String NAMESPACE = "BOWLINE_LANES";
-  private static final long ANSWER_MILLIS = 5_000;
 
   /** The bits that RocketMQ itself uses. */
   private static final int THEIRS = 0xFF;
@@ -61,34 +58,21 @@ final class LaneRecord {
   }
 
   private static OptionalInt withTopic(DefaultMQAdminExt admin, String topic) throws Exception {
-    try {
-      TopicRouteData route = admin.examineTopicRouteInfo(topic);
-      return route.getQueueDatas().stream()
-          .sorted(Comparator.comparing(QueueData::getBrokerName))
-          .map(queues -> in(queues.getTopicSysFlag()))
-          .filter(OptionalInt::isPresent)
-          .findFirst()
-          .orElse(OptionalInt.empty());
-    } catch (MQClientException e) {
-      if (e.getResponseCode() == ResponseCode.TOPIC_NOT_EXIST) {
-        return OptionalInt.empty();
-      }
-      throw e;
-    }
+    return Brokers.find(ResponseCode.TOPIC_NOT_EXIST, () -> admin.examineTopicRouteInfo(topic))
+        .stream()
+        .flatMap(route -> route.getQueueDatas().stream())
+        .sorted(Comparator.comparing(QueueData::getBrokerName))
+        .flatMapToInt(queues -> in(queues.getTopicSysFlag()).stream())
+        .findFirst();
   }
 
   private static OptionalInt atNameServer(DefaultMQAdminExt admin, String topic) throws Exception {
-    try {
-      String number = admin.getKVConfig(NAMESPACE, topic);
-      return number == null || !number.matches("\\d{1,4}")
-          ? OptionalInt.empty()
-          : OptionalInt.of(Integer.parseInt(number));
-    } catch (MQClientException e) {
-      if (e.getResponseCode() == ResponseCode.QUERY_NOT_FOUND) {
-        return OptionalInt.empty();
-      }
-      throw e;
-    }
+    String number =
+        Brokers.find(ResponseCode.QUERY_NOT_FOUND, () -> admin.getKVConfig(NAMESPACE, topic))
+            .orElse("");
+    return number.matches("\\d{1,4}")
+        ? OptionalInt.of(Integer.parseInt(number))
+        : OptionalInt.empty();
   }
 
   /** The topics with a record, on these brokers or a name server. */
@@ -96,7 +80,7 @@ final class LaneRecord {
     Set<String> topics = new HashSet<>(atNameServer(admin));
     for (String broker : brokers) {
       admin
-          .getAllTopicConfig(broker, ANSWER_MILLIS)
+          .getAllTopicConfig(broker, Brokers.ANSWER_MILLIS)
           .getTopicConfigTable()
           .forEach(
               (topic, config) -> {
@@ -109,20 +93,14 @@ final class LaneRecord {
   }
 
   private static Set<String> atNameServer(DefaultMQAdminExt admin) throws Exception {
-    try {
-      return admin.getKVListByNamespace(NAMESPACE).getTable().keySet();
-    } catch (MQClientException e) {
-      if (e.getResponseCode() == ResponseCode.QUERY_NOT_FOUND) {
-        return Set.of();
-      }
-      throw e;
-    }
+    return Brokers.find(ResponseCode.QUERY_NOT_FOUND, () -> admin.getKVListByNamespace(NAMESPACE))
+        .map(found -> found.getTable().keySet())
+        .orElse(Set.of());
   }
 
   /** Writes the record to each name server that answers; at least one must. */
   static void write(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
-    MQClientAPIImpl api =
-        admin.getDefaultMQAdminExtImpl().getMqClientInstance().getMQClientAPIImpl();
+    MQClientAPIImpl api = Brokers.api(admin);
     List<String> servers = api.getNameServerAddressList();
     TransportException last = null;
     int written = 0;
@@ -159,7 +137,7 @@ final class LaneRecord {
             .invokeSync(
                 server,
                 RemotingCommand.createRequestCommand(RequestCode.PUT_KV_CONFIG, header),
-                ANSWER_MILLIS);
+                Brokers.ANSWER_MILLIS);
     if (answer.getCode() != ResponseCode.SUCCESS) {
       throw new TransportException(
           Verdict.REFUSED, "answer " + answer.getCode() + " " + answer.getRemark());

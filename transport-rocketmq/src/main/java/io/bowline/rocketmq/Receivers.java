@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.engine.Durations;
+import io.bowline.engine.Threads;
 import io.bowline.transport.ConsumingConnection;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -15,7 +17,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.jspecify.annotations.Nullable;
 
@@ -33,25 +34,15 @@ final class Receivers {
   /**
    * The work of the threads.
    *
-   * @param who topic and group, for messages
    * @param threads how many receive at the same time
    * @param batch the most messages of one receive
-   * @param invisible how long received messages are invisible to others
    * @param answerWithin the longest a receive may take
-   * @param whenGroupMissing called each time the broker does not know the group
    */
-  record Plan(
-      String who,
-      int threads,
-      int batch,
-      Duration invisible,
-      Duration answerWithin,
-      Runnable whenGroupMissing) {}
+  record Plan(int threads, int batch, Duration answerWithin) {}
 
-  private final SimpleConsumer consumer;
+  private final RocketMember member;
   private final Plan plan;
   private final ReceivePermits permits = new ReceivePermits();
-  private final ThrottledWarnings warnings;
   private final ConsumingConnection connection;
 
   /** Limited by the permit that each message takes. */
@@ -64,23 +55,15 @@ final class Receivers {
   private volatile @Nullable TransportException broken;
   private volatile @Nullable String failure;
 
-  Receivers(
-      SimpleConsumer consumer,
-      Plan plan,
-      ThrottledWarnings warnings,
-      ConsumingConnection connection) {
-    this.consumer = consumer;
+  Receivers(RocketMember member, Plan plan, ConsumingConnection connection) {
+    this.member = member;
     this.plan = plan;
-    this.warnings = warnings;
     this.connection = connection;
   }
 
   void start() {
     for (int i = 0; i < plan.threads; i++) {
-      Thread thread = new Thread(this::run, "bowline-rocketmq-receiver-" + i);
-      thread.setDaemon(true);
-      threads.add(thread);
-      thread.start();
+      threads.add(Threads.start("bowline-rocketmq-receiver-" + i, this::run));
     }
   }
 
@@ -160,8 +143,9 @@ final class Receivers {
     int got = 0;
     try {
       List<MessageView> views =
-          consumer
-              .receiveAsync(wanted, plan.invisible)
+          member
+              .consumer()
+              .receiveAsync(wanted, member.invisible())
               .get(plan.answerWithin.toMillis(), TimeUnit.MILLISECONDS);
       got = views.size();
       failure = null;
@@ -191,18 +175,18 @@ final class Receivers {
       failedAt = System.nanoTime();
       failure =
           "receiving for %s fails in all lanes and is retried: %s; check the proxy, the brokers and the group"
-              .formatted(plan.who, RocketVerdicts.described(cause));
+              .formatted(member.who(), RocketVerdicts.described(cause));
       if (RocketVerdicts.isGroupMissing(cause)) {
-        plan.whenGroupMissing.run();
+        member.correctGroup().run();
       }
       // If others get answers, the broker is not lost.
       if (failures.incrementAndGet() >= 2 * plan.threads) {
         connection.unanswered(this, "receiving fails: " + RocketVerdicts.described(cause));
       }
-      warnings.about(
+      member.warn(
           "receive",
           "Cannot receive for {}, retrying: {}",
-          plan.who,
+          member.who(),
           RocketVerdicts.described(cause));
     }
   }
@@ -211,12 +195,11 @@ final class Receivers {
     if (stopping.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
       return pause;
     }
-    Duration longer = pause.multipliedBy(2);
-    return longer.compareTo(LONGEST_PAUSE) < 0 ? longer : LONGEST_PAUSE;
+    return Durations.min(pause.multipliedBy(2), LONGEST_PAUSE);
   }
 
   private TransportException unusable(String why, Throwable cause) {
     return new TransportException(
-        Verdict.REFUSED, "Receiving for " + plan.who + " cannot go on: " + why, cause);
+        Verdict.REFUSED, "Receiving for " + member.who() + " cannot go on: " + why, cause);
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.engine.Threads;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.Set;
@@ -148,7 +149,7 @@ final class ReplaceableProducer {
     if (silent != current || !renewing.compareAndSet(false, true)) {
       return;
     }
-    RocketClient.daemon(
+    Threads.start(
         "bowline-rocketmq-renewing",
         () -> {
           try {

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.UUID;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.common.message.MessageExt;
-import org.apache.rocketmq.remoting.protocol.ResponseCode;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
 
 /**
@@ -62,9 +61,7 @@ final class RetryReader {
           new GroupPositions(topics.admin(), queue.master()).config(topics.group());
       return config != null && config.isConsumeMessageOrderly();
     } catch (MQBrokerException e) {
-      if (e.getResponseCode() != ResponseCode.NO_PERMISSION) {
-        throw e;
-      }
+      Brokers.rethrowUnlessForbidden(e);
       return isLong(standstill(queue, position));
     }
   }
@@ -177,15 +174,13 @@ final class RetryReader {
     if (deliveries.isEmpty()) {
       return false;
     }
-    member
-        .warnings()
-        .about(
-            "retries",
-            "Up to {} messages of {} waited in {}, which proxies do not deliver to this group. They"
-                + " are delivered now, possibly after later messages of their keys",
-            page.end() - position,
-            member.who(),
-            queue);
+    member.warn(
+        "retries",
+        "Up to {} messages of {} waited in {}, which proxies do not deliver to this group. They"
+            + " are delivered now, possibly after later messages of their keys",
+        page.end() - position,
+        member.who(),
+        queue);
     return settle(queue, position, deliveries) && queue.lock(id);
   }
 
@@ -217,15 +212,13 @@ final class RetryReader {
       } catch (InterruptedException e) {
         throw e;
       } catch (Exception e) {
-        member
-            .warnings()
-            .about(
-                "retry-position",
-                "Cannot keep the position of {} in {}, retrying. Its messages may be redelivered:"
-                    + " {}",
-                member.who(),
-                queue,
-                RocketVerdicts.described(e));
+        member.warn(
+            "retry-position",
+            "Cannot keep the position of {} in {}, retrying. Its messages may be redelivered:"
+                + " {}",
+            member.who(),
+            queue,
+            RocketVerdicts.described(e));
         news.pause(AFTER_FAILURE);
       }
     }

@@ -24,7 +24,6 @@ import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.remoting.RPCHook;
 import org.apache.rocketmq.remoting.exception.RemotingConnectException;
-import org.apache.rocketmq.remoting.protocol.ResponseCode;
 import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 import org.jspecify.annotations.Nullable;
@@ -231,9 +230,7 @@ final class RocketAdmin implements TopicAdmin {
           try {
             prepare(admin, topic, group);
           } catch (MQBrokerException e) {
-            if (e.getResponseCode() != ResponseCode.NO_PERMISSION) {
-              throw e;
-            }
+            Brokers.rethrowUnlessForbidden(e);
             log.warn(
                 "Whether group {} keeps order and starts with the oldest message of topic {} cannot"
                     + " be verified: {}. Grant Get on both, or create the group by ensure with"
@@ -254,7 +251,7 @@ final class RocketAdmin implements TopicAdmin {
     }
     new GroupSetup(admin, group).ensure(Brokers.mastersBeside(admin, brokers));
     for (String master : Brokers.mastersLeft(brokers)) {
-      new StartPositions(admin, master).ensure(topic, group);
+      new GroupPositions(admin, master).ensureStart(topic, group);
     }
     List<String> headless = Brokers.headless(brokers);
     if (!headless.isEmpty()) {
@@ -284,13 +281,7 @@ final class RocketAdmin implements TopicAdmin {
     Backlog left =
         ask(
             "Counting what is left of topic " + asked + " for group " + reader,
-            admin -> {
-              Collection<BrokerData> brokers = Brokers.of(admin, asked);
-              if (brokers.isEmpty()) {
-                throw nowhere(asked);
-              }
-              return new GroupBacklog(admin, asked, reader).count(brokers);
-            });
+            admin -> new GroupBacklog(admin, asked, reader).count(brokersOf(asked)));
     return new Backlog(
         topic, group, left.messages(), left.lanes(), left.quality(), left.age(), left.heldBack());
   }
@@ -303,20 +294,19 @@ final class RocketAdmin implements TopicAdmin {
         () ->
             ask(
                 "Reading the brokers of topic " + asked,
-                admin -> {
-                  Collection<BrokerData> brokers = Brokers.of(admin, asked);
-                  if (brokers.isEmpty()) {
-                    throw nowhere(asked);
-                  }
-                  return RocketAudit.facts(admin, asked, brokers);
-                }));
+                admin -> RocketAudit.facts(admin, asked, brokersOf(asked))));
   }
 
-  private TransportException nowhere(String topic) {
-    return new TransportException(
-        Verdict.REFUSED,
-        "Topic %s is on no broker that name server %s knows. Check its name"
-            .formatted(topic, settings.namesrv().orElse("")));
+  /** The brokers of a topic that must exist. */
+  private Collection<BrokerData> brokersOf(String topic) throws Exception {
+    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+    if (brokers.isEmpty()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Topic %s is on no broker that name server %s knows. Check its name"
+              .formatted(topic, settings.namesrv().orElse("")));
+    }
+    return brokers;
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.engine.Threads;
 import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -172,16 +173,14 @@ final class RocketClient {
         return joined(topic, group);
       } catch (TransportException e) {
         left = left.minus(CONSUMER_REQUEST);
-        if (e.getCause() == null || !RocketVerdicts.isDeadline(e.getCause()) || !isPositive(left)) {
+        if (e.getCause() == null
+            || !RocketVerdicts.isDeadline(e.getCause())
+            || left.compareTo(Duration.ZERO) <= 0) {
           throw e;
         }
         log.debug("Joining group {} got no answer yet, retrying", group, e);
       }
     }
-  }
-
-  private static boolean isPositive(Duration left) {
-    return !left.isZero() && !left.isNegative();
   }
 
   private SimpleConsumer joined(String topic, String group) {
@@ -223,7 +222,7 @@ final class RocketClient {
             built.completeExceptionally(e);
           }
         };
-    daemon("bowline-rocketmq-building", build);
+    Threads.start("bowline-rocketmq-building", build);
     try {
       return built.get(settings.connectTimeout().toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
@@ -254,7 +253,7 @@ final class RocketClient {
   /** Closes on a separate thread, and waits at most this long. */
   static void closed(String what, Closeable open, Duration within) {
     Thread closing =
-        daemon(
+        Threads.start(
             "bowline-rocketmq-closing",
             () -> {
               try {
@@ -263,26 +262,8 @@ final class RocketClient {
                 log.warn("Closing the {} failed: {}", what, e.toString());
               }
             });
-    if (within.isZero()) {
-      return;
+    if (!within.isZero()) {
+      Threads.join(closing, within);
     }
-    try {
-      closing.join(within.toMillis());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  static Thread daemon(String name, Runnable task) {
-    Thread thread = thread(name, task);
-    thread.start();
-    return thread;
-  }
-
-  /** A daemon thread, not started. */
-  static Thread thread(String name, Runnable task) {
-    Thread thread = new Thread(task, name);
-    thread.setDaemon(true);
-    return thread;
   }
 }

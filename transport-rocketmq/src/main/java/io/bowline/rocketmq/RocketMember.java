@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.rocketmq.RocketMessages.SubscribedTopic;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.java.message.MessageViewImpl;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One consumer of the client, with the data of its subscription.
@@ -15,20 +19,29 @@ import org.apache.rocketmq.client.java.message.MessageViewImpl;
  * @param topic the topic that it reads
  * @param group the group's name, for messages
  * @param settings the options
- * @param warnings logs warnings
- * @param whenOutOfOrder called once if a message comes from a group without order
+ * @param warnings limits the warnings of all members of the transport
+ * @param correctGroup called each time the broker does not know the group, and once if a message
+ *     comes from a group without order
  */
 record RocketMember(
     SimpleConsumer consumer,
     SubscribedTopic topic,
     String group,
     RocketSettings settings,
-    ThrottledWarnings warnings,
-    Runnable whenOutOfOrder) {
+    OncePerMinute warnings,
+    Runnable correctGroup) {
+  private static final Logger log = LoggerFactory.getLogger(RocketTransport.class);
 
   /** Topic and group, for messages. */
   String who() {
     return "topic " + topic.name() + " in group " + group;
+  }
+
+  /** Logs a warning, unless this cause was logged within the last minute. */
+  void warn(String cause, String format, Object... arguments) {
+    if (warnings.allows(cause)) {
+      log.warn(format, arguments);
+    }
   }
 
   Duration invisible() {
@@ -54,16 +67,12 @@ record RocketMember(
     }
   }
 
-  private static CompletableFuture<Void> safely(AsyncCall call) {
+  private static CompletableFuture<Void> safely(Supplier<CompletableFuture<Void>> call) {
     try {
-      return call.start();
+      return call.get();
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
-  }
-
-  private interface AsyncCall {
-    CompletableFuture<Void> start();
   }
 
   /** Leaves the group; waits for that at most the connect timeout. */

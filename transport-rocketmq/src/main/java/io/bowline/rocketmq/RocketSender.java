@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.engine.Threads;
 import io.bowline.rocketmq.SendPacing.Ticket;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -40,11 +41,9 @@ final class RocketSender {
   private final SendPacing<RocketSend> pacing;
 
   private final ExecutorService thread =
-      Executors.newSingleThreadExecutor(
-          task -> RocketClient.thread("bowline-rocketmq-sending", task));
+      Executors.newSingleThreadExecutor(Threads.daemons("bowline-rocketmq-sending"));
   private final ScheduledExecutorService clock =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> RocketClient.thread("bowline-rocketmq-deadlines", task));
+      Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-rocketmq-deadlines"));
 
   private volatile boolean closed;
 

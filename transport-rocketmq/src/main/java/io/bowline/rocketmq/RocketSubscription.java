@@ -168,14 +168,12 @@ final class RocketSubscription implements Subscription {
     }
     long now = System.nanoTime();
     for (Held lost : leases.lost(now)) {
-      member
-          .warnings()
-          .about(
-              "lost",
-              "{} at {} will be redelivered: its lease of {} expired without a renewal",
-              member.who(),
-              lost.place,
-              member.invisible());
+      member.warn(
+          "lost",
+          "{} at {} will be redelivered: its lease of {} expired without a renewal",
+          member.who(),
+          lost.place,
+          member.invisible());
       forget(heldMessages.lose(lost));
     }
     settlements.renew(now);
@@ -206,7 +204,7 @@ final class RocketSubscription implements Subscription {
       MessagePosition.Popped popped = MessagePosition.of(view);
       if (ordered && !popped.ordered()) {
         ordered = false;
-        member.whenOutOfOrder().run();
+        member.correctGroup().run();
       }
       if (queues.add(popped.place().queue())) {
         checkSkipped(popped);
@@ -243,23 +241,19 @@ final class RocketSubscription implements Subscription {
   /** Decides about a message that is redelivered although it was acknowledged, and logs it. */
   private void checkAcknowledged(MessagePosition place, long receivedAt) {
     if (heldMessages.forgetIfReset(place, receivedAt, receivers.failedAt())) {
-      member
-          .warnings()
-          .about(
-              "reset",
-              "The position of {} was reset: {} and others are processed again",
-              member.who(),
-              place);
+      member.warn(
+          "reset",
+          "The position of {} was reset: {} and others are processed again",
+          member.who(),
+          place);
     } else if (heldMessages.isConfirmed(place)) {
-      member
-          .warnings()
-          .about(
-              "again",
-              "{} of {} was redelivered after its acknowledgement, and is skipped, as after a crash"
-                  + " of the broker. If the group's position was reset, restart this consumer to"
-                  + " process such messages again",
-              place,
-              member.who());
+      member.warn(
+          "again",
+          "{} of {} was redelivered after its acknowledgement, and is skipped, as after a crash"
+              + " of the broker. If the group's position was reset, restart this consumer to"
+              + " process such messages again",
+          place,
+          member.who());
     }
   }
 

@@ -2,6 +2,8 @@
 package io.bowline.rocketmq;
 
 import io.bowline.audit.TopicAudit;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
 import io.bowline.rocketmq.RocketMessages.SubscribedTopic;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BrokerAdmin;
@@ -38,7 +40,7 @@ final class RocketTransport implements Transport {
   private final TopicAdmin admin;
   private final RocketMessages messages;
   private final RocketSender sender;
-  private final ThrottledWarnings warnings = new ThrottledWarnings(log);
+  private final OncePerMinute warnings = new OncePerMinute();
   private final ConsumingConnection connection;
   private final ConcurrentMap<String, Integer> lanes = new ConcurrentHashMap<>();
   private final Set<String> correcting = ConcurrentHashMap.newKeySet();
@@ -131,10 +133,8 @@ final class RocketTransport implements Transport {
         new RocketMember(consumer, subscribed, spec.group(), settings, warnings, correction);
     int threads = Math.min(settings.receivers(), spec.maxUnsettled());
     int batch = Math.min(RocketSettings.MAX_BATCH, spec.maxUnsettled() / threads);
-    Receivers.Plan plan =
-        new Receivers.Plan(
-            member.who(), threads, batch, settings.invisible(), client.receiveWithin(), correction);
-    Receivers receivers = new Receivers(consumer, plan, warnings, connection);
+    Receivers.Plan plan = new Receivers.Plan(threads, batch, client.receiveWithin());
+    Receivers receivers = new Receivers(member, plan, connection);
     GroupNews news = new GroupNews(receivers::wake);
     try {
       admin.watch(member, messages, news);
@@ -157,20 +157,17 @@ final class RocketTransport implements Transport {
     if (!correcting.add(group)) {
       return;
     }
-    Thread thread =
-        new Thread(
-            () -> {
-              try {
-                admin.prepare(topic, group);
-              } catch (TransportException e) {
-                log.warn("Whether group {} exists and keeps order cannot be verified", group, e);
-              } finally {
-                correcting.remove(group);
-              }
-            },
-            "bowline-rocketmq-group");
-    thread.setDaemon(true);
-    thread.start();
+    Threads.start(
+        "bowline-rocketmq-group",
+        () -> {
+          try {
+            admin.prepare(topic, group);
+          } catch (TransportException e) {
+            log.warn("Whether group {} exists and keeps order cannot be verified", group, e);
+          } finally {
+            correcting.remove(group);
+          }
+        });
   }
 
   @Override

@@ -2,6 +2,7 @@
 package io.bowline.rocketmq;
 
 import apache.rocketmq.v2.Code;
+import io.bowline.engine.Causes;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
@@ -157,17 +158,13 @@ final class RocketVerdicts {
    * gets the reason for which its connection broke, which is a different one.
    */
   private static boolean wasNeverSent(Throwable cause) {
-    if (!isCut(cause)) {
-      return false;
-    }
-    for (Throwable at = cause; at != null; at = at.getCause()) {
-      if (at instanceof ConnectException
-          || at instanceof NoRouteToHostException
-          || at instanceof UnknownHostException) {
-        return true;
-      }
-    }
-    return provesNoTrust(cause);
+    return isCut(cause)
+        && (Causes.include(
+                cause,
+                ConnectException.class,
+                NoRouteToHostException.class,
+                UnknownHostException.class)
+            || provesNoTrust(cause));
   }
 
   /** The 4xx codes: the proxy or broker has read the request and refuses it. */
@@ -215,14 +212,11 @@ final class RocketVerdicts {
    * of the other side proves nothing, because it may arrive after the first request.
    */
   static boolean provesNoTrust(Throwable failure) {
-    for (Throwable at = failure; at != null; at = at.getCause()) {
-      if (at instanceof CertificateException
-          || at instanceof CertPathBuilderException
-          || at instanceof CertPathValidatorException) {
-        return true;
-      }
-    }
-    return false;
+    return Causes.include(
+        failure,
+        CertificateException.class,
+        CertPathBuilderException.class,
+        CertPathValidatorException.class);
   }
 
   private static boolean wraps(Throwable failure) {

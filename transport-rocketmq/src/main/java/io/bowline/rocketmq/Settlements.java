@@ -131,14 +131,12 @@ final class Settlements {
       return;
     }
     leases.failed(answer.held);
-    member
-        .warnings()
-        .about(
-            "renew",
-            "The lease of {} at {} could not be renewed, so it will be redelivered: {}",
-            member.who(),
-            answer.held.place,
-            RocketVerdicts.described(answer.failure));
+    member.warn(
+        "renew",
+        "The lease of {} at {} could not be renewed, so it will be redelivered: {}",
+        member.who(),
+        answer.held.place,
+        RocketVerdicts.described(answer.failure));
   }
 
   /** Does not retry after a refusal, since the broker will redeliver the message. */
