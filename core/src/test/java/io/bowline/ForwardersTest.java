@@ -134,7 +134,7 @@ final class ForwardersTest {
     registry
         .observationConfig()
         .observationHandler(
-            new ObservationTextPublisher(line -> seen.add(line.strip().split(" ")[0])));
+            new ObservationTextPublisher(line -> seen.add(line.strip().split(" ", 2)[0])));
     Watched watched = Watched.start(() -> Observation.createNotStarted("own", registry));
     assertNotNull(watched);
     watched.open().close();
