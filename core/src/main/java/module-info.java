@@ -26,6 +26,7 @@ module io.bowline.core {
   exports io.bowline.replay;
   exports io.bowline.report;
   exports io.bowline.retry;
+  exports io.bowline.retrystore;
   exports io.bowline.sequence;
   exports io.bowline.telemetry;
   exports io.bowline.transport;

@@ -101,6 +101,7 @@ final class ArchitectureTest {
               "io.bowline.lock",
               List.of("io.bowline.message", "io.bowline.machine", "io.bowline.retry")),
           Map.entry("io.bowline.sequence", List.of("io.bowline.message")),
+          Map.entry("io.bowline.retrystore", List.of("io.bowline.message", "io.bowline.transport")),
           Map.entry("io.bowline.backlog", List.of("io.bowline.transport")),
           Map.entry(
               "io.bowline.producer",
@@ -135,6 +136,7 @@ final class ArchitectureTest {
                   "io.bowline.report",
                   "io.bowline.attempt",
                   "io.bowline.dedupe",
+                  "io.bowline.retrystore",
                   "io.bowline.backlog",
                   "io.bowline.id",
                   "io.bowline.telemetry",

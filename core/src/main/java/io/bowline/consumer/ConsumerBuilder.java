@@ -14,6 +14,7 @@ import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.consumer.engine.handling.HandleObservations;
 import io.bowline.consumer.engine.handling.HandlerCall;
 import io.bowline.consumer.engine.handling.VirtualThreads;
+import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.Names;
@@ -24,6 +25,7 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
+import io.bowline.retrystore.RetryStore;
 import io.bowline.transport.Connected;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
@@ -57,6 +59,12 @@ public final class ConsumerBuilder {
   /** The default of {@link #parkKey(int)}: 10,000 keys. */
   public static final int DEFAULT_MAX_PARKED_KEYS = 10_000;
 
+  /** The default {@link #maxStored} in keys. */
+  public static final int DEFAULT_MAX_STORED_KEYS = 100_000;
+
+  /** The default {@link #maxStored} in messages. */
+  public static final int DEFAULT_MAX_STORED_MESSAGES = 1_000_000;
+
   /** The most threads that call handlers of {@link #startAsync}: 16. */
   public static final int MAX_CALLING_THREADS = ConsumerAssembly.MAX_CALLING_THREADS;
 
@@ -80,6 +88,11 @@ public final class ConsumerBuilder {
   private FailureClasses failures = FailureClasses.DEFAULT;
   private @Nullable String deadLetters;
   private int maxParkedKeys;
+  private @Nullable RetryStore retryStore;
+  private @Nullable Duration storeAfter;
+  private int maxStoredKeys = DEFAULT_MAX_STORED_KEYS;
+  private int maxStoredMessages = DEFAULT_MAX_STORED_MESSAGES;
+  private boolean maxStoredSet;
   private @Nullable AttemptStore attempts;
   private @Nullable DedupeStore dedupe;
   private Duration redeliveredFor = DEFAULT_REDELIVERED_FOR;
@@ -236,10 +249,60 @@ public final class ConsumerBuilder {
    * the lane, does not know them. At the limit, a message that would park one more key is kept and
    * retried instead.
    *
+   * <p>With a {@link #retryStore} nothing is dead-lettered: the failed message and the later ones
+   * stay in the store, through restarts and rebalances, until {@link
+   * io.bowline.retrystore.StoredKeys} retries, skips or edits it. The limit is then that of the
+   * group.
+   *
    * @param most how many keys can be parked at the same time, 10,000 by default
    */
   public ConsumerBuilder parkKey(int most) {
     this.maxParkedKeys = Bounds.positive("bound of parked keys", most);
+    return this;
+  }
+
+  /**
+   * Moves a message whose next attempt is far away into this store, with all later messages of its
+   * key, and acknowledges them, so that their lane continues. Any member then retries them in
+   * order, up to about a second late. Off by default. All members of the group need the same store:
+   * see {@link #drainRetryStore} for switching it on and off.
+   *
+   * <p>The store has the only copy of these messages. While it is full or cannot be reached, they
+   * stay at the broker, and a newly assigned lane waits; on RocketMQ all lanes do. Messages from
+   * the store take up to a quarter of the bytes of {@link #maxInMemory} in addition. Not for a
+   * version guard.
+   *
+   * @param after a longer back-off is spent in the store, also that of a {@link Postponed} message
+   * @throws IllegalArgumentException if that is negative
+   */
+  public ConsumerBuilder retryStore(RetryStore store, Duration after) {
+    this.storeAfter = Bounds.notNegative("The time after which retries are stored", after);
+    this.retryStore = Objects.requireNonNull(store);
+    return this;
+  }
+
+  /**
+   * Keeps the order of the keys in this store and retries their messages, but stores no further
+   * key. A member without the store would overtake stored messages. So deploy this on all members
+   * before any has {@link #retryStore}; and to do without the store, run this until it is empty. It
+   * replaces an earlier call of {@link #retryStore}.
+   */
+  public ConsumerBuilder drainRetryStore(RetryStore store) {
+    this.retryStore = Objects.requireNonNull(store);
+    this.storeAfter = null;
+    return this;
+  }
+
+  /**
+   * The most that the group keeps of this topic in its {@link #retryStore}: 100,000 keys and
+   * 1,000,000 messages by default. Members count every few seconds, so several together can exceed
+   * it. Further messages wait in memory, and health is DEGRADED.
+   */
+  public ConsumerBuilder maxStored(int keys, int messages) {
+    int most = Bounds.positive("bound of stored keys", keys);
+    this.maxStoredMessages = Bounds.positive("bound of stored messages", messages);
+    this.maxStoredKeys = most;
+    this.maxStoredSet = true;
     return this;
   }
 
@@ -282,7 +345,8 @@ public final class ConsumerBuilder {
   /**
    * How long after it was processed a message may be replayed from the dead letters or the parking
    * topic: 7 days by default. It is added to {@link #redeliveredFor} if the consumer makes such
-   * copies. Use 0 if nothing is ever replayed.
+   * copies or has a {@link #retryStore}, where older messages make health DEGRADED. Use 0 if
+   * nothing is ever replayed.
    *
    * @throws IllegalArgumentException if it is negative
    */
@@ -452,6 +516,9 @@ public final class ConsumerBuilder {
     if (handler instanceof Remembers memory) {
       assembly.requireRemembered(memory);
     }
+    if (handler instanceof OfOneGroup bound) {
+      assembly.requireStorable(bound);
+    }
     Runnable leave = handler instanceof OfOneGroup bound ? bound.serve(topic, group) : () -> {};
     ReceiveEngine consumer;
     try {
@@ -463,6 +530,19 @@ public final class ConsumerBuilder {
     }
     broker.opened().accept(consumer);
     return consumer;
+  }
+
+  private @Nullable StoreSettings storeSettings() {
+    if (retryStore == null && maxStoredSet) {
+      throw new IllegalStateException(
+          "Consumer %s of %s is not started: maxStored limits a retry store, but it has none"
+              .formatted(group, topic));
+    }
+    Duration tooOld = replayedFor.isZero() ? redeliveredFor : replayedFor;
+    return retryStore == null
+        ? null
+        : new StoreSettings(
+            retryStore, storeAfter, maxStoredKeys, maxStoredMessages, maxParkedKeys, tooOld);
   }
 
   private ConsumerSettings settings() {
@@ -477,6 +557,7 @@ public final class ConsumerBuilder {
         deadLetters,
         maxParkedKeys,
         attempts,
+        storeSettings(),
         dedupe,
         new RedeliveryWindow(redeliveredFor, replayedFor),
         new GapSettings(topic, group, gapListener, gapStore),

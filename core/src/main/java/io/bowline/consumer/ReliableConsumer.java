@@ -93,13 +93,16 @@ public interface ReliableConsumer extends AutoCloseable {
 
   /**
    * The keys that are parked: their messages go to the dead letters without a call of the handler.
-   * Empty unless {@link ConsumerBuilder#parkKey} is set.
+   * Empty unless {@link ConsumerBuilder#parkKey} is set. With a {@link ConsumerBuilder#retryStore}
+   * these are the keys of the whole group, whose messages wait there; this then asks the store, and
+   * throws its exception if it cannot be reached.
    */
   Set<String> parkedKeys();
 
   /**
    * Handles the messages of this key again, from the next one on. Those among the dead letters stay
-   * there until they are replayed.
+   * there until they are replayed. A key that is parked in the retry store continues with the
+   * message that failed: see {@link io.bowline.retrystore.StoredKeys#retry}.
    *
    * @return false if the key was not parked
    */

@@ -14,4 +14,9 @@ public interface OfOneGroup {
    * @throws IllegalStateException if it must not start
    */
   Runnable serve(String topic, String group);
+
+  /** Whether it defers messages until later ones of their key have been handled. */
+  default boolean reorders() {
+    return false;
+  }
 }

@@ -145,14 +145,14 @@ public final class Received {
     return new Received(source, key, headers, body);
   }
 
-  private Received(Received earlier, int attempt) {
+  private Received(Received earlier, int attempt, byte[] body) {
     this.source = earlier.source;
     this.origin = earlier.origin;
     this.id = earlier.id;
     this.match = earlier.match;
     this.key = earlier.key;
     this.headers = earlier.headers;
-    this.body = earlier.body;
+    this.body = body;
     this.stamp = earlier.stamp;
     this.stampGarbled = earlier.stampGarbled;
     this.attempt = attempt;
@@ -160,7 +160,15 @@ public final class Received {
 
   /** A copy of this message at this attempt. */
   public Received atAttempt(int attempt) {
-    return attempt == this.attempt ? this : new Received(this, attempt);
+    return attempt == this.attempt ? this : new Received(this, attempt, body);
+  }
+
+  /** A copy of this message with another body, which is not copied, and the same {@link #id}. */
+  public Received withBody(byte[] body) {
+    Received edited = new Received(this, attempt, Objects.requireNonNull(body));
+    edited.id = id();
+    edited.match = match();
+    return edited;
   }
 
   /**

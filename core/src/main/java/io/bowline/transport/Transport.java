@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
@@ -78,6 +79,21 @@ public interface Transport extends AutoCloseable {
    */
   default boolean keepsStrictOrder() {
     return false;
+  }
+
+  /**
+   * Encodes the value of a {@linkplain io.bowline.message.RawMessage.Header raw header} that is
+   * neither text nor bytes, so that a retry store can keep it. Only a transport that delivers such
+   * values overrides this and {@link #decodeHeaderValue}; by default they are kept as text. Stored
+   * values must stay readable in later versions. It needs no connection.
+   */
+  default byte[] encodeHeaderValue(Object value) {
+    return value.toString().getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Reverses {@link #encodeHeaderValue}. */
+  default Object decodeHeaderValue(byte[] encoded) {
+    return new String(encoded, StandardCharsets.UTF_8);
   }
 
   /**

@@ -26,15 +26,23 @@ import io.bowline.consumer.engine.handling.VirtualThreads;
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.health.HealthMonitor;
 import io.bowline.consumer.engine.held.EarlierDeliveries;
+import io.bowline.consumer.engine.stored.LongRetries;
+import io.bowline.consumer.engine.stored.StoreParts;
+import io.bowline.consumer.engine.stored.StoreSettings;
+import io.bowline.consumer.engine.stored.StoreState;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
+import io.bowline.engine.Durations;
+import io.bowline.engine.OfOneGroup;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.retry.SteadyClock;
+import io.bowline.retrystore.RetryQueues;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Connected;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -49,6 +57,14 @@ public final class ConsumerAssembly {
 
   /** How often claims are extended within their lease. */
   private static final int EXTENSIONS = 3;
+
+  /** How many messages of a stored key are leased at once, unless batches are larger. */
+  private static final int LEASED_OF_KEY = 100;
+
+  /** How many stored keys are leased for each handler, so that none waits for the store. */
+  private static final int LEASED_PER_HANDLER = 4;
+
+  private static final int MAX_LEASED_KEYS = 1_000;
 
   private final Connected broker;
   private final ConsumerSettings settings;
@@ -67,14 +83,15 @@ public final class ConsumerAssembly {
     ParkedKeys parked = parked();
     HandlerCall call = made.apply(observations);
     requireOneByOne(call);
+    SteadyClock clock = broker.machine().clock();
+    StoreState stored = storeState(clock);
     HandlerThreads threads = threads(call.kind());
     DeadLetterSender deadLetters = deadLetters(threads);
     FailurePolicy handling =
         new FailurePolicy(
             settings.retry(), settings.failures(), settings.deadLetterTopic() != null);
-    SteadyClock clock = broker.machine().clock();
     Gate gate = gate(clock, threads);
-    HealthMonitor monitor = monitor(clock, gate);
+    HealthMonitor monitor = monitor(clock, gate, stored);
     ConsumerMeters meters = meters(monitor);
     meters.age(clock);
     meters.parkedKeys(() -> parked == null ? 0 : parked.size());
@@ -88,9 +105,14 @@ public final class ConsumerAssembly {
     FailureHandler.Rules failures =
         new FailureHandler.Rules(
             handling, deadLetters, parked, attempts, broker.machine().random());
+    StoreParts store = stored == null ? null : storeParts(stored, call, gate, clock, meters);
     KeyQueueRunner.Rules rules =
-        new KeyQueueRunner.Rules(settings.concurrency(), failures, shed, hooks);
+        new KeyQueueRunner.Rules(settings.concurrency(), failures, shed, store, hooks);
     KeyQueueRunner worker = new KeyQueueRunner(threads, call, rules);
+    LongRetries retries = worker.retries();
+    if (retries != null) {
+      monitor.watch(retries::current);
+    }
     List<DeadLetterSender> copies =
         Stream.of(deadLetters, shed == null ? null : shed.parking())
             .flatMap(Stream::ofNullable)
@@ -107,7 +129,10 @@ public final class ConsumerAssembly {
    * @throws IllegalStateException with the arithmetic
    */
   public void requireRemembered(Remembers memory) {
-    boolean copies = settings.deadLetterTopic() != null || settings.shedding() != null;
+    boolean copies =
+        settings.deadLetterTopic() != null
+            || settings.shedding() != null
+            || settings.retryStore() != null;
     RedeliveryWindow window = settings.window().kept(broker.retentions().of(settings.topic()));
     RedeliveryWindowCheck rule =
         new RedeliveryWindowCheck(settings.retry(), settings.stuckAfter(), window, copies);
@@ -116,6 +141,62 @@ public final class ConsumerAssembly {
             why -> {
               throw new IllegalStateException(who() + " is not started: " + why);
             });
+  }
+
+  /**
+   * Fails if the handler waits for later messages of a key, which would be stored behind it.
+   *
+   * @throws IllegalStateException with the reason
+   */
+  public void requireStorable(OfOneGroup handler) {
+    if (handler.reorders() && settings.retryStore() != null) {
+      throw new IllegalStateException(
+          who()
+              + " is not started: a version guard defers a message until an earlier version has"
+              + " arrived, which the retry store would queue behind it. Use an inbox with the retry"
+              + " store, or the guard without it");
+    }
+  }
+
+  /** Asks the store once, so that a missing table is reported at the start. */
+  private @Nullable StoreState storeState(SteadyClock clock) {
+    StoreSettings said = settings.retryStore();
+    if (said == null) {
+      return null;
+    }
+    if (said.enters() && said.maxParked() == 0 && !said.isLong(settings.retry().longest())) {
+      throw new IllegalStateException(
+          who()
+              + " is not started: its retry store would never be used, since no back-off is longer"
+              + " than "
+              + Durations.words(settings.retry().longest())
+              + " and no key is parked. Give retryStore a shorter time, give retry a longer"
+              + " back-off, or add parkKey()");
+    }
+    return new StoreState(
+        who(), said, said.store().keys(settings.topic(), settings.group()), clock);
+  }
+
+  private StoreParts storeParts(
+      StoreState state, HandlerCall call, Gate gate, SteadyClock clock, ConsumerMeters meters) {
+    StoreSettings said = Objects.requireNonNull(settings.retryStore());
+    meters.retryStore(state::summary);
+    RetryQueues.Limits allowance =
+        new RetryQueues.Limits(
+            (int) Math.min(MAX_LEASED_KEYS, (long) LEASED_PER_HANDLER * settings.concurrency()),
+            Math.max(LEASED_OF_KEY, call.most()),
+            Math.max(1, settings.maxBytes() / 4));
+    return new StoreParts(
+        settings.group(),
+        said,
+        said.store().queues(settings.topic(), settings.group()),
+        state,
+        allowance,
+        broker.transport(),
+        gate,
+        broker.machine(),
+        clock,
+        meters::acknowledged);
   }
 
   private Gate gate(SteadyClock clock, HandlerThreads threads) {
@@ -130,11 +211,15 @@ public final class ConsumerAssembly {
     return new Gate(who(), limit, circuit, clock::nanos, threads::after);
   }
 
-  private HealthMonitor monitor(SteadyClock clock, Gate gate) {
+  private HealthMonitor monitor(SteadyClock clock, Gate gate, @Nullable StoreState stored) {
     long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.perSecond())));
     long stuck = SteadyClock.nanos(settings.stuckAfter());
+    Supplier<List<String>> outside =
+        stored == null
+            ? this::lostConnections
+            : () -> Stream.concat(lostConnections().stream(), stored.reasons().stream()).toList();
     return new HealthMonitor(
-        who(), stuck, slowest, settings.concurrency(), clock::nanos, gate, this::lostConnections);
+        who(), stuck, slowest, settings.concurrency(), clock::nanos, gate, outside);
   }
 
   private List<String> lostConnections() {
@@ -204,6 +289,11 @@ public final class ConsumerAssembly {
 
   private @Nullable ParkedKeys parked() {
     if (settings.maxParkedKeys() == 0) {
+      return null;
+    }
+    StoreSettings stored = settings.retryStore();
+    if (stored != null && stored.enters()) {
+      requireDeadLetters("A parked message that is skipped goes to the dead letters");
       return null;
     }
     requireDeadLetters("parkKey sends the messages of a key after its dead letter");

@@ -7,6 +7,7 @@ import io.bowline.backlog.BacklogPolicy;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.engine.gap.GapSettings;
 import io.bowline.consumer.engine.handling.FailureClasses;
+import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.message.Received;
 import io.bowline.report.SentLog;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param deadLetterTopic null for none
  * @param maxParkedKeys 0 if no key is ever parked
  * @param attempts null if no store counts attempts
+ * @param retryStore null if messages wait in memory only
  * @param dedupe null if no store remembers processed messages
  * @param window how long after its effect a message may come again
  * @param sentLog null if watermarks are not recorded
@@ -48,6 +50,7 @@ public record ConsumerSettings(
     @Nullable String deadLetterTopic,
     int maxParkedKeys,
     @Nullable AttemptStore attempts,
+    @Nullable StoreSettings retryStore,
     @Nullable DedupeStore dedupe,
     RedeliveryWindow window,
     GapSettings gaps,

@@ -15,6 +15,8 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.KeyScheduler;
 import io.bowline.consumer.engine.held.ReadyKeys;
+import io.bowline.consumer.engine.stored.LongRetries;
+import io.bowline.consumer.engine.stored.StoreParts;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -37,6 +39,7 @@ final class KeyQueueRunner {
   private final QueueSteps steps;
   private final FailureHandler failureHandler;
   private final @Nullable MessageDiverter shedding;
+  private final @Nullable LongRetries retries;
   private volatile int inMemory;
 
   /**
@@ -44,11 +47,13 @@ final class KeyQueueRunner {
    *
    * @param concurrency the most running calls
    * @param shed null if messages are never diverted
+   * @param store null without a retry store
    */
   record Rules(
       int concurrency,
       FailureHandler.Rules failures,
       @Nullable LoadShedder shed,
+      @Nullable StoreParts store,
       CallHooks hooks) {}
 
   KeyQueueRunner(HandlerThreads threads, HandlerCall handler, Rules rules) {
@@ -63,12 +68,18 @@ final class KeyQueueRunner {
             handler.kind() == HandlerCall.Kind.STAGES,
             () -> threads.executeYielding(woken));
     this.steps = new QueueSteps(scheduler, ready, threads);
-    this.failureHandler = new FailureHandler(steps, rules.failures, rules.hooks.gate());
+    this.retries = rules.store == null ? null : new LongRetries(rules.store, steps);
+    this.failureHandler = new FailureHandler(steps, rules.failures, rules.hooks.gate(), retries);
     this.shedding =
         rules.shed == null ? null : new MessageDiverter(rules.shed, rules.hooks.gate(), steps);
   }
 
-  /** The parked keys; null if keys are never parked. */
+  /** Null without a retry store. */
+  @Nullable LongRetries retries() {
+    return retries;
+  }
+
+  /** The keys that are parked in memory; null if none ever is. */
   @Nullable ParkedKeys parked() {
     return rules.failures.parked();
   }
@@ -82,9 +93,13 @@ final class KeyQueueRunner {
    * Adds messages that arrived together; called in the order of arrival.
    *
    * @param held how many messages are in memory, with these
+   * @param shared whether other members receive messages of their lanes too
    */
-  void add(List<InFlightMessage> arrived, int held) {
+  void add(List<InFlightMessage> arrived, int held, boolean shared) {
     inMemory = held;
+    if (retries != null) {
+      retries.arrived(arrived, shared);
+    }
     List<KeyQueue> idle = scheduler.add(arrived);
     if (!idle.isEmpty()) {
       ready.add(idle);
@@ -150,7 +165,7 @@ final class KeyQueueRunner {
         }
       }
       inFlight = scheduler.next(queue);
-      if (inFlight != null && called && givesWay(queue)) {
+      if (inFlight != null && called && givesWay(queue, inFlight)) {
         steps.schedule(queue);
         break;
       }
@@ -158,8 +173,10 @@ final class KeyQueueRunner {
     return Turn.OVER;
   }
 
-  private boolean givesWay(KeyQueue queue) {
-    return mustYield() || queue.takenAsFailing || (ready.anyWaits() && !isHot(queue));
+  private boolean givesWay(KeyQueue queue, InFlightMessage next) {
+    return mustYield()
+        || queue.takenAsFailing
+        || (ready.anyWaits() && (next.isFromStore() || !isHot(queue)));
   }
 
   /**
@@ -171,8 +188,14 @@ final class KeyQueueRunner {
     return (long) queue.length * rules.concurrency > 2L * inMemory;
   }
 
-  /** Whether the message is diverted or parked, so that another thread continues with the queue. */
+  /** Whether the message is stored, diverted or parked, so that another thread takes the queue. */
   private boolean goesElsewhere(KeyQueue queue, InFlightMessage inFlight) {
+    if (retries != null && retries.diverts(queue, inFlight)) {
+      return true;
+    }
+    if (inFlight.isFromStore()) {
+      return failureHandler.skips(queue, inFlight);
+    }
     if (failureHandler.isParked(inFlight)) {
       failureHandler.follow(queue, inFlight);
       return true;

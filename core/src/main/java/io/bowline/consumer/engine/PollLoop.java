@@ -266,7 +266,7 @@ final class PollLoop implements LaneAssignments.Settler {
           messages.add(arrived(delivery, message));
         }
       }
-      worker.add(messages, held.messages());
+      worker.add(messages, held.messages(), !seesGaps);
     }
   }
 

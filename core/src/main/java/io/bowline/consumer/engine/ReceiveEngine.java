@@ -8,13 +8,16 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
 import io.bowline.consumer.engine.failure.ParkedKeys;
 import io.bowline.consumer.engine.gap.ConsumerGaps;
+import io.bowline.consumer.engine.stored.LongRetries;
 import io.bowline.engine.Names;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.retry.Retry;
+import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,11 +48,13 @@ public final class ReceiveEngine implements ReliableConsumer {
   private volatile Duration drainWithin = DEFAULT_DRAIN;
   private final AtomicLong settledEarlier = new AtomicLong();
   private final ConsumerGaps gaps;
+  private final @Nullable LongRetries retries;
 
   ReceiveEngine(Transport transport, ConsumerSettings settings, PollLoop.Shared shared) {
     this.transport = transport;
     this.settings = settings;
     this.shared = shared;
+    this.retries = shared.worker().retries();
     this.gaps =
         new ConsumerGaps(
             settings.gaps(), shared.machine().clock(), shared.threads(), shared.meters().gaps());
@@ -96,6 +101,9 @@ public final class ReceiveEngine implements ReliableConsumer {
       shared.threads().every(shared.monitor().period(), shared.monitor()::check);
       if (shared.backlog().isWanted() || shared.meters().on()) {
         shared.backlog().begin(closing);
+      }
+      if (retries != null) {
+        retries.start();
       }
       started.complete(null);
       return loop;
@@ -180,13 +188,28 @@ public final class ReceiveEngine implements ReliableConsumer {
   private void end(@Nullable PollLoop loop, Runnable atEnd) {
     DrainReport report = new DrainReport(settledEarlier.get(), 0, 0, Map.of(), List.of());
     shared.monitor().closing();
+    SteadyClock elapsed = shared.machine().clock();
+    long began = elapsed.nanos();
     try {
+      if (retries != null) {
+        retries.stopRunning();
+      }
       if (loop != null) {
         report = loop.drain(drainWithin, settledEarlier.get());
       }
     } catch (RuntimeException | Error failure) {
       log.warn("Closing consumer {} of {} failed", settings.group(), settings.topic(), failure);
     } finally {
+      if (retries != null) {
+        int running = retries.close(drainWithin.minusNanos(elapsed.nanos() - began));
+        report =
+            new DrainReport(
+                report.settled(),
+                report.returned(),
+                report.stillRunning() + running,
+                report.returnedByLane(),
+                report.left());
+      }
       gaps.close();
       shared.threads().stop();
       shared.copies().forEach(DeadLetterSender::close);
@@ -264,13 +287,17 @@ public final class ReceiveEngine implements ReliableConsumer {
   @Override
   public Set<String> parkedKeys() {
     ParkedKeys parked = shared.worker().parked();
-    return parked == null ? Set.of() : parked.keys();
+    Set<String> keys = new HashSet<>(parked == null ? Set.of() : parked.keys());
+    if (retries != null) {
+      keys.addAll(retries.parkedKeys());
+    }
+    return Set.copyOf(keys);
   }
 
   @Override
   public boolean unpark(String key) {
     ParkedKeys parked = shared.worker().parked();
-    return parked != null && parked.unpark(key);
+    return (parked != null && parked.unpark(key)) || (retries != null && retries.unpark(key));
   }
 
   @Override

@@ -112,6 +112,16 @@ public final class LazyTransport implements Transport {
   }
 
   @Override
+  public byte[] encodeHeaderValue(Object value) {
+    return opened().encodeHeaderValue(value);
+  }
+
+  @Override
+  public Object decodeHeaderValue(byte[] encoded) {
+    return opened().decodeHeaderValue(encoded);
+  }
+
+  @Override
   public boolean keepsPipelinedOrder() {
     Transport known = open;
     return known != null && known.keepsPipelinedOrder();

@@ -56,7 +56,11 @@ class KeyQueueRunnerTest {
             new EarlierDeliveries());
     KeyQueueRunner.Rules rules =
         new KeyQueueRunner.Rules(
-            4, new FailureHandler.Rules(handling, null, null, null, new Random(1)), null, watch);
+            4,
+            new FailureHandler.Rules(handling, null, null, null, new Random(1)),
+            null,
+            null,
+            watch);
     return new KeyQueueRunner(threads, HandlerCall.blocking(message -> {}), rules);
   }
 
@@ -79,7 +83,7 @@ class KeyQueueRunnerTest {
     KeyQueueRunner worker = worker(threads);
     InFlightMessage first = work("k", sink);
     InFlightMessage second = work("k", sink);
-    worker.add(List.of(first, second), 2);
+    worker.add(List.of(first, second), 2, false);
     Await.until("both are finished", () -> finished.size() == 2);
     assertEquals(List.of(first, second), finished);
     assertEquals(List.of(first, first, first, second), handled);
@@ -111,7 +115,7 @@ class KeyQueueRunnerTest {
     ThreadFactory kind = task -> new Unstartable(task, refusals);
     HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 4, kind);
     KeyQueueRunner worker = worker(threads);
-    worker.add(List.of(work("a", finished::add), work("b", finished::add)), 2);
+    worker.add(List.of(work("a", finished::add), work("b", finished::add)), 2, false);
     Await.until("both are finished", () -> finished.size() == 2);
     threads.stop();
   }
@@ -126,7 +130,7 @@ class KeyQueueRunnerTest {
           threads.stop();
           throw new OutOfMemoryError("made by the test");
         };
-    worker.add(List.of(work("k", sink)), 2);
+    worker.add(List.of(work("k", sink)), 2, false);
     Await.until("the lane is left", () -> handled.size() == 1 && lane.running() == 0);
     assertEquals(1, handled.size());
   }
@@ -143,7 +147,7 @@ class KeyQueueRunnerTest {
         };
     List<InFlightMessage> works =
         IntStream.range(0, 16).mapToObj(i -> work("k" + i, sink)).toList();
-    worker(threads).add(works, works.size());
+    worker(threads).add(works, works.size(), false);
     Await.until("all are finished", () -> finished.size() == 16);
     threads.stop();
   }
@@ -174,7 +178,7 @@ class KeyQueueRunnerTest {
     List<InFlightMessage> works = new ArrayList<>();
     works.add(work("hung", hangs));
     IntStream.range(0, 50).forEach(i -> works.add(work("k" + i, finished::add)));
-    worker(threads).add(works, works.size());
+    worker(threads).add(works, works.size(), false);
     Await.until("all others are finished", () -> finished.size() == 50);
     // An earlier interrupt would reach the handler, after which the runner clears it.
     Await.until("the first one hangs", () -> hanging.getCount() == 0);

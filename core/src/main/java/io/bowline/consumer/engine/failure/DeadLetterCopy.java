@@ -100,7 +100,7 @@ final class DeadLetterCopy {
     stamp.keyNumber().ifPresent(number -> why.put(NUMBER, Long.toString(number.sequence())));
   }
 
-  private static String reason(Throwable failure) {
+  static String reason(Throwable failure) {
     try {
       return Objects.toString(failure.getMessage(), "");
     } catch (RuntimeException | Error unreadable) { // user code

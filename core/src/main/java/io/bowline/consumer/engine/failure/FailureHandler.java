@@ -6,6 +6,8 @@ import static io.bowline.engine.Durations.words;
 import io.bowline.consumer.AttemptsExhausted;
 import io.bowline.consumer.KeyParked;
 import io.bowline.consumer.OutOfTurn;
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.Unprocessable;
 import io.bowline.consumer.engine.failure.FailurePolicy.Next;
 import io.bowline.consumer.engine.handling.ClaimBusy;
 import io.bowline.consumer.engine.handling.Gate;
@@ -13,7 +15,9 @@ import io.bowline.consumer.engine.handling.QueueSteps;
 import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.stored.LongRetries;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
@@ -36,6 +40,7 @@ public final class FailureHandler {
   private final QueueSteps steps;
   private final Rules rules;
   private final Gate gate;
+  private final @Nullable LongRetries store;
   private final OncePerMinute warnings = new OncePerMinute();
 
   /**
@@ -53,7 +58,11 @@ public final class FailureHandler {
       @Nullable AttemptCounter attempts,
       RandomGenerator random) {}
 
-  public FailureHandler(QueueSteps steps, Rules rules, Gate gate) {
+  /**
+   * @param store null without a retry store
+   */
+  public FailureHandler(QueueSteps steps, Rules rules, Gate gate, @Nullable LongRetries store) {
+    this.store = store;
     this.steps = steps;
     this.rules = rules;
     this.gate = gate;
@@ -74,7 +83,7 @@ public final class FailureHandler {
             ? rules.policy.failed(inFlight.countedCalls(), failure, rules.random)
             : rules.policy.failedTogether(calls(inFlight, failure), failure, rules.random);
     if (next instanceof Next.TryAgain later) {
-      steps.pause(queue, inFlight, later.delay());
+      retryAfter(queue, inFlight, later.delay(), failure);
       SafeLogging.run(
           () ->
               log.debug(
@@ -83,7 +92,7 @@ public final class FailureHandler {
                   words(later.delay()),
                   failure));
     } else if (next instanceof Next.Hold later) {
-      steps.pause(queue, inFlight, later.delay());
+      retryAfter(queue, inFlight, later.delay(), failure);
       SafeLogging.run(
           () ->
               log.warn(
@@ -95,11 +104,63 @@ public final class FailureHandler {
                   failure));
     } else if (next instanceof Next.TakeApart) {
       takeApart(queue, inFlight, failure);
+    } else if (store != null && store.parks(inFlight)) {
+      parkInStore(store, queue, inFlight, failure);
     } else if (parks(inFlight)) {
       deadLetter(queue, inFlight, failure);
     } else {
       holdUnparked(queue, inFlight, failure);
     }
+  }
+
+  /** Waits in memory, or in the retry store, where messages wait one by one. */
+  private void retryAfter(
+      KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
+    if (store == null || !store.takes(inFlight, delay)) {
+      steps.pause(queue, inFlight, delay);
+    } else if (inFlight.followers.isEmpty()) {
+      // Without a reason the later messages are loaded too, of which one may be awaited.
+      store.retryAfter(queue, inFlight, delay, failure instanceof OutOfTurn ? "" : reason(failure));
+    } else {
+      inFlight.end();
+      steps.takeApart(queue);
+    }
+  }
+
+  /** At most 1,500 characters, also if all are escaped. */
+  private static String reason(Throwable failure) {
+    String text = DeadLetterCopy.reason(failure);
+    String whole = failure.getClass().getName() + (text.isEmpty() ? "" : ": " + text);
+    String shown = UserText.shown(whole, 1_000);
+    return shown.length() <= 1_500 ? shown : UserText.shown(whole, 240);
+  }
+
+  private void parkInStore(
+      LongRetries in, KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+    if (rules.attempts != null) {
+      rules.attempts.done(inFlight); // an operator's retry has all attempts again
+    }
+    in.park(queue, inFlight, rules.policy.heldFor(), reason(failure));
+    SafeLogging.run(
+        () ->
+            log.warn(
+                "{} failed permanently, so its key is to be parked in the retry store. Fix the"
+                    + " cause and retry it, or skip or edit the message: see bowline retries",
+                inFlight.about(),
+                failure));
+  }
+
+  /** Dead-letters a stored message that was skipped, and then takes over its queue. */
+  public boolean skips(KeyQueue queue, InFlightMessage inFlight) {
+    String reason =
+        store == null || rules.deadLetters == null ? null : store.skipped(inFlight).orElse(null);
+    if (reason == null || !inFlight.begin()) {
+      return false;
+    }
+    inFlight.failedLast = true;
+    String last = reason.isEmpty() ? "" : ". Its last failure: " + reason;
+    deadLetter(queue, inFlight, new Unprocessable("It was skipped in the retry store" + last));
+    return true;
   }
 
   /** A batch in which one message may have crashed a process is not retried as a batch. */
@@ -122,7 +183,11 @@ public final class FailureHandler {
       steps.pause(queue, inFlight, busy.atMost(delay));
       return;
     }
-    steps.pause(queue, inFlight, delay);
+    if (failure instanceof Postponed || (failure instanceof OutOfTurn && inFlight.isFromStore())) {
+      retryAfter(queue, inFlight, delay, failure);
+    } else {
+      steps.pause(queue, inFlight, delay);
+    }
     if (warnings.allows(failure.getClass().getName())) {
       SafeLogging.run(
           () ->

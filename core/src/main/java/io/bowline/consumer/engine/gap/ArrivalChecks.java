@@ -41,7 +41,7 @@ final class ArrivalChecks {
       log.warn(
           "{} {}. It is delivered under an id of its own, so duplicates that such a program writes"
               + " may be processed twice. Let it give its messages ids of their own, without the"
-              + " header bowline. Logged at most once a minute",
+              + " header bowline-stamp. Logged at most once a minute",
           message,
           copied
               ? "was sent to another topic, like an earlier one: a program copies messages here"

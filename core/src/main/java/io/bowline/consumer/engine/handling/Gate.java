@@ -151,10 +151,13 @@ public final class Gate {
     return inFlight.admitted;
   }
 
-  /** Forgets a probe whose lane was revoked before its handler was called: it would never end. */
+  /** Forgets a probe that was revoked or stored before its handler was called: it never ends. */
   private void forgetLostProbe() {
     InFlightMessage lost = probe;
-    if (circuit != null && lost != null && !lost.lane.isOpen() && !lost.isRunning()) {
+    if (circuit != null
+        && lost != null
+        && (lost.stored || !lost.lane.isOpen())
+        && !lost.isRunning()) {
       probe = null;
       circuit.wasInconclusive(nanos.getAsLong());
     }

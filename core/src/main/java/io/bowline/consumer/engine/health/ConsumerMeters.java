@@ -6,6 +6,7 @@ import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.engine.gap.GapMeters;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.retrystore.StoredKeys.Summary;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
@@ -33,6 +34,7 @@ public final class ConsumerMeters implements AutoCloseable {
   private final Counter lanesAssigned;
   private final Counter lanesRevoked;
   private final Counter lanesLost;
+  private @Nullable Counter stored;
   private @Nullable OldestMessageAge age;
 
   public ConsumerMeters(Telemetry telemetry, String group, String topic) {
@@ -137,6 +139,31 @@ public final class ConsumerMeters implements AutoCloseable {
         messages);
   }
 
+  /**
+   * Registers the metrics of a retry store. Every member reports the gauges of the whole group, so
+   * the values must not be added.
+   */
+  public void retryStore(Supplier<Summary> summary) {
+    stored =
+        meters.counter(
+            "bowline.retrystore.stored", "Messages acknowledged after they were stored", tags);
+    meters.addLargest(
+        id("bowline.retrystore.messages", "messages", "Messages in the retry store"),
+        () -> summary.get().messages());
+    meters.addLargest(
+        id("bowline.retrystore.keys", "keys", "Keys in the retry store, parked or not"),
+        () -> summary.get().keys());
+    meters.addLargest(
+        id("bowline.retrystore.parked.keys", "keys", "Keys that are parked in the retry store"),
+        () -> summary.get().parked());
+    meters.addLargest(
+        id("bowline.retrystore.age", "seconds", "Age of the oldest message in the retry store"),
+        () -> summary.get().oldest().toMillis() / 1e3);
+    meters.addLargest(
+        id("bowline.retrystore.overdue", "seconds", "How long the most overdue key has been due"),
+        () -> summary.get().overdue().toMillis() / 1e3);
+  }
+
   /** Registers a gauge for each status, which is 1 for the current one. */
   public void health(Supplier<Health> health) {
     for (Status status : Status.values()) {
@@ -146,8 +173,12 @@ public final class ConsumerMeters implements AutoCloseable {
     }
   }
 
-  /** A message was acknowledged, perhaps after its dead letter. */
+  /** A message was acknowledged or left the retry store, perhaps after its dead letter. */
   public void acknowledged(InFlightMessage inFlight) {
+    if (inFlight.stored && stored != null) {
+      stored.increment();
+      return;
+    }
     boolean diverted = inFlight.shedding == InFlightMessage.Shedding.SHED && !inFlight.failedLast;
     (diverted ? shed : inFlight.failedLast ? deadLettered : acknowledged).increment();
     if (inFlight.followed) {

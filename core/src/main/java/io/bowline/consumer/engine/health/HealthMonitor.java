@@ -40,11 +40,12 @@ public final class HealthMonitor {
   private final HealthRules diagnosis;
   private final LongSupplier nanos;
   private final Gate gate;
-  private final Supplier<List<String>> lost;
+  private final Supplier<List<String>> outside;
   private final AtomicInteger failures = new AtomicInteger();
   private volatile String lastFailure = "";
   private volatile @Nullable Obstacle postponed;
   private final HeldMessageScan sweep = new HeldMessageScan();
+  private Supplier<List<InFlightMessage>> stored = List::of;
   private final WaitingLanes waitingLanes;
   private final OncePerMinute warnings = new OncePerMinute();
 
@@ -75,7 +76,8 @@ public final class HealthMonitor {
    * @param who for the log
    * @param stuckAfter in nanoseconds
    * @param pace the time of two calls under a rate limit, in nanoseconds; otherwise 0
-   * @param lost the lost connections to the broker, a sentence each; called by any thread
+   * @param outside what is wrong with the broker's connections and the retry store, a sentence
+   *     each; called by any thread
    */
   public HealthMonitor(
       String who,
@@ -84,12 +86,12 @@ public final class HealthMonitor {
       int concurrency,
       LongSupplier nanos,
       Gate gate,
-      Supplier<List<String>> lost) {
+      Supplier<List<String>> outside) {
     this.waitingLanes = new WaitingLanes(concurrency);
     this.who = who;
     this.nanos = nanos;
     this.gate = gate;
-    this.lost = lost;
+    this.outside = outside;
     diagnosis = new HealthRules(stuckAfter, pace);
     period = Math.max(SHORTEST_PERIOD, Math.min(stuckAfter / 4, LONGEST_PERIOD));
     long now = nanos.getAsLong();
@@ -97,6 +99,11 @@ public final class HealthMonitor {
     settledAt = now;
     heldSince = now;
     sweptAt = now;
+  }
+
+  /** Watches these messages from the retry store too; called before the consumer starts. */
+  public void watch(Supplier<List<InFlightMessage>> stored) {
+    this.stored = stored;
   }
 
   /** The interval of checks. */
@@ -154,7 +161,7 @@ public final class HealthMonitor {
     }
     sweptAt = now;
     sweep.leaves(memory.takeLeft());
-    held = sweep.over(memory, heldSince, now);
+    held = sweep.over(memory, stored.get(), heldSince, now);
     flow =
         new Flow(
             waitingLanes.over(memory, subscription::limitReached, subscription.prefetches(), now),
@@ -229,7 +236,7 @@ public final class HealthMonitor {
             held,
             new HealthSnapshot.Calls(failures.get(), lastFailure, postponed),
             gate.state(),
-            lost.get(),
+            outside.get(),
             flow,
             (int) recent);
     return diagnosis.of(snapshot, now);

@@ -68,7 +68,7 @@ final class HealthRules {
     polling(loop, now, stuck, degraded);
     progress(snapshot, now, stuck, degraded);
     calls(snapshot.calls(), now, degraded);
-    degraded.addAll(snapshot.lost());
+    degraded.addAll(snapshot.outside());
     if (snapshot.losses() >= MANY_LOSSES) {
       degraded.add(
           "lanes were lost "
@@ -196,6 +196,8 @@ final class HealthRules {
             span(still));
     if (held.unsaved() > 0) {
       degraded.add(none + ": handled ones wait for the gap store. The WARNs in the log say why");
+    } else if (held.unstored() > 0) {
+      degraded.add(none + ": their keys wait for the retry store");
     } else if (held.failing() != null) {
       degraded.add(none + ": they fail, or wait behind one that does");
     } else if (held.running() != null) {

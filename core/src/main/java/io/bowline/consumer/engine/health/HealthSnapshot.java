@@ -15,12 +15,18 @@ import org.jspecify.annotations.Nullable;
  * @param held what is in memory
  * @param calls the latest calls of its handler
  * @param gate whether calls may start
- * @param lost the lost connections to the broker, a sentence each
+ * @param outside what is wrong with the broker's connections and the retry store, a sentence each
  * @param flow what keeps messages from arriving
  * @param losses how often lanes were lost within the last 10 min
  */
 public record HealthSnapshot(
-    Loop loop, Held held, Calls calls, Gate.State gate, List<String> lost, Flow flow, int losses) {
+    Loop loop,
+    Held held,
+    Calls calls,
+    Gate.State gate,
+    List<String> outside,
+    Flow flow,
+    int losses) {
 
   /**
    * What keeps messages from arriving.
@@ -96,6 +102,7 @@ public record HealthSnapshot(
    * @param failing the message that has been failing, or was deferred, for longest
    * @param undelivered how many messages wait for the confirm of their dead letter
    * @param unsaved how many are done, and wait for the gap store before they are acknowledged
+   * @param unstored how many keys wait for an answer of the retry store
    */
   record Held(
       int messages,
@@ -103,8 +110,9 @@ public record HealthSnapshot(
       @Nullable Place running,
       @Nullable Place failing,
       int undelivered,
-      int unsaved) {
-    static final Held NOTHING = new Held(0, 0, null, null, 0, 0);
+      int unsaved,
+      int unstored) {
+    static final Held NOTHING = new Held(0, 0, null, null, 0, 0, 0);
   }
 
   /**

@@ -30,17 +30,26 @@ public final class HeldMessageScan {
     messages.stream().limit(Math.max(0, MOST_LEFT - left.size())).forEach(left::add);
   }
 
-  Held over(HeldMessages held, long heldSince, long now) {
+  /**
+   * @param stored the messages from the retry store that are being handled
+   */
+  Held over(HeldMessages held, List<InFlightMessage> stored, long heldSince, long now) {
     running = null;
     failing = null;
     undelivered = 0;
     int unsaved = 0;
+    int unstored = 0;
     for (LaneMessages lane : held.all()) {
       for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {
         see(inFlight, now);
         undelivered += inFlight.deadLetterSends > 0 ? 1 : 0;
         unsaved += inFlight.isDone() ? 1 : 0;
+        unstored += inFlight.awaitsStore ? 1 : 0;
       }
+    }
+    for (InFlightMessage inFlight : stored) {
+      see(inFlight, now);
+      undelivered += inFlight.deadLetterSends > 0 ? 1 : 0;
     }
     left.removeIf(inFlight -> !inFlight.isRunning());
     left.forEach(inFlight -> see(inFlight, now));
@@ -50,7 +59,8 @@ public final class HeldMessageScan {
         running == null ? null : place(running, running.callSeen),
         failing == null ? null : place(failing, failing.failureSeen),
         undelivered,
-        unsaved);
+        unsaved,
+        unstored);
   }
 
   private void see(InFlightMessage inFlight, long now) {
@@ -80,7 +90,7 @@ public final class HeldMessageScan {
             "message %s of %s (lane %d, position %s)",
             inFlight.message.id(),
             inFlight.message.topic(),
-            inFlight.lane.lane,
+            inFlight.delivery.lane(),
             inFlight.message.origin().position());
     return new Place(
         message, since, inFlight.calls + inFlight.deferrals, inFlight.lane.takenAfter(inFlight));

@@ -79,6 +79,12 @@ public final class InFlightMessage {
   /** It went to the dead letters without a call of its handler, after an earlier one of its key. */
   public boolean followed;
 
+  /** It was moved into the retry store. */
+  public boolean stored;
+
+  /** Its queue waits for an answer of the retry store. */
+  public boolean awaitsStore;
+
   /** It is a watermark, which no handler sees. */
   public boolean skipped;
 
@@ -105,10 +111,7 @@ public final class InFlightMessage {
 
   boolean listed;
 
-  /** Its bytes, as they were counted at its arrival. */
   int size;
-
-  /** Its position among the messages of this assignment. */
   long number;
 
   /** What the last scan for long-running handlers saw, and when. */
@@ -131,7 +134,7 @@ public final class InFlightMessage {
 
   /** A call of its handler starts or ends. */
   public void step() {
-    int next = steps + 1; // only one thread at a time messages on it
+    int next = steps + 1; // only one thread at a time works on it
     steps = next;
   }
 
@@ -256,9 +259,24 @@ public final class InFlightMessage {
     return after;
   }
 
-  /** Whether it is done without having been processed: dead-lettered or diverted. */
+  /** Whether it is done without having been processed: dead-lettered, diverted or stored. */
   public boolean isSetAside() {
-    return failedLast || shedding == Shedding.SHED;
+    return failedLast || stored || shedding == Shedding.SHED;
+  }
+
+  /** Whether it comes from the retry store, not from the broker. */
+  public boolean isFromStore() {
+    return lane.isPart();
+  }
+
+  /** Its position among the messages of its assignment, from 1. */
+  public long number() {
+    return number;
+  }
+
+  /** Its bytes, as they were counted at its arrival. */
+  public int size() {
+    return size;
   }
 
   /** The message with its place, for logs. */

@@ -94,6 +94,41 @@ public final class KeyScheduler {
   }
 
   /**
+   * A queue of these messages that no later one joins.
+   *
+   * @param turns the lane in whose turns it runs
+   */
+  public KeyQueue apart(List<InFlightMessage> messages, LaneMessages turns) {
+    KeyQueue queue = new KeyQueue(null, turns);
+    queue.messages.addAll(messages);
+    return queue;
+  }
+
+  /**
+   * The first messages of a queue that came by the lane of its front; they stay in it. The front
+   * and its batch are included whatever the limits.
+   */
+  public List<InFlightMessage> first(KeyQueue queue, int most, long bytes) {
+    lock.lock();
+    try {
+      List<InFlightMessage> first = new ArrayList<>();
+      long left = bytes;
+      for (InFlightMessage inFlight : queue.messages) {
+        left -= inFlight.size;
+        if (!first.isEmpty()
+            && (first.size() >= most || left < 0 || inFlight.lane != first.get(0).lane)) {
+          break;
+        }
+        first.add(inFlight);
+        first.addAll(inFlight.followers);
+      }
+      return first;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
    * Pauses the queue before its front; returns a number for {@link #resume}, or empty if it must
    * run now.
    */

@@ -52,8 +52,25 @@ public final class LaneMessages {
   private volatile boolean open = true;
   private final AtomicInteger running = new AtomicInteger();
 
+  /** Counts the running messages of this part too; null unless it is a {@link #part}. */
+  private final @Nullable LaneMessages whole;
+
   public LaneMessages(int lane) {
+    this(lane, null);
+  }
+
+  private LaneMessages(int lane, @Nullable LaneMessages whole) {
     this.lane = lane;
+    this.whole = whole;
+  }
+
+  /** A part of this lane that can be closed alone: one leased key of the retry store. */
+  public LaneMessages part() {
+    return new LaneMessages(lane, this);
+  }
+
+  boolean isPart() {
+    return whole != null;
   }
 
   /** Adds a message. As all methods about order, it is confined to the polling thread. */
@@ -104,17 +121,24 @@ public final class LaneMessages {
 
   /** Starts work on a message; false if the lane is no longer assigned. */
   public boolean begin() {
-    running.incrementAndGet();
+    count(1);
     if (open) {
       return true;
     }
-    running.decrementAndGet();
+    count(-1);
     return false;
+  }
+
+  private void count(int change) {
+    if (whole != null) {
+      whole.running.addAndGet(change);
+    }
+    running.addAndGet(change);
   }
 
   /** Ends work on a message, after its result was passed to the polling thread. */
   public void end() {
-    running.decrementAndGet();
+    count(-1);
   }
 
   /** Starts no more messages. */

@@ -35,7 +35,7 @@ class HealthRulesTest {
   }
 
   private static Held held(@Nullable Place running, @Nullable Place failing) {
-    return new Held(3, 0, running, failing, 0, 0);
+    return new Held(3, 0, running, failing, 0, 0, 0);
   }
 
   private static Place place(long sinceMinute, int calls) {
@@ -78,7 +78,7 @@ class HealthRulesTest {
   @Test
   void aHandlerThatDoesNotReturnIsStuckAndNamed() {
     Place hung = new Place("message 7 of orders (lane 3, position 42)", 53 * MINUTE, 0, 1_234);
-    Health health = at60Min(TURNING, new Held(3, 0, hung, null, 0, 0), WELL, OPEN);
+    Health health = at60Min(TURNING, new Held(3, 0, hung, null, 0, 0, 0), WELL, OPEN);
     assertEquals(Status.STUCK, health.status());
     assertTrue(
         health
@@ -94,14 +94,14 @@ class HealthRulesTest {
     Place hung = place(55, 0);
     HealthSnapshot snapshot =
         new HealthSnapshot(
-            TURNING, new Held(1, 0, hung, null, 0, 0), WELL, OPEN, List.of(), Flow.FREE, 0);
+            TURNING, new Held(1, 0, hung, null, 0, 0, 0), WELL, OPEN, List.of(), Flow.FREE, 0);
     assertEquals(Status.UP, diagnosis.of(snapshot, 60 * MINUTE - 1).status());
     assertEquals(Status.STUCK, diagnosis.of(snapshot, 60 * MINUTE).status());
   }
 
   @Test
   void aMessageThatFailsForLongDegradesWhileOthersGoOn() {
-    Health health = at60Min(TURNING, new Held(3, 0, null, place(50, 21), 0, 0), WELL, OPEN);
+    Health health = at60Min(TURNING, new Held(3, 0, null, place(50, 21), 0, 0, 0), WELL, OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(
         health.reason().contains("has been failing for 10 min, in 21 calls"), health.reason());
@@ -110,7 +110,7 @@ class HealthRulesTest {
   @Test
   void deadLettersThatAreNotConfirmedDegradeAtOnceAndAreNoLackOfProgress() {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
-    Health health = at60Min(none, new Held(12, 0, null, null, 2, 0), WELL, OPEN);
+    Health health = at60Min(none, new Held(12, 0, null, null, 2, 0, 0), WELL, OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(
         health.reason().startsWith("the dead letters of 2 messages are not"), health::reason);
@@ -122,7 +122,7 @@ class HealthRulesTest {
     Health health =
         at60Min(
             none,
-            new Held(12, 0, null, null, 0, 0),
+            new Held(12, 0, null, null, 0, 0, 0),
             new Calls(40, "java.sql.SQLException", null),
             OPEN);
     assertEquals(Status.STUCK, health.status());
@@ -135,10 +135,10 @@ class HealthRulesTest {
   @Test
   void itCountsFromWhenTheFirstMessageCameAndFromTheEndOfAPause() {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
-    Held came = new Held(12, 56 * MINUTE, null, null, 0, 0);
+    Held came = new Held(12, 56 * MINUTE, null, null, 0, 0, 0);
     assertEquals(Status.DEGRADED, at60Min(none, came, WELL, OPEN).status());
     Gate.State resumed = new Gate.State(null, null, 56 * MINUTE);
-    Held longAgo = new Held(12, 0, null, null, 0, 0);
+    Held longAgo = new Held(12, 0, null, null, 0, 0, 0);
     assertEquals(Status.DEGRADED, at60Min(none, longAgo, WELL, resumed).status());
     assertEquals(Status.STUCK, at60Min(none, longAgo, WELL, OPEN).status());
   }
@@ -146,7 +146,7 @@ class HealthRulesTest {
   @Test
   void aBackOffOfAnyLengthOnAQuietTopicIsDegradedAndNotStuck() {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, 0, "");
-    Health health = at60Min(none, new Held(1, 0, null, place(1, 3), 0, 0), WELL, OPEN);
+    Health health = at60Min(none, new Held(1, 0, null, place(1, 3), 0, 0, 0), WELL, OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(health.reason().contains("has been failing for 59 min"), health::reason);
   }
@@ -154,7 +154,7 @@ class HealthRulesTest {
   @Test
   void aGapStoreThatIsDownIsDegradedAndNotStuck() {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, 0, "");
-    Health health = at60Min(none, new Held(9, 0, null, null, 0, 9), WELL, OPEN);
+    Health health = at60Min(none, new Held(9, 0, null, null, 0, 9, 0), WELL, OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(health.reason().contains("wait for the gap store"), health::reason);
   }
@@ -162,7 +162,7 @@ class HealthRulesTest {
   @Test
   void messagesThatStandStillAreNotUpUntilTheyAreStuck() {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 0, 59 * MINUTE, "");
-    Held held = new Held(500, 0, place(59, 0), null, 0, 0);
+    Held held = new Held(500, 0, place(59, 0), null, 0, 0, 0);
     Health health = at60Min(none, held, WELL, OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(health.reason().endsWith("no call of the handler has returned"), health::reason);
@@ -196,7 +196,7 @@ class HealthRulesTest {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
     Obstacle since = new Obstacle("java.sql.SQLException", 50 * MINUTE);
     Health health =
-        at60Min(none, new Held(12, 0, null, null, 0, 0), new Calls(1, "Postponed", since), OPEN);
+        at60Min(none, new Held(12, 0, null, null, 0, 0, 0), new Calls(1, "Postponed", since), OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals(
         "its handler has been postponing messages for 10 min by java.sql.SQLException. They are"
@@ -209,7 +209,7 @@ class HealthRulesTest {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
     Gate.State paused =
         new Gate.State(new Obstacle("the till is counted", 60 * MINUTE - 12 * SECOND), null, 0);
-    Health health = at60Min(none, new Held(5, 0, null, null, 0, 0), WELL, paused);
+    Health health = at60Min(none, new Held(5, 0, null, null, 0, 0, 0), WELL, paused);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals("paused for 12 s: the till is counted", health.reason());
   }
@@ -218,7 +218,7 @@ class HealthRulesTest {
   void anOpenCircuitDegradesAndIsNoLackOfProgress() {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
     Gate.State broken = new Gate.State(null, new Obstacle("x.Down", 50 * MINUTE), 0);
-    Health health = at60Min(none, new Held(5, 0, null, null, 0, 0), WELL, broken);
+    Health health = at60Min(none, new Held(5, 0, null, null, 0, 0, 0), WELL, broken);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals(
         "messages have been held back for 10 min, since the handler failed again and again by"
@@ -229,7 +229,7 @@ class HealthRulesTest {
   @Test
   void aHandlerThatHangsInAPauseIsStuckAllTheSame() {
     Gate.State paused = new Gate.State(new Obstacle("the till is counted", 0), null, 0);
-    Health health = at60Min(TURNING, new Held(5, 0, place(1, 0), null, 0, 0), WELL, paused);
+    Health health = at60Min(TURNING, new Held(5, 0, place(1, 0), null, 0, 0, 0), WELL, paused);
     assertEquals(Status.STUCK, health.status());
     assertTrue(health.reason().endsWith("paused for 1 h: the till is counted"));
   }

@@ -29,7 +29,7 @@ class HeldMessageScanTest {
 
   private Held update(long now) {
     sweep.leaves(held.takeLeft());
-    return sweep.over(held, 7, now);
+    return sweep.over(held, List.of(), 7, now);
   }
 
   private static Place there(@Nullable Place place) {

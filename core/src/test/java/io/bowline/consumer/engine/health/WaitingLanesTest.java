@@ -42,7 +42,7 @@ class WaitingLanesTest {
   private String at(int second) {
     long now = second * SECOND;
     full.forEach(lane -> held.lane(lane).full = true);
-    scan.over(held, 0, now);
+    scan.over(held, List.of(), 0, now);
     List<String> reasons = new ArrayList<>();
     WaitingLaneText.describe(lanes.over(held, lane -> limit, prefetches, now), now, reasons);
     return String.join("\n", reasons);

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.retrystore.RetryQueues.LaneKeys;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The stored keys of a lane during one assignment, so that healthy messages need no query. It may
+ * have too many keys, never too few. Changed by the store's thread, except {@link #arrived}; any
+ * thread may read it.
+ */
+final class KnownKeys {
+  final LaneMessages lane;
+
+  /** Whether other members receive the lane in between, and may store keys of it. */
+  final boolean shared;
+
+  final Set<String> keys = ConcurrentHashMap.newKeySet();
+
+  /** The number of the newest message of the lane; written by the polling thread. */
+  volatile long arrived;
+
+  /** The keys were loaded after the arrival of the message with this number. */
+  private volatile long loadedFor;
+
+  boolean claimed;
+
+  /** The lane is not claimed before this time, after a failure or a refusal. */
+  long claimAt;
+
+  long version;
+  private long claim;
+
+  KnownKeys(LaneMessages lane, boolean shared) {
+    this.lane = lane;
+    this.shared = shared;
+  }
+
+  /** Whether every key that was stored before this message arrived is known. */
+  boolean cover(InFlightMessage inFlight) {
+    return inFlight.number() <= loadedFor;
+  }
+
+  boolean isOutdated() {
+    return arrived > loadedFor;
+  }
+
+  /**
+   * Takes the result of a claim.
+   *
+   * @param asked the value of {@link #arrived} before the store was asked
+   */
+  void claimed(LaneKeys all, long asked) {
+    claimed = true;
+    claim = all.claim();
+    replace(all);
+    loadedFor(asked);
+  }
+
+  void replace(LaneKeys all) {
+    add(all);
+    keys.retainAll(all.keys());
+  }
+
+  void add(LaneKeys entered) {
+    keys.addAll(entered.keys());
+    version = entered.version();
+  }
+
+  void loadedFor(long asked) {
+    loadedFor = shared ? asked : Long.MAX_VALUE;
+  }
+
+  /** What appends are fenced by; nothing on a shared lane, which has no owner. */
+  OptionalLong fence() {
+    return shared ? OptionalLong.empty() : OptionalLong.of(claim);
+  }
+}

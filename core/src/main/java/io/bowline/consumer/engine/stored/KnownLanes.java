@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.retry.SteadyClock;
+import io.bowline.retrystore.RetryQueues;
+import io.bowline.retrystore.RetryQueues.LaneKeys;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the {@link KnownKeys} of the assigned lanes complete. A lane is claimed and loaded after
+ * its first message has arrived: whatever its last owner acknowledged was stored before that. A
+ * shared lane is checked again after each poll. Confined to the store's thread, except where noted.
+ */
+final class KnownLanes {
+  /** How often keys that have left the store are forgotten. */
+  private static final long PRUNE_INTERVAL = Duration.ofMinutes(1).toNanos();
+
+  /** Time for a member whose claim is stale to notice that it has lost the lane. */
+  private static final long CLAIM_PAUSE = Duration.ofSeconds(1).toNanos();
+
+  private final RetryQueues store;
+  private final StoreState state;
+  private final SteadyClock clock;
+  private final Map<LaneMessages, KnownKeys> lanes = new ConcurrentHashMap<>();
+  private long prunedAt;
+
+  KnownLanes(RetryQueues store, StoreState state, SteadyClock clock) {
+    this.store = store;
+    this.state = state;
+    this.clock = clock;
+  }
+
+  /** Notes the messages of a poll, on the polling thread; whether keys must be loaded for them. */
+  boolean arrived(List<InFlightMessage> messages, boolean shared) {
+    boolean outdated = false;
+    LaneMessages last = null;
+    for (InFlightMessage inFlight : messages) {
+      if (inFlight.lane != last) {
+        last = inFlight.lane;
+        KnownKeys known = lanes.computeIfAbsent(last, lane -> new KnownKeys(lane, shared));
+        known.arrived = last.arrivals();
+        outdated |= known.isOutdated();
+      }
+    }
+    return outdated;
+  }
+
+  /** For any thread; null if the lane was revoked. */
+  @Nullable KnownKeys of(LaneMessages lane) {
+    return lanes.get(lane);
+  }
+
+  /** Another member has claimed the lane: it is claimed again if it stays assigned. */
+  void refused(KnownKeys known) {
+    known.claimed = false;
+    known.claimAt = clock.nanos() + CLAIM_PAUSE;
+  }
+
+  void forgetRevoked() {
+    lanes.keySet().removeIf(lane -> !lane.isOpen());
+  }
+
+  /** Loads what is missing. */
+  void load() {
+    List<KnownKeys> all =
+        lanes.values().stream()
+            .sorted((one, other) -> Integer.compare(one.lane.lane, other.lane.lane))
+            .toList();
+    for (KnownKeys known : all) {
+      if (!known.claimed && known.lane.isOpen() && clock.nanos() >= known.claimAt) {
+        claim(known);
+      }
+    }
+    List<KnownKeys> claimed =
+        all.stream().filter(known -> known.claimed && known.lane.isOpen()).toList();
+    refresh(claimed.stream().filter(KnownKeys::isOutdated).toList(), false);
+    if (clock.nanos() - prunedAt >= PRUNE_INTERVAL) {
+      prunedAt = clock.nanos();
+      refresh(claimed.stream().filter(known -> !known.keys.isEmpty()).toList(), true);
+    }
+  }
+
+  /** When a lane whose claim was put off is claimed. */
+  long nextClaim() {
+    return lanes.values().stream()
+        .filter(known -> !known.claimed && known.lane.isOpen())
+        .mapToLong(known -> known.claimAt)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  private void claim(KnownKeys known) {
+    long asked = known.arrived;
+    if (!state.attempt(
+        "claim a lane in the retry store",
+        () -> known.claimed(store.claim(known.lane.lane), asked))) {
+      refused(known);
+    }
+  }
+
+  private void refresh(List<KnownKeys> wanted, boolean whole) {
+    if (wanted.isEmpty()) {
+      return;
+    }
+    long[] asked = wanted.stream().mapToLong(known -> known.arrived).toArray();
+    Map<Integer, Long> versions = new HashMap<>();
+    for (KnownKeys known : wanted) {
+      versions.merge(known.lane.lane, whole ? RetryQueues.NO_VERSION : known.version, Math::min);
+    }
+    state.attempt(
+        "load the keys of the retry store",
+        () -> {
+          Map<Integer, LaneKeys> newer = store.entered(versions);
+          for (int i = 0; i < asked.length; i++) {
+            KnownKeys known = wanted.get(i);
+            LaneKeys loaded = newer.get(known.lane.lane);
+            if (loaded != null && whole) {
+              known.replace(loaded);
+            } else if (loaded != null) {
+              known.add(loaded);
+            }
+            known.loadedFor(asked[i]);
+          }
+        });
+  }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.message.Received;
+import io.bowline.retrystore.RetryQueues.Leased;
+import io.bowline.retrystore.RetryQueues.Progress;
+import io.bowline.retrystore.RetryQueues.Tried;
+import io.bowline.retrystore.RetryQueues.Wait;
+import io.bowline.retrystore.StoredMessage;
+import io.bowline.retrystore.engine.Envelope;
+import io.bowline.transport.Delivery;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first messages of a stored key while this member handles them, and what has become of them.
+ * It ends after the last one, or after a failure. Its messages have a lane of their own, which is
+ * closed to start no more of them. Thread-safe.
+ */
+final class Lease {
+  final String id;
+  final String reason;
+  final LaneMessages lane;
+  final long bytes;
+
+  /** The message that was last about to be handled. */
+  volatile @Nullable InFlightMessage current;
+
+  /** No message starts after this time, since another member may have the key by then. */
+  volatile long validUntil;
+
+  private final long token;
+  private final Runnable ended;
+
+  /** Not changed after the first message was started. */
+  private final Map<InFlightMessage, StoredMessage> rows = new LinkedHashMap<>();
+
+  private final List<InFlightMessage> unsaved = new ArrayList<>();
+  private int finished;
+  private boolean over;
+  private @Nullable Wait wait;
+  private @Nullable String deadLettered;
+
+  /**
+   * @param turns the lane in whose turns it runs
+   * @param ended called when it can be released
+   */
+  Lease(Leased leased, long token, LaneMessages turns, Runnable ended) {
+    this.id = leased.id();
+    this.reason = leased.reason();
+    this.token = token;
+    this.ended = ended;
+    this.lane = turns.part();
+    this.bytes = leased.messages().stream().mapToLong(StoredMessage::size).sum();
+  }
+
+  /**
+   * Adds the next message.
+   *
+   * @throws RuntimeException if it cannot be read
+   */
+  void add(StoredMessage row, StoreParts parts) {
+    StoredMessage.Content content = row.content();
+    Delivery delivery =
+        Envelope.read(content.envelope(), content.body(), parts.transport()::decodeHeaderValue);
+    Received original = delivery.asReceived();
+    Received message =
+        row.skipped() ? original : row.editedBody().map(original::withBody).orElse(original);
+    InFlightMessage inFlight = new InFlightMessage(delivery, lane, message, this::finished);
+    if (row.skipped()) {
+      inFlight.alone();
+    }
+    inFlight.calls = content.attempts();
+    inFlight.deferrals = content.deferrals();
+    inFlight.arrived = System.nanoTime();
+    rows.put(inFlight, row);
+  }
+
+  List<InFlightMessage> messages() {
+    return List.copyOf(rows.keySet());
+  }
+
+  boolean isSkipped(InFlightMessage inFlight) {
+    StoredMessage row = rows.get(inFlight);
+    return row != null && row.skipped();
+  }
+
+  private synchronized void finished(InFlightMessage inFlight) {
+    unsaved.add(inFlight);
+    if (inFlight.failedLast && !isSkipped(inFlight)) {
+      deadLettered = inFlight.message.id(); // its duplicates get no attempts of their own
+    }
+    if (++finished == rows.size() || deadLettered != null) {
+      end(null);
+    }
+  }
+
+  /**
+   * Ends it, on the thread that has its queue.
+   *
+   * @param next null to continue at once
+   */
+  synchronized void end(@Nullable Wait next) {
+    wait = next;
+    over = true;
+    lane.close();
+    ended.run();
+  }
+
+  /** Whether no message of it is running, or will start. */
+  synchronized boolean isOver() {
+    return over || (!lane.isOpen() && lane.running() == 0);
+  }
+
+  /** What has to be saved; it releases the lease if that is over. */
+  synchronized Progress progress() {
+    boolean releases = isOver();
+    List<Long> done = unsaved.stream().map(this::row).toList();
+    if (!releases) {
+      return new Progress(id, token, done, List.of(), null, null);
+    }
+    List<Tried> tried = new ArrayList<>();
+    rows.forEach(
+        (inFlight, row) -> {
+          int attempts = inFlight.countedCalls();
+          boolean changed =
+              attempts != row.content().attempts()
+                  || inFlight.deferrals != row.content().deferrals();
+          if (changed && !inFlight.isDone()) {
+            tried.add(new Tried(row.row(), attempts, inFlight.deferrals));
+          }
+        });
+    Wait atOnce = new Wait(Optional.of(Duration.ZERO), finished > 0 ? "" : reason);
+    return new Progress(id, token, done, tried, deadLettered, wait == null ? atOnce : wait);
+  }
+
+  private long row(InFlightMessage inFlight) {
+    return Objects.requireNonNull(rows.get(inFlight)).row();
+  }
+
+  /** This progress was saved; returns the messages that it removed. */
+  synchronized List<InFlightMessage> saved(Progress progress) {
+    List<InFlightMessage> first = unsaved.subList(0, progress.done().size());
+    List<InFlightMessage> removed = List.copyOf(first);
+    first.clear();
+    return removed;
+  }
+}

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.retry.SteadyClock;
+import io.bowline.retrystore.RetryQueues.Wait;
+import io.bowline.retrystore.StoredKey;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * A consumer's use of its retry store: decides which messages go there, and passes their queues to
+ * the store's thread. No method waits for the store, except those for operators. Thread-safe.
+ */
+public final class LongRetries {
+  /** The least time that closing gives the store to save the last progress. */
+  private static final Duration LAST_SAVE = Duration.ofSeconds(2);
+
+  private final StoreParts parts;
+  private final QueueSteps steps;
+  private final StoreThread thread;
+  private final KnownLanes lanes;
+  private final StoreWriter writer;
+  private final StoreRunner runner;
+
+  public LongRetries(StoreParts parts, QueueSteps steps) {
+    this.parts = parts;
+    this.steps = steps;
+    this.thread = new StoreThread(parts);
+    this.lanes = new KnownLanes(parts.queues(), parts.state(), parts.clock());
+    this.writer = new StoreWriter(parts, lanes, steps);
+    this.runner = new StoreRunner(parts, steps, thread::wake);
+  }
+
+  public void start() {
+    thread.start(
+        new StoreThread.Work(
+            this::round, () -> sortOut(true), runner::isIdle, () -> runner.running() > 0));
+  }
+
+  private long round() {
+    long count = parts.state().countInTime();
+    lanes.load();
+    sortOut(false);
+    long write = writer.write();
+    return Math.min(Math.min(count, lanes.nextClaim()), Math.min(write, runner.run()));
+  }
+
+  private void sortOut(boolean away) {
+    lanes.forgetRevoked();
+    writer.returnUnstored(away);
+  }
+
+  /**
+   * Notes the messages of a poll, before they are scheduled.
+   *
+   * @param shared whether other members receive messages of their lanes too
+   */
+  public void arrived(List<InFlightMessage> messages, boolean shared) {
+    if (lanes.arrived(messages, shared)) {
+      thread.wake();
+    }
+  }
+
+  /** Takes over the queue if its front must follow stored messages, or if that is not known yet. */
+  public boolean diverts(KeyQueue queue, InFlightMessage front) {
+    if (front.isFromStore()) {
+      runner.isNext(front);
+      return false;
+    }
+    String key = front.delivery.key();
+    KnownKeys known = key == null || !front.lane.isOpen() ? null : lanes.of(front.lane);
+    if (known == null || (known.cover(front) && !known.keys.contains(key))) {
+      return false;
+    }
+    writer.follow(queue, front, known);
+    thread.wake();
+    return true;
+  }
+
+  /** If the message is to be dead-lettered without another attempt: its last failure, or "". */
+  public Optional<String> skipped(InFlightMessage inFlight) {
+    Lease lease = inFlight.isFromStore() ? runner.of(inFlight) : null;
+    return lease != null && lease.isSkipped(inFlight)
+        ? Optional.of(lease.reason)
+        : Optional.empty();
+  }
+
+  /** Whether a message spends this delay in the store. */
+  public boolean takes(InFlightMessage front, Duration delay) {
+    return front.isFromStore() || parts.settings().isLong(delay);
+  }
+
+  /** Whether the key of a message that has failed for good is parked in the store. */
+  public boolean parks(InFlightMessage front) {
+    return parts.settings().maxParked() > 0
+        && front.delivery.key() != null
+        && (front.isFromStore() || parts.settings().enters());
+  }
+
+  /** Takes over the queue: its front, which is no batch, waits in the store. */
+  public void retryAfter(KeyQueue queue, InFlightMessage front, Duration delay, String reason) {
+    Duration bounded = Duration.ofNanos(SteadyClock.nanos(delay));
+    store(queue, front, new Wait(Optional.of(bounded), reason), delay);
+  }
+
+  /**
+   * Takes over the queue, and parks its key.
+   *
+   * @param otherwise when the front is tried again if no more keys can be parked
+   */
+  public void park(KeyQueue queue, InFlightMessage front, Duration otherwise, String reason) {
+    if (front.isFromStore() && parts.state().roomForParked() <= 0) {
+      retryAfter(queue, front, otherwise, reason);
+    } else {
+      store(queue, front, new Wait(Optional.empty(), reason), otherwise);
+    }
+  }
+
+  private void store(KeyQueue queue, InFlightMessage front, Wait wait, Duration otherwise) {
+    if (front.isFromStore()) {
+      Lease lease = runner.of(front);
+      if (lease != null) {
+        lease.end(wait);
+      }
+      front.end();
+      return;
+    }
+    front.end();
+    KnownKeys known = lanes.of(front.lane);
+    if (known == null) {
+      steps.schedule(queue); // its lane was revoked
+    } else {
+      writer.enter(queue, front, known, wait, otherwise);
+      thread.wake();
+    }
+  }
+
+  /** The stored messages that are being handled. */
+  public List<InFlightMessage> current() {
+    return runner.current();
+  }
+
+  /** The keys that are parked in the store; asks the store. */
+  public Set<String> parkedKeys() {
+    return parts.state().keys().parked(parts.settings().maxKeys()).stream()
+        .flatMap(parked -> parked.key().stream())
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** Retries a key if it is parked in the store; asks the store. */
+  public boolean unpark(String key) {
+    return parts.state().keys().find(key).filter(StoredKey::isParked).isPresent()
+        && parts.state().keys().retry(key);
+  }
+
+  /** Starts no more stored messages. */
+  public void stopRunning() {
+    runner.close();
+    thread.wake();
+  }
+
+  /**
+   * Waits for running calls of stored messages, and saves their progress.
+   *
+   * @return how many are still running
+   */
+  public int close(Duration longest) {
+    stopRunning();
+    thread.close(longest.compareTo(LAST_SAVE) < 0 ? LAST_SAVE : longest);
+    return runner.running();
+  }
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import io.bowline.consumer.engine.handling.Gate;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.machine.Machine;
+import io.bowline.retry.SteadyClock;
+import io.bowline.retrystore.RetryQueues;
+import io.bowline.transport.Transport;
+import java.util.function.Consumer;
+
+/**
+ * What the classes of this package work with.
+ *
+ * @param transport encodes header values of its client
+ * @param allowance how much is leased at the same time
+ * @param removed counts a stored message that is done
+ */
+public record StoreParts(
+    String group,
+    StoreSettings settings,
+    RetryQueues queues,
+    StoreState state,
+    RetryQueues.Limits allowance,
+    Transport transport,
+    Gate gate,
+    Machine machine,
+    SteadyClock clock,
+    Consumer<InFlightMessage> removed) {}

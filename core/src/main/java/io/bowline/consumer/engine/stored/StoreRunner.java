@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.handling.SafeLogging;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.engine.LeaseMargin;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
+import io.bowline.retry.SteadyClock;
+import io.bowline.retrystore.RetryQueues.Leased;
+import io.bowline.retrystore.RetryQueues.Limits;
+import io.bowline.retrystore.RetryQueues.Progress;
+import io.bowline.retrystore.RetryQueues.Wait;
+import io.bowline.retrystore.StoredMessage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Leases stored keys that are due, passes their messages to the handlers, and saves what became of
+ * them. Together they take turns as one more lane, with memory of their own: a consumer that is
+ * full must still drain the store. Confined to the store's thread, except where noted.
+ */
+final class StoreRunner {
+  private static final Logger log = LoggerFactory.getLogger(StoreRunner.class);
+
+  /** How long the keys of a dead member wait. */
+  private static final Duration TERM = Duration.ofSeconds(30);
+
+  /** How often due keys are searched, and progress is saved with a renewal. */
+  private static final long INTERVAL = Duration.ofSeconds(1).toNanos();
+
+  /** How often a lease that was stopped is checked while its last call runs. */
+  private static final long STOP_CHECK = Duration.ofMillis(20).toNanos();
+
+  /** The wait of a key whose first message cannot be read; a newer member may take it. */
+  private static final Duration UNREADABLE = Duration.ofMinutes(1);
+
+  private final StoreParts parts;
+  private final QueueSteps steps;
+  private final Runnable wake;
+  private final LaneMessages turns = new LaneMessages(-1);
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /** In the order of leasing; the map is for other threads. */
+  private final List<Lease> leases = new ArrayList<>();
+
+  private final Map<LaneMessages, Lease> byLane = new ConcurrentHashMap<>();
+  private volatile boolean closing;
+  private long nextLease;
+  private long nextRenewal;
+  private boolean savingFails;
+
+  StoreRunner(StoreParts parts, QueueSteps steps, Runnable wake) {
+    this.parts = parts;
+    this.steps = steps;
+    this.wake = wake;
+  }
+
+  /** The lease of a stored message, for any thread; null if it has been released. */
+  @Nullable Lease of(InFlightMessage inFlight) {
+    return byLane.get(inFlight.lane);
+  }
+
+  /** A stored message is next, on a handler thread. Its lane is closed if it must not start. */
+  void isNext(InFlightMessage inFlight) {
+    Lease lease = of(inFlight);
+    if (lease != null) {
+      lease.current = inFlight;
+      if (mustStop(lease) && lease.lane.isOpen()) {
+        lease.lane.close();
+        wake.run();
+      }
+    }
+  }
+
+  private boolean mustStop(Lease lease) {
+    return isHalted() || now() >= lease.validUntil;
+  }
+
+  private boolean isHalted() {
+    return closing || parts.gate().isPaused();
+  }
+
+  /** The messages that are being handled, for any thread. */
+  List<InFlightMessage> current() {
+    return byLane.values().stream()
+        .map(lease -> lease.current)
+        .filter(Objects::nonNull)
+        .filter(inFlight -> !inFlight.isDone())
+        .toList();
+  }
+
+  /** How many calls are running, for any thread. */
+  int running() {
+    return turns.running();
+  }
+
+  /** Starts no more messages; for any thread. */
+  void close() {
+    closing = true;
+  }
+
+  boolean isIdle() {
+    return leases.isEmpty();
+  }
+
+  private long now() {
+    return parts.clock().nanos();
+  }
+
+  /** Saves progress and leases keys; returns when there is more to do. */
+  long run() {
+    leases.stream().filter(this::mustStop).forEach(lease -> lease.lane.close());
+    save();
+    Limits room = isHalted() ? null : room();
+    if (room != null && now() >= nextLease) {
+      lease(room);
+    }
+    long next = leases.isEmpty() ? Long.MAX_VALUE : nextRenewal;
+    if (leases.stream().anyMatch(lease -> !lease.lane.isOpen())) {
+      next = Math.min(next, now() + STOP_CHECK);
+    }
+    return isHalted() || room() == null ? next : Math.min(next, nextLease);
+  }
+
+  private void save() {
+    long asked = now();
+    boolean renews = asked >= nextRenewal;
+    if (renews) {
+      nextRenewal = asked + INTERVAL;
+    } else if (savingFails) {
+      return;
+    }
+    List<Lease> due = leases.stream().filter(lease -> renews || lease.isOver()).toList();
+    savingFails = !due.isEmpty() && !save(due, asked);
+    if (savingFails && due.size() > 1) {
+      due.forEach(lease -> save(List.of(lease), asked)); // so that one locked key stops no other
+    }
+  }
+
+  private boolean save(List<Lease> due, long asked) {
+    List<Progress> progress = due.stream().map(Lease::progress).toList();
+    return parts
+        .state()
+        .attempt(
+            "save progress in the retry store",
+            () -> {
+              Set<String> lost = parts.queues().update(TERM, progress);
+              for (int i = 0; i < due.size(); i++) {
+                saved(due.get(i), progress.get(i), lost, asked);
+              }
+            });
+  }
+
+  private void saved(Lease lease, Progress progress, Set<String> lost, long asked) {
+    lease.saved(progress).forEach(parts.removed());
+    Wait release = progress.release();
+    if (release != null) {
+      leases.remove(lease);
+      byLane.remove(lease.lane);
+      release
+          .delay()
+          .ifPresent(delay -> nextLease = Math.min(nextLease, now() + SteadyClock.nanos(delay)));
+    } else if (lost.contains(lease.id)) {
+      lease.lane.close();
+    } else {
+      lease.validUntil = asked + LeaseMargin.usableNanos(TERM);
+    }
+  }
+
+  /** How much more may be leased; null if nothing. */
+  private @Nullable Limits room() {
+    Limits all = parts.allowance();
+    int keys = all.queues() - leases.size();
+    long bytes = all.bytes() - leases.stream().mapToLong(lease -> lease.bytes).sum();
+    return keys > 0 && bytes > 0 ? new Limits(keys, all.messagesOfQueue(), bytes) : null;
+  }
+
+  private void lease(Limits room) {
+    long asked = now();
+    long token = parts.machine().random().nextLong();
+    nextLease = asked + INTERVAL;
+    parts
+        .state()
+        .attempt(
+            "lease keys in the retry store",
+            () -> {
+              for (Leased leased : parts.queues().lease(token, TERM, room)) {
+                nextLease = asked; // more may be due
+                start(leased, token, asked);
+              }
+            });
+  }
+
+  private void start(Leased leased, long token, long asked) {
+    Lease lease = new Lease(leased, token, turns, wake);
+    lease.validUntil = asked + LeaseMargin.usableNanos(TERM);
+    // An earlier lease of the key was lost, and its last call is still running.
+    boolean runs = leases.stream().anyMatch(earlier -> earlier.id.equals(leased.id()));
+    if (runs) {
+      return; // due again after the term
+    }
+    leases.add(lease);
+    byLane.put(lease.lane, lease);
+    try {
+      for (StoredMessage row : leased.messages()) {
+        lease.add(row, parts);
+      }
+    } catch (RuntimeException unreadable) {
+      if (lease.messages().isEmpty()) { // otherwise it is the first one of the next lease
+        putOff(lease, leased.messages().get(0), unreadable);
+        return;
+      }
+    }
+    KeyQueue queue = steps.scheduler().apart(lease.messages(), turns);
+    queue.failing = !leased.reason().isEmpty();
+    steps.schedule(queue);
+  }
+
+  private void putOff(Lease lease, StoredMessage row, RuntimeException unreadable) {
+    lease.end(new Wait(Optional.of(UNREADABLE), UserText.shown(unreadable.toString(), 200)));
+    if (warnings.allows("unreadable")) {
+      SafeLogging.run(
+          () ->
+              log.warn(
+                  "Message {} of group {} cannot be read from the retry store, and its key waits."
+                      + " Logged at most once a minute",
+                  row.content().id(),
+                  parts.group(),
+                  unreadable));
+    }
+  }
+}

@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import static io.bowline.engine.Durations.words;
+
+import io.bowline.consumer.engine.handling.SafeLogging;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.retry.SteadyClock;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.retrystore.StoredKeys.Summary;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a member knows of its retry store: how full it is, and whether it works. Changed by the
+ * store's thread; any thread may read it.
+ */
+public final class StoreState {
+  private static final Logger log = LoggerFactory.getLogger(StoreState.class);
+  private static final long SECOND = 1_000_000_000;
+
+  /** Up to so many keys are counted every second; more of them every 10 s. */
+  private static final int FEW_KEYS = 1_000;
+
+  /** A call of the store that has lasted so long is reported. */
+  private static final long SLOW_CALL = 5 * SECOND;
+
+  /** A call that failed although the store can be reached is reported for so long. */
+  private static final long REFUSAL_SHOWN = 30 * SECOND;
+
+  private static final Duration OVERDUE = Duration.ofMinutes(1);
+  private static final long NO_CALL = Long.MAX_VALUE;
+
+  private final String who;
+  private final StoreSettings settings;
+  private final StoredKeys keys;
+  private final SteadyClock clock;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /** The last count, with what this member has added since. */
+  private volatile Summary summary;
+
+  private volatile long callingSince = NO_CALL;
+  private volatile @Nullable Failure outage;
+  private volatile @Nullable Failure refusal;
+  private long nextCount;
+
+  private record Failure(String type, long at) {}
+
+  /**
+   * Counts what is stored.
+   *
+   * @throws RuntimeException of the store, if it cannot be used
+   */
+  public StoreState(String who, StoreSettings settings, StoredKeys keys, SteadyClock clock) {
+    this.who = who;
+    this.settings = settings;
+    this.keys = keys;
+    this.clock = clock;
+    this.summary = keys.summary();
+  }
+
+  /** What is stored, as far as it is known. */
+  public Summary summary() {
+    return summary;
+  }
+
+  /** The operator's view of the store. */
+  public StoredKeys keys() {
+    return keys;
+  }
+
+  /**
+   * Makes a call that may fail for a reason of its own, such as a locked row or a message that is
+   * too large.
+   *
+   * @return false if it failed
+   * @throws RuntimeException if the store cannot be reached at all
+   */
+  boolean attempt(String what, Runnable call) {
+    try {
+      timed(call);
+      return true;
+    } catch (RuntimeException | Error failure) { // the store may be user code
+      count();
+      refusal = new Failure(what + " by " + failure.getClass().getName(), clock.nanos());
+      warn(what, "{} failed to {}, and tries again. Logged at most once a minute", what, failure);
+      return false;
+    }
+  }
+
+  private void timed(Runnable call) {
+    callingSince = clock.nanos();
+    try {
+      call.run();
+    } finally {
+      callingSince = NO_CALL;
+    }
+  }
+
+  /** Counts again if that is due, or the store was away; returns when it is due next. */
+  long countInTime() {
+    if (outage != null || clock.nanos() >= nextCount) {
+      count();
+    }
+    return nextCount;
+  }
+
+  private void count() {
+    timed(() -> summary = keys.summary());
+    nextCount = clock.nanos() + (summary.keys() <= FEW_KEYS ? SECOND : 10 * SECOND);
+    if (outage != null) {
+      outage = null;
+      log.info("{} reaches its retry store again", who);
+    }
+  }
+
+  /** The store cannot be reached. */
+  void isAway(Throwable failure) {
+    Failure before = outage;
+    outage = new Failure(failure.getClass().getName(), before == null ? clock.nanos() : before.at);
+    warn(
+        "away",
+        "{} cannot reach its retry store: {}. Logged at most once a minute",
+        "messages that need it stay at the broker, and stored ones wait",
+        failure);
+  }
+
+  private void warn(String cause, String format, String detail, Throwable failure) {
+    if (warnings.allows(cause)) {
+      SafeLogging.run(() -> log.warn(format, who, detail, failure));
+    }
+  }
+
+  /** Counts what this member has stored, until the next count includes it. */
+  void added(int newKeys, int parked, int messages) {
+    Summary was = summary;
+    summary =
+        new Summary(
+            was.keys() + newKeys,
+            was.parked() + parked,
+            was.messages() + messages,
+            was.oldest(),
+            was.overdue());
+  }
+
+  long roomForMessages() {
+    return settings.maxMessages() - summary.messages();
+  }
+
+  long roomForKeys() {
+    return settings.maxKeys() - summary.keys();
+  }
+
+  long roomForParked() {
+    return settings.maxParked() - summary.parked();
+  }
+
+  /** What makes the consumer DEGRADED, a sentence each. */
+  public List<String> reasons() {
+    List<String> reasons = new ArrayList<>();
+    failures(reasons);
+    Summary now = summary;
+    if (roomForKeys() <= 0 || roomForMessages() <= 0) {
+      reasons.add(
+          format(
+              "the retry store is full, with %,d messages of %,d keys: further ones wait in memory"
+                  + " and stay at the broker. Fix what fails, or raise maxStored",
+              now.messages(), now.keys()));
+    }
+    if (now.parked() > 0) {
+      String limit =
+          settings.maxParked() > 0 && roomForParked() <= 0
+              ? ", which is the limit of parkKey, so further ones keep being retried"
+              : "";
+      reasons.add(
+          format(
+              "%,d keys are parked in the retry store%s. Retry, skip or edit them: see bowline"
+                  + " retries",
+              now.parked(), limit));
+    }
+    if (now.overdue().compareTo(OVERDUE) >= 0) {
+      reasons.add(
+          "a key in the retry store has been due for "
+              + rounded(now.overdue())
+              + ": the members are paused, or need more concurrency");
+    }
+    if (now.oldest().compareTo(settings.tooOld()) > 0) {
+      reasons.add(
+          "a message has been in the retry store for "
+              + rounded(now.oldest())
+              + ", longer than replayedFor: if it is a duplicate, it may take effect twice");
+    }
+    return reasons;
+  }
+
+  private void failures(List<String> reasons) {
+    long now = clock.nanos();
+    long since = callingSince;
+    Failure away = outage;
+    Failure refused = refusal;
+    String effect = ": messages that need it stay at the broker. The WARNs in the log say why";
+    if (away != null) {
+      String span = rounded(Duration.ofNanos(now - away.at));
+      reasons.add("the retry store has been unreachable for " + span + " by " + away.type + effect);
+    } else if (since != NO_CALL && now - since >= SLOW_CALL) {
+      reasons.add(
+          "the retry store has not answered for "
+              + rounded(Duration.ofNanos(now - since))
+              + ": messages that need it stay at the broker. Look for locks in its database");
+    } else if (refused != null && now - refused.at < REFUSAL_SHOWN) {
+      reasons.add("the consumer failed to " + refused.type + effect);
+    }
+  }
+
+  private static String rounded(Duration span) {
+    return words(span.truncatedTo(ChronoUnit.SECONDS));
+  }
+
+  private static String format(String format, Object... values) {
+    return String.format(Locale.ROOT, format, values);
+  }
+}

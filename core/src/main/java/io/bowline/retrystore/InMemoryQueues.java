@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.retrystore;
+
+import static java.util.Comparator.comparing;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What an {@link InMemoryRetryStore} has of one group and topic. Thread-safe. */
+final class InMemoryQueues implements RetryQueues, StoredKeys {
+  private final Clock clock;
+  private final Map<Integer, Lane> lanes = new HashMap<>();
+  private final Map<String, Queue> queues = new LinkedHashMap<>();
+  private long rows;
+
+  private static final class Lane {
+    long claim;
+    long version;
+  }
+
+  private static final class Queue {
+    final String id;
+    final int lane;
+    final @Nullable String key;
+    final long entered;
+    final TreeMap<Long, StoredMessage> messages = new TreeMap<>();
+    Optional<Instant> due = Optional.empty();
+    String reason = "";
+    OptionalLong token = OptionalLong.empty();
+
+    Queue(String id, int lane, @Nullable String key, long entered) {
+      this.id = id;
+      this.lane = lane;
+      this.key = key;
+      this.entered = entered;
+    }
+
+    StoredMessage first() {
+      return messages.firstEntry().getValue();
+    }
+
+    void release(Wait wait, Instant now) {
+      due = wait.delay().map(now::plus);
+      reason = wait.reason();
+      token = OptionalLong.empty();
+    }
+
+    boolean isRunning(Instant now) {
+      return token.isPresent() && due.orElseThrow().isAfter(now);
+    }
+
+    void count(long row, int attempts, int deferrals) {
+      messages.computeIfPresent(
+          row,
+          (same, was) ->
+              new StoredMessage(
+                  row,
+                  was.content().tried(attempts, deferrals),
+                  was.storedAt(),
+                  was.skipped(),
+                  was.editedBody()));
+    }
+
+    void change(String messageId, UnaryOperator<StoredMessage> change) {
+      messages.replaceAll(
+          (row, was) -> was.content().id().equals(messageId) ? change.apply(was) : was);
+    }
+  }
+
+  InMemoryQueues(Clock clock) {
+    this.clock = clock;
+  }
+
+  synchronized boolean wasClaimed() {
+    return !lanes.isEmpty();
+  }
+
+  @Override
+  public synchronized LaneKeys claim(int lane) {
+    Lane claimed = lanes.computeIfAbsent(lane, any -> new Lane());
+    claimed.claim++;
+    return keysOf(lane, claimed, NO_VERSION);
+  }
+
+  private LaneKeys keysOf(int lane, Lane state, long after) {
+    Set<String> keys = new HashSet<>();
+    for (Queue queue : queues.values()) {
+      if (queue.lane == lane && queue.key != null && queue.entered > after) {
+        keys.add(queue.key);
+      }
+    }
+    return new LaneKeys(state.claim, state.version, keys);
+  }
+
+  @Override
+  public synchronized Map<Integer, LaneKeys> entered(Map<Integer, Long> versions) {
+    Map<Integer, LaneKeys> newer = new HashMap<>();
+    versions.forEach(
+        (lane, version) -> {
+          Lane state = lanes.get(lane);
+          if (state != null && state.version > version) {
+            newer.put(lane, keysOf(lane, state, version));
+          }
+        });
+    return newer;
+  }
+
+  @Override
+  public synchronized Optional<Set<String>> append(
+      int lane, OptionalLong claim, List<Append> appends) {
+    Lane state = lanes.get(lane);
+    if (state == null || claim.orElse(state.claim) != state.claim) {
+      return Optional.empty();
+    }
+    Instant now = clock.instant();
+    Set<String> missing = new HashSet<>();
+    for (Append append : appends) {
+      String key = append.key();
+      String id = key == null ? "alone " + ++rows : lane + " " + key;
+      Queue queue = queues.get(id);
+      Wait create = append.create();
+      if (queue == null && create != null) {
+        queue = new Queue(id, lane, key, ++state.version);
+        queue.release(create, now);
+        queues.put(id, queue);
+      }
+      if (queue == null) {
+        missing.add(key);
+        continue;
+      }
+      for (StoredMessage.Content content : append.messages()) {
+        long row = ++rows;
+        queue.messages.put(row, new StoredMessage(row, content, now, false, Optional.empty()));
+      }
+    }
+    return Optional.of(missing);
+  }
+
+  @Override
+  public synchronized List<Leased> lease(long token, Duration term, Limits limits) {
+    Instant now = clock.instant();
+    List<Leased> leased = new ArrayList<>();
+    long left = limits.bytes();
+    for (Queue queue : byDue().limit(limits.queues()).toList()) {
+      List<StoredMessage> messages = new ArrayList<>();
+      int most = queue.reason.isEmpty() ? limits.messagesOfQueue() : 1;
+      for (StoredMessage message : queue.messages.values()) {
+        boolean first = leased.isEmpty() && messages.isEmpty();
+        if (messages.size() == most || (message.size() > left && !first)) {
+          break;
+        }
+        messages.add(message);
+        left -= message.size();
+      }
+      if (messages.isEmpty() || queue.due.orElseThrow().isAfter(now)) {
+        break;
+      }
+      queue.token = OptionalLong.of(token);
+      queue.due = Optional.of(now.plus(term));
+      leased.add(new Leased(queue.id, queue.reason, messages));
+    }
+    return leased;
+  }
+
+  private Stream<Queue> byDue() {
+    return queues.values().stream()
+        .filter(queue -> queue.due.isPresent())
+        .sorted(comparing(queue -> queue.due.orElseThrow()));
+  }
+
+  @Override
+  public synchronized Set<String> update(Duration term, List<Progress> progress) {
+    Set<String> lost = new HashSet<>();
+    for (Progress one : progress) {
+      Queue queue = queues.get(one.id());
+      if (queue == null || !queue.token.equals(OptionalLong.of(one.token()))) {
+        lost.add(one.id());
+      } else {
+        update(queue, one, term);
+      }
+    }
+    return lost;
+  }
+
+  private void update(Queue queue, Progress progress, Duration term) {
+    progress.done().forEach(queue.messages::remove);
+    progress
+        .tried()
+        .forEach(tried -> queue.count(tried.row(), tried.attempts(), tried.deferrals()));
+    String deadLettered = progress.deadLettered();
+    if (deadLettered != null) {
+      queue.change(deadLettered, InMemoryQueues::skipped);
+    }
+    Wait release = progress.release();
+    if (queue.messages.isEmpty()) {
+      queues.remove(queue.id);
+    } else if (release == null) {
+      queue.due = Optional.of(clock.instant().plus(term));
+    } else {
+      queue.release(release, clock.instant());
+    }
+  }
+
+  private static StoredMessage skipped(StoredMessage was) {
+    return new StoredMessage(was.row(), was.content(), was.storedAt(), true, was.editedBody());
+  }
+
+  @Override
+  public synchronized Summary summary() {
+    Instant now = clock.instant();
+    Instant oldest = now;
+    Instant due = now;
+    long parked = 0;
+    long messages = 0;
+    for (Queue queue : queues.values()) {
+      parked += queue.due.isEmpty() ? 1 : 0;
+      messages += queue.messages.size();
+      oldest = earlier(oldest, queue.first().storedAt());
+      due = earlier(due, queue.due.orElse(now));
+    }
+    return new Summary(
+        queues.size(), parked, messages, Duration.between(oldest, now), Duration.between(due, now));
+  }
+
+  private static Instant earlier(Instant one, Instant other) {
+    return other.isBefore(one) ? other : one;
+  }
+
+  @Override
+  public synchronized List<StoredKey> parked(int most) {
+    return queues.values().stream()
+        .filter(queue -> queue.due.isEmpty())
+        .sorted(comparing(queue -> queue.first().row()))
+        .limit(positive(most))
+        .map(this::describe)
+        .toList();
+  }
+
+  @Override
+  public synchronized List<StoredKey> waiting(int most) {
+    return byDue().limit(positive(most)).map(this::describe).toList();
+  }
+
+  private static int positive(int most) {
+    if (most < 1) {
+      throw new IllegalArgumentException("A limit is at least 1, but it was " + most);
+    }
+    return most;
+  }
+
+  private StoredKey describe(Queue queue) {
+    StoredMessage first = queue.first();
+    return new StoredKey(
+        Optional.ofNullable(queue.key),
+        queue.lane,
+        queue.messages.size(),
+        first.content().id(),
+        first.content().attempts(),
+        first.storedAt(),
+        queue.due,
+        queue.isRunning(clock.instant()),
+        queue.reason);
+  }
+
+  private Stream<Queue> of(String key) {
+    return queues.values().stream().filter(queue -> key.equals(queue.key));
+  }
+
+  @Override
+  public synchronized Optional<StoredKey> find(String key) {
+    return of(key).findFirst().map(this::describe);
+  }
+
+  @Override
+  public synchronized List<StoredMessage> messages(String key, int most) {
+    return of(key)
+        .flatMap(queue -> queue.messages.values().stream())
+        .limit(positive(most))
+        .toList();
+  }
+
+  @Override
+  public synchronized boolean retry(String key) {
+    List<Queue> idle = of(key).filter(queue -> !queue.isRunning(clock.instant())).toList();
+    idle.forEach(this::makeDue);
+    return !idle.isEmpty();
+  }
+
+  private void makeDue(Queue queue) {
+    if (!queue.first().skipped()) { // its dead letter says how often it was tried
+      queue.count(queue.first().row(), 0, 0);
+    }
+    queue.release(new Wait(Optional.of(Duration.ZERO), queue.reason), clock.instant());
+  }
+
+  @Override
+  public boolean skip(String key, String messageId) {
+    return change(key, messageId, InMemoryQueues::skipped);
+  }
+
+  @Override
+  public boolean edit(String key, String messageId, byte[] body) {
+    Optional<byte[]> edited = Optional.of(body.clone());
+    return change(
+        key,
+        messageId,
+        was -> new StoredMessage(was.row(), was.content(), was.storedAt(), was.skipped(), edited));
+  }
+
+  private synchronized boolean change(
+      String key, String messageId, UnaryOperator<StoredMessage> change) {
+    List<Queue> parked =
+        of(key)
+            .filter(queue -> queue.due.isEmpty() && queue.first().content().id().equals(messageId))
+            .toList();
+    for (Queue queue : parked) {
+      queue.change(messageId, change);
+      makeDue(queue);
+    }
+    return !parked.isEmpty();
+  }
+}

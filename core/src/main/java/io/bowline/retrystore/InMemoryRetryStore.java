@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.retrystore;
+
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/**
+ * A retry store in memory, for tests. Messages that wait here are acknowledged at the broker, so
+ * they are lost when the process ends. Thread-safe.
+ */
+public final class InMemoryRetryStore implements RetryStore {
+  private final Clock clock;
+  private final Map<List<String>, InMemoryQueues> groups = new ConcurrentHashMap<>();
+
+  /** An empty store with the system's clock. */
+  public InMemoryRetryStore() {
+    this(Clock.systemUTC());
+  }
+
+  /** An empty store with this clock, which a test can move to make keys due. */
+  public InMemoryRetryStore(Clock clock) {
+    this.clock = clock;
+  }
+
+  @Override
+  public StoredKeys keys(String topic, String group) {
+    return of(topic, group);
+  }
+
+  @Override
+  public RetryQueues queues(String topic, String group) {
+    return of(topic, group);
+  }
+
+  private InMemoryQueues of(String topic, String group) {
+    return groups.computeIfAbsent(List.of(topic, group), any -> new InMemoryQueues(clock));
+  }
+
+  @Override
+  public Set<String> groups(String topic) {
+    return groups.entrySet().stream()
+        .filter(group -> group.getKey().get(0).equals(topic) && group.getValue().wasClaimed())
+        .map(group -> group.getKey().get(1))
+        .collect(Collectors.toUnmodifiableSet());
+  }
+}
