@@ -35,6 +35,7 @@ import io.bowline.dedupe.Remembers;
 import io.bowline.engine.Durations;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.producer.ProducerBuilder;
+import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.transport.Backlog;
@@ -48,12 +49,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates the parts of a consumer and connects them. */
 @SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class ConsumerAssembly {
   /** The most threads that call asynchronous handlers. */
   public static final int MAX_CALLING_THREADS = 16;
+
+  private static final Logger log = LoggerFactory.getLogger(ConsumerAssembly.class);
 
   /** How often claims are extended within their lease. */
   private static final int EXTENSIONS = 3;
@@ -164,17 +169,33 @@ public final class ConsumerAssembly {
     if (said == null) {
       return null;
     }
-    if (said.enters() && said.maxParked() == 0 && !said.isLong(settings.retry().longest())) {
-      throw new IllegalStateException(
-          who()
-              + " is not started: its retry store would never be used, since no back-off is longer"
-              + " than "
-              + Durations.words(settings.retry().longest())
-              + " and no key is parked. Give retryStore a shorter time, give retry a longer"
-              + " back-off, or add parkKey()");
+    if (said.enters() && said.maxParked() == 0) {
+      requireLongRetries(said);
     }
     return new StoreState(
         who(), said, said.store().keys(settings.topic(), settings.group()), clock);
+  }
+
+  private void requireLongRetries(StoreSettings said) {
+    Retry retry = settings.retry();
+    String advice =
+        "Give retryStore a shorter time, give retry more attempts or a longer back-off, or add"
+            + " parkKey()";
+    if (!said.isLong(retry.longest())) {
+      throw new IllegalStateException(
+          "%s is not started: its retry store would never be used, since no back-off is longer than %s. %s"
+              .formatted(who(), Durations.words(retry.longest()), advice));
+    }
+    Duration last = retry.longestWait(retry.limit()).minus(retry.longestWait(retry.limit() - 1));
+    if (settings.deadLetterTopic() != null && !said.isLong(last)) {
+      log.warn(
+          "{} uses its retry store only for postponed messages: a failing one is dead-lettered"
+              + " after {} attempts, whose longest back-off is {}. {}",
+          who(),
+          retry.limit(),
+          Durations.words(last),
+          advice);
+    }
   }
 
   private StoreParts storeParts(

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Counts the held messages that handlers can work on: not those that wait for a retry, and not the
- * later ones of their keys. It reads what handler threads write, so a count may be slightly out of
- * date. Confined to the polling thread.
+ * Counts the held messages that handlers can work on: not those that wait for a retry or the retry
+ * store, and not the later ones of their keys. It reads what handler threads write, so a count may
+ * be slightly out of date. Confined to the polling thread.
  */
 public final class RunnableMessages {
   /** A call that takes longer blocks its key as a retry does, so that other keys are fetched. */
@@ -41,7 +41,7 @@ public final class RunnableMessages {
         inFlight != null && runnable < enough;
         inFlight = inFlight.next) {
       String key = inFlight.delivery.key();
-      if (inFlight.failedLast || hangs.test(inFlight)) {
+      if (inFlight.failedLast || inFlight.awaitsStore || hangs.test(inFlight)) {
         if (key == null) {
           blockedBatches.addAll(inFlight.followers);
         } else {

@@ -4,6 +4,7 @@ package io.bowline.consumer.engine.stored;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.retrystore.RetryQueues.LaneKeys;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,6 +33,9 @@ final class KnownKeys {
   /** The lane is not claimed before this time, after a failure or a refusal. */
   long claimAt;
 
+  /** It is claimed earlier once more messages than these have arrived. */
+  long claimAfterArrival = Long.MAX_VALUE;
+
   long version;
   private long claim;
 
@@ -40,9 +44,15 @@ final class KnownKeys {
     this.shared = shared;
   }
 
-  /** Whether every key that was stored before this message arrived is known. */
+  /** Whether every key that was stored before this message and its batch arrived is known. */
   boolean cover(InFlightMessage inFlight) {
-    return inFlight.number() <= loadedFor;
+    List<InFlightMessage> batch = inFlight.followers;
+    return (batch.isEmpty() ? inFlight : batch.get(batch.size() - 1)).number() <= loadedFor;
+  }
+
+  /** Whether a claim has failed or was refused, and none has succeeded since. */
+  boolean cannotClaim() {
+    return !claimed && claimAt > 0;
   }
 
   boolean isOutdated() {

@@ -22,8 +22,11 @@ final class KnownLanes {
   /** How often keys that have left the store are forgotten. */
   private static final long PRUNE_INTERVAL = Duration.ofMinutes(1).toNanos();
 
-  /** Time for a member whose claim is stale to notice that it has lost the lane. */
-  private static final long CLAIM_PAUSE = Duration.ofSeconds(1).toNanos();
+  /** Time for a member that is cut off from the broker to notice that it has lost a lane. */
+  private static final long STALE_PAUSE = Duration.ofMinutes(1).toNanos();
+
+  /** How soon a claim or a load that has failed is repeated. */
+  private static final long AGAIN = Duration.ofMillis(250).toNanos();
 
   private final RetryQueues store;
   private final StoreState state;
@@ -57,10 +60,14 @@ final class KnownLanes {
     return lanes.get(lane);
   }
 
-  /** Another member has claimed the lane: it is claimed again if it stays assigned. */
+  /**
+   * Another member has claimed the lane. That one may be the stale one, so the lane is claimed
+   * again if the broker still delivers it, or if it stays assigned.
+   */
   void refused(KnownKeys known) {
     known.claimed = false;
-    known.claimAt = clock.nanos() + CLAIM_PAUSE;
+    known.claimAt = clock.nanos() + STALE_PAUSE;
+    known.claimAfterArrival = known.arrived;
   }
 
   void forgetRevoked() {
@@ -74,8 +81,13 @@ final class KnownLanes {
             .sorted((one, other) -> Integer.compare(one.lane.lane, other.lane.lane))
             .toList();
     for (KnownKeys known : all) {
-      if (!known.claimed && known.lane.isOpen() && clock.nanos() >= known.claimAt) {
-        claim(known);
+      boolean due = clock.nanos() >= known.claimAt || known.arrived > known.claimAfterArrival;
+      if (!known.claimed && due && known.lane.begin()) { // a revocation waits for the claim
+        try {
+          claim(known);
+        } finally {
+          known.lane.end();
+        }
       }
     }
     List<KnownKeys> claimed =
@@ -87,22 +99,20 @@ final class KnownLanes {
     }
   }
 
-  /** When a lane whose claim was put off is claimed. */
-  long nextClaim() {
-    return lanes.values().stream()
-        .filter(known -> !known.claimed && known.lane.isOpen())
-        .mapToLong(known -> known.claimAt)
-        .min()
-        .orElse(Long.MAX_VALUE);
+  /** When {@link #load} is due again for a lane that it has left incomplete. */
+  long nextLoad() {
+    boolean incomplete =
+        lanes.values().stream().anyMatch(known -> !known.claimed || known.isOutdated());
+    return incomplete ? clock.nanos() + AGAIN : Long.MAX_VALUE;
   }
 
   private void claim(KnownKeys known) {
     long asked = known.arrived;
-    if (!state.attempt(
+    known.claimAt = clock.nanos() + AGAIN;
+    known.claimAfterArrival = Long.MAX_VALUE;
+    state.attempt(
         "claim a lane in the retry store",
-        () -> known.claimed(store.claim(known.lane.lane), asked))) {
-      refused(known);
-    }
+        () -> known.claimed(store.claim(known.lane.lane), asked));
   }
 
   private void refresh(List<KnownKeys> wanted, boolean whole) {

@@ -48,7 +48,7 @@ public final class LongRetries {
     lanes.load();
     sortOut(false);
     long write = writer.write();
-    return Math.min(Math.min(count, lanes.nextClaim()), Math.min(write, runner.run()));
+    return Math.min(Math.min(count, lanes.nextLoad()), Math.min(write, runner.run()));
   }
 
   private void sortOut(boolean away) {

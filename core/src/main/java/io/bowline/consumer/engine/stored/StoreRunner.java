@@ -61,6 +61,7 @@ final class StoreRunner {
   private long nextLease;
   private long nextRenewal;
   private boolean savingFails;
+  private boolean releaseInDoubt;
 
   StoreRunner(StoreParts parts, QueueSteps steps, Runnable wake) {
     this.parts = parts;
@@ -124,15 +125,15 @@ final class StoreRunner {
   long run() {
     leases.stream().filter(this::mustStop).forEach(lease -> lease.lane.close());
     save();
-    Limits room = isHalted() ? null : room();
+    Limits room = room();
     if (room != null && now() >= nextLease) {
       lease(room);
     }
-    long next = leases.isEmpty() ? Long.MAX_VALUE : nextRenewal;
+    long next = leases.isEmpty() ? now() + INTERVAL : nextRenewal;
     if (leases.stream().anyMatch(lease -> !lease.lane.isOpen())) {
       next = Math.min(next, now() + STOP_CHECK);
     }
-    return isHalted() || room() == null ? next : Math.min(next, nextLease);
+    return room() == null ? next : Math.min(next, nextLease);
   }
 
   private void save() {
@@ -144,7 +145,9 @@ final class StoreRunner {
       return;
     }
     List<Lease> due = leases.stream().filter(lease -> renews || lease.isOver()).toList();
+    releaseInDoubt = !savingFails && !due.isEmpty();
     savingFails = !due.isEmpty() && !save(due, asked);
+    releaseInDoubt &= savingFails; // for one interval only: a locked key must not stop all others
     if (savingFails && due.size() > 1) {
       due.forEach(lease -> save(List.of(lease), asked)); // so that one locked key stops no other
     }
@@ -165,7 +168,10 @@ final class StoreRunner {
   }
 
   private void saved(Lease lease, Progress progress, Set<String> lost, long asked) {
-    lease.saved(progress).forEach(parts.removed());
+    List<InFlightMessage> removed = lease.saved(progress);
+    if (!lost.contains(lease.id)) {
+      removed.forEach(parts.removed());
+    }
     Wait release = progress.release();
     if (release != null) {
       leases.remove(lease);
@@ -180,8 +186,14 @@ final class StoreRunner {
     }
   }
 
-  /** How much more may be leased; null if nothing. */
+  /**
+   * How much more may be leased; null if nothing. That is so while a release is in doubt, whose key
+   * could be leased again before it has ended here.
+   */
   private @Nullable Limits room() {
+    if (isHalted() || releaseInDoubt) {
+      return null;
+    }
     Limits all = parts.allowance();
     int keys = all.queues() - leases.size();
     long bytes = all.bytes() - leases.stream().mapToLong(lease -> lease.bytes).sum();
@@ -197,9 +209,10 @@ final class StoreRunner {
         .attempt(
             "lease keys in the retry store",
             () -> {
-              for (Leased leased : parts.queues().lease(token, TERM, room)) {
-                nextLease = asked; // more may be due
-                start(leased, token, asked);
+              List<Leased> due = parts.queues().lease(token, TERM, room);
+              due.forEach(leased -> start(leased, token, asked));
+              if (room() == null) {
+                nextLease = asked; // more may be due, as soon as there is room
               }
             });
   }

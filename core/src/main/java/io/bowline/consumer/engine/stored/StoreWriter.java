@@ -136,7 +136,9 @@ final class StoreWriter {
       boolean free =
           request.entry == null
               ? request.known.cover(request.front) && !request.known.keys.contains(request.key())
-              : away && !request.inDoubt && now() >= request.retryAt;
+              : (away || request.known.cannotClaim())
+                  && !request.inDoubt
+                  && now() >= request.retryAt;
       if (free || !request.front.lane.isOpen()) {
         giveBack(request);
       }
@@ -232,7 +234,7 @@ final class StoreWriter {
    */
   private void writeAlone(KnownKeys known, Request request) {
     List<InFlightMessage> front = steps.scheduler().first(request.queue, 1, MAX_BYTES);
-    if (!append(known, List.of(new Part(request, front)))) {
+    if (state.roomForMessages() <= 0 || !append(known, List.of(new Part(request, front)))) {
       append(known, List.of(new Part(request, List.of())));
     }
   }
