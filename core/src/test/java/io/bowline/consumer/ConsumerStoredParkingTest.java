@@ -49,7 +49,7 @@ class ConsumerStoredParkingTest {
     Member next = fixture.start(parking());
     next.deliver("a3", "b1");
     next.awaitAccepted(2);
-    next.awaitDegraded("1 keys are parked");
+    next.awaitDegraded("1 key is parked");
     assertEquals(Set.of("a"), next.consumer().parkedKeys());
     assertEquals(List.of("b1"), fixture.handled());
     assertEquals(0, fixture.broker.sendsWaiting(), "nothing is dead-lettered");

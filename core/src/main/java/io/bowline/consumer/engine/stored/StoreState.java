@@ -181,9 +181,8 @@ public final class StoreState {
               : "";
       reasons.add(
           format(
-              "%,d keys are parked in the retry store%s. Retry, skip or edit them: see bowline"
-                  + " retries",
-              now.parked(), limit));
+              "%,d %s parked in the retry store%s. Retry, skip or edit: see bowline retries",
+              now.parked(), now.parked() == 1 ? "key is" : "keys are", limit));
     }
     if (now.overdue().compareTo(OVERDUE) >= 0) {
       reasons.add(
