@@ -82,6 +82,12 @@ tests:
         values: '1x60'
       - series: 'bowline_consumer_stamps_mismatched_total{instance="a",group="billing",topic="orders"}'
         values: '1x60'
+      - series: 'bowline_retrystore_parked_keys{instance="a",group="billing",topic="orders"}'
+        values: '0x60'
+      - series: 'bowline_retrystore_overdue_seconds{instance="a",group="billing",topic="orders"}'
+        values: '1x42 400x3 1x15'
+      - series: 'bowline_retrystore_age_seconds{instance="a",group="billing",topic="orders"}'
+        values: '10800+60x60'
       - series: 'bowline_connection_lost_total{instance="a",broker="kafka",connection="publishing"}'
         values: '1x30 2x30'
       - series: 'bowline_connection_restored_total{instance="a",broker="kafka",connection="publishing"}'
@@ -364,6 +370,54 @@ tests:
         eval_time: 15m
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineMessagesShed", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
+            value: 1
+  - name: BowlineKeysParked
+    interval: 1m
+    input_series:
+      - series: 'bowline_retrystore_parked_keys{instance="a",group="billing",topic="orders"}'
+        values: '0x10 1x20'
+      - series: 'bowline_retrystore_parked_keys{instance="b",group="billing",topic="orders"}'
+        values: '0x10 1x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 5m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineKeysParked", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
+            value: 1
+  - name: BowlineRetriesOverdue
+    interval: 1m
+    input_series:
+      - series: 'bowline_retrystore_overdue_seconds{instance="a",group="billing",topic="orders"}'
+        values: '0+60x30'
+      - series: 'bowline_retrystore_overdue_seconds{instance="b",group="billing",topic="orders"}'
+        values: '0+60x30'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 5m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineRetriesOverdue", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
+            value: 1
+  - name: BowlineRetriesOld
+    interval: 1m
+    input_series:
+      - series: 'bowline_retrystore_age_seconds{instance="a",group="billing",topic="orders"}'
+        values: '86000+60x30'
+      - series: 'bowline_retrystore_age_seconds{instance="b",group="billing",topic="orders"}'
+        values: '86000+60x30'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 5m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineRetriesOld", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
             value: 1
   - name: BowlineLanesMove
     interval: 1m

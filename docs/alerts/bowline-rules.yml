@@ -177,6 +177,36 @@ groups:
           summary: "A message of {{ $labels.topic }} may have been processed twice by {{ $labels.group }}"
           description: "Its process froze, or the dedupe store did not answer, for longer than the lease. A WARN names the message."
           runbook: docs/operations.md#bowlineeffectsdoubtful
+  - name: bowline-retry-store
+    rules:
+      - alert: BowlineKeysParked
+        expr: |-
+          max by (group, topic) (bowline_retrystore_parked_keys) > 0
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $value }} keys of {{ $labels.topic }} are parked by {{ $labels.group }}"
+          description: "A message failed permanently. It waits in the retry store, with the later ones of its key, until an operator acts."
+          runbook: docs/operations.md#bowlinekeysparked
+      - alert: BowlineRetriesOverdue
+        expr: |-
+          max by (group, topic) (bowline_retrystore_overdue_seconds) > 300
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Retries of {{ $labels.topic }} in {{ $labels.group }} are more than 5 minutes late"
+          description: "Keys in the retry store are due, and no member takes them."
+          runbook: docs/operations.md#bowlineretriesoverdue
+      - alert: BowlineRetriesOld
+        expr: |-
+          max by (group, topic) (bowline_retrystore_age_seconds) > 86400
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A message of {{ $labels.topic }} has been in the retry store of {{ $labels.group }} for a day"
+          description: "Its key keeps failing or is parked. The backlog at the broker does not include it."
+          runbook: docs/operations.md#bowlineretriesold
   - name: bowline-gaps
     rules:
       - alert: BowlineMessagesMissing

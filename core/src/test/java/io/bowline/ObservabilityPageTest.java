@@ -11,6 +11,7 @@ import io.bowline.outbox.EmptyOutbox;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.retrystore.InMemoryRetryStore;
 import io.bowline.telemetry.Observed;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Await;
@@ -46,7 +47,9 @@ final class ObservabilityPageTest {
     connections.blocked("full buffer", "32 MiB");
     try (ReliableProducer producer = new ProducerBuilder(connected, "shop").open();
         ReliableConsumer consumer =
-            new ConsumerBuilder(connected, "orders", "billing").start(message -> {});
+            new ConsumerBuilder(connected, "orders", "billing")
+                .drainRetryStore(new InMemoryRetryStore())
+                .start(message -> {});
         OutboxRelay relay =
             OutboxRelay.of(new EmptyOutbox(), new ProducerBuilder(connected, "trades"))
                 .metrics(registry)
