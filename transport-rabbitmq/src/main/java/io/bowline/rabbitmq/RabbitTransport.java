@@ -81,6 +81,16 @@ final class RabbitTransport implements Transport {
   }
 
   @Override
+  public byte[] encodeHeaderValue(Object value) {
+    return HeaderValues.encode(value);
+  }
+
+  @Override
+  public Object decodeHeaderValue(byte[] encoded) {
+    return HeaderValues.decode(encoded);
+  }
+
+  @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
     Topic topic = topics.findAnew(spec.topic());
     int usual = Math.min(settings.usualPrefetch(), spec.maxUnsettled());
