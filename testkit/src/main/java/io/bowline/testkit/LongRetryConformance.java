@@ -1,0 +1,426 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.RawMessage;
+import io.bowline.message.Received;
+import io.bowline.retry.Retry;
+import io.bowline.retrystore.InMemoryRetryStore;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.retrystore.StoredKey;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.telemetry.Telemetry;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.Interceptor;
+import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.Traffic;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests consumers with a {@linkplain ConsumerBuilder#retryStore retry store}, with the transport
+ * under test on a real broker and the store in memory. The transport must report each change of a
+ * lane's owner, or say that it shares lanes, and must {@linkplain Transport#encodeHeaderValue
+ * encode} the header values of its client.
+ *
+ * <pre>{@code
+ * final class KafkaLongRetriesIT extends LongRetryConformance {
+ *   @Override
+ *   protected BrokerFixture broker() {
+ *     return BrokerFixture.of(Servers.kafka());
+ *   }
+ * }
+ * }</pre>
+ */
+public abstract class LongRetryConformance extends Conformance {
+  private static final Duration BACKOFF = Duration.ofHours(1);
+  private static final int IN_MEMORY = 48;
+
+  private RetryStore store = new InMemoryRetryStore();
+
+  /** How far the clock of the store is ahead. */
+  private volatile Duration ahead = Duration.ZERO;
+
+  /** For subclasses. */
+  protected LongRetryConformance() {}
+
+  @BeforeEach
+  final void createStore() {
+    ahead = Duration.ZERO;
+    InstantSource clock = () -> Instant.now().plus(ahead);
+    store = new InMemoryRetryStore(clock.withZone(ZoneOffset.UTC));
+  }
+
+  private void endBackoffs() {
+    ahead = BACKOFF;
+  }
+
+  @SuppressWarnings("deprecation") // deprecated only for users
+  private Connected connected(Transport transport) {
+    return new Connected(transport, fixture().config(), opened -> {});
+  }
+
+  private Traffic traffic() {
+    return new Traffic(env(), env().connected());
+  }
+
+  /** A member with a connection of its own, whose failed messages wait in the store. */
+  private ConsumerBuilder member(Place place) {
+    return member(connected(env().connect(fixture().config())), place);
+  }
+
+  private ConsumerBuilder member(Connected broker, Place place) {
+    return new ConsumerBuilder(broker, place.topic(), place.group())
+        .retry(Retry.attempts(3).backoff(BACKOFF, BACKOFF))
+        .retryStore(store, Duration.ofSeconds(1));
+  }
+
+  private ReliableConsumer start(ConsumerBuilder member, Handler handler) {
+    ReliableConsumer consumer = member.start(handler);
+    env().atEnd(() -> consumer.close(soon()));
+    return consumer;
+  }
+
+  private StoredKeys stored(Place place) {
+    return store.keys(place.topic(), place.group());
+  }
+
+  /** Waits until each message is handled or stored. */
+  private void awaitHandledOrStored(Traffic traffic) {
+    StoredKeys stored = stored(traffic.place());
+    Predicate<Map.Entry<String, Integer>> isStored =
+        left ->
+            stored.messages(left.getKey(), Integer.MAX_VALUE).stream()
+                    .map(row -> row.content().id())
+                    .distinct()
+                    .count()
+                >= left.getValue();
+    env()
+        .await(
+            "each message to be handled or stored",
+            () -> traffic.left(any -> true).entrySet().stream().allMatch(isStored),
+            () -> "unhandled: " + traffic.left(any -> true) + "; " + stored.summary());
+  }
+
+  /** Closes the last member, and checks that it has left nothing at the broker. */
+  private void assertAllAcknowledged(Place place, ReliableConsumer last) {
+    awaitNoBacklog(place); // which on some brokers omits what a member holds
+    assertEquals(0, last.close(fixture().patience()).returned(), "returned to the broker");
+  }
+
+  private void awaitNoBacklog(Place place) {
+    BrokerAdmin admin = env().transport().admin();
+    env()
+        .await(
+            "no backlog",
+            () -> admin.backlog(place.topic(), place.group()).messages() == 0,
+            () -> admin.backlog(place.topic(), place.group()));
+  }
+
+  private void awaitDrained(Traffic traffic) {
+    traffic.awaitHandled("the stored messages", any -> true);
+    StoredKeys stored = stored(traffic.place());
+    env().await("an empty store", () -> stored.summary().messages() == 0, stored::summary);
+  }
+
+  @Test
+  final void aLaneContinuesPastAFailingKeyWithMoreMessagesThanFitIntoMemory() {
+    Traffic traffic = traffic();
+    String failing = Traffic.keys("failing", 1, 1).get(0);
+    AtomicBoolean broken = new AtomicBoolean(true);
+    traffic.sendRuns(List.of(failing), 3 * IN_MEMORY);
+    traffic.sendSpread(1, IN_MEMORY);
+    ReliableConsumer consumer =
+        start(
+            member(traffic.place()).maxInMemory(IN_MEMORY, ConsumerBuilder.DEFAULT_MAX_BYTES),
+            message -> {
+              boolean first = message.text().equals("1");
+              if (first && broken.get() && message.key().orElseThrow().equals(failing)) {
+                throw new IOException("the first message of this key fails on purpose");
+              }
+              traffic.handle(message);
+            });
+    traffic.awaitHandled("the other keys of the lane", key -> !key.equals(failing));
+    awaitHandledOrStored(traffic);
+    awaitNoBacklog(traffic.place());
+    assertEquals(Map.of(failing, 3 * IN_MEMORY), traffic.left(any -> true));
+    broken.set(false);
+    endBackoffs();
+    awaitDrained(traffic);
+    assertAllAcknowledged(traffic.place(), consumer);
+  }
+
+  @Test
+  final void aMemberThatGetsALaneBackOvertakesNothingThatAnotherHasStored() {
+    Traffic traffic = traffic();
+    StoredKeys stored = stored(traffic.place());
+    ReliableConsumer first = start(member(traffic.place()), traffic::handle);
+    traffic.sendRuns(keyOfEachLane("before"), 1);
+    traffic.awaitHandled("a message of each lane", any -> true);
+
+    ReliableConsumer second =
+        start(
+            member(traffic.place()),
+            message -> {
+              throw new IOException("this member fails on purpose");
+            });
+    List<String> keys = new ArrayList<>();
+    env()
+        .await(
+            "the second member to store keys",
+            () -> {
+              List<String> more = keyOfEachLane("key" + keys.size());
+              keys.addAll(more);
+              traffic.sendRuns(more, 1);
+              return stored.summary().keys() >= Traffic.LANES;
+            },
+            stored::summary);
+    second.close(fixture().patience());
+
+    List<StoredKey> waiting = stored.waiting(Integer.MAX_VALUE);
+    traffic.sendRuns(waiting.stream().map(one -> one.key().orElseThrow()).toList(), 2);
+    awaitHandledOrStored(traffic);
+    endBackoffs();
+    awaitDrained(traffic);
+    assertAllAcknowledged(traffic.place(), first);
+  }
+
+  private static List<String> keyOfEachLane(String name) {
+    List<String> keys = new ArrayList<>();
+    for (int lane = 0; lane < Traffic.LANES; lane++) {
+      keys.addAll(Traffic.keys(name, lane, 1));
+    }
+    return keys;
+  }
+
+  @Test
+  final void parkedKeysSurviveARestartAndAreEditedRetriedAndSkippedForOneGroup() {
+    Traffic traffic = traffic();
+    Place place = traffic.place();
+    Place other = place.of(place.group() + "-other");
+    Place dead = env().place(1);
+    env()
+        .transport()
+        .admin()
+        .ensure(new TopicSpec(place.topic(), Traffic.LANES, List.of(place.group(), other.group())));
+    StoredKeys stored = stored(place);
+    List<String> keys = List.of("edited", "retried", "skipped");
+    Set<String> failing = ConcurrentHashMap.newKeySet();
+    failing.addAll(keys);
+    Texts ours = new Texts();
+    Handler handler =
+        message -> {
+          if (message.text().equals("1") && failing.contains(message.key().orElseThrow())) {
+            throw new Unprocessable("the first message fails on purpose");
+          }
+          ours.handle(message);
+        };
+
+    traffic.sendRuns(keys, 2);
+    ReliableConsumer before = start(member(place).deadLetters(dead.topic()).parkKey(), handler);
+    awaitHandledOrStored(traffic);
+    before.close(fixture().patience());
+    ReliableConsumer after = start(member(place).deadLetters(dead.topic()).parkKey(), handler);
+    Texts theirs = new Texts();
+    ReliableConsumer neighbour = start(member(other).deadLetters(dead.topic()).parkKey(), theirs);
+    traffic.sendRuns(keys, 1);
+    awaitHandledOrStored(traffic);
+    List<String> all = List.of("1", "2", "3");
+    Map<String, List<String>> sent = Map.of("edited", all, "retried", all, "skipped", all);
+    env().await("the other group's messages", () -> theirs.first().equals(sent), theirs::first);
+    assertEquals(Map.of(), ours.first(), "handled while parked");
+    assertEquals(Set.copyOf(keys), after.parkedKeys());
+    assertEquals(Set.of(), neighbour.parkedKeys());
+
+    awaitNoBacklog(place); // a later redelivery would park its key again
+    String skipped = stored.find("skipped").orElseThrow().messageId();
+    String edited = stored.find("edited").orElseThrow().messageId();
+    failing.remove("retried");
+    assertTrue(stored.retry("retried"));
+    assertTrue(stored.edit("edited", edited, "one".getBytes(UTF_8)));
+    assertTrue(stored.skip("skipped", skipped));
+    env().await("an empty store", () -> stored.summary().messages() == 0, stored::summary);
+    assertEquals(
+        Map.of("edited", List.of("one", "2", "3"), "retried", all, "skipped", List.of("2", "3")),
+        ours.first());
+    assertEquals(List.of(skipped), letters(dead, 1).stream().map(Received::id).distinct().toList());
+    assertAllAcknowledged(place, after);
+    assertAllAcknowledged(other, neighbour);
+    assertEquals(sent, theirs.first());
+  }
+
+  /** A handler that records its messages. */
+  private static final class Texts implements Handler {
+    private final Queue<Received> handled = new ConcurrentLinkedQueue<>();
+
+    @Override
+    public void handle(Received message) {
+      handled.add(message);
+    }
+
+    /** The texts of each key, in the order of their first success. */
+    Map<String, List<String>> first() {
+      return handled.stream()
+          .map(message -> Map.entry(message.key().orElseThrow(), message.text()))
+          .distinct()
+          .collect(
+              Collectors.groupingBy(
+                  Map.Entry::getKey, Collectors.mapping(Map.Entry::getValue, Collectors.toList())));
+    }
+  }
+
+  private List<Received> letters(Place dead, int count) {
+    Member reader = env().worker(dead);
+    env().await(count + " dead letters", () -> reader.arrivals().size() >= count, reader::texts);
+    return reader.arrivals().stream().map(arrival -> arrival.delivery().asReceived()).toList();
+  }
+
+  @Test
+  final void aStoredMessageOfAnotherClientMakesTheSameDeadLetterAsOneThatWasNotStored() {
+    Optional<PlainClient> client = fixture().plainClient();
+    Assumptions.assumeTrue(client.isPresent(), "the fixture has no plain client");
+    Place place = env().place(1, 2);
+    int count;
+    try (PlainClient plain = client.get()) {
+      count = plain.features().size();
+      plain.features().forEach(feature -> plain.write(place.topic(), feature));
+    }
+    Place direct = env().place(1);
+    start(
+        member(place.of(place.groups().get(1))).deadLetters(direct.topic()),
+        message -> {
+          throw new Unprocessable("it fails on purpose");
+        });
+    Place indirect = env().place(1);
+    Set<String> delivered = ConcurrentHashMap.newKeySet();
+    AtomicBoolean waits = new AtomicBoolean(true);
+    start(
+        member(place).deadLetters(indirect.topic()),
+        message -> {
+          if (waits.get()) {
+            delivered.add(message.id() + " " + message.origin().position());
+            throw new IOException("the first attempt fails on purpose");
+          }
+          throw new Unprocessable("it fails on purpose");
+        });
+    StoredKeys stored = stored(place);
+    env().await(count + " stored", () -> stored.summary().messages() >= count, stored::summary);
+    waits.set(false);
+    endBackoffs();
+
+    List<Received> letters = letters(indirect, count);
+    assertEquals(described(letters(direct, count)), described(letters));
+    // Not compared with the other group's: a broker may give each delivery another id and position.
+    assertEquals(
+        delivered,
+        letters.stream()
+            .map(letter -> letter.id() + " " + letter.headers().get(DeadLetterHeaders.POSITION))
+            .collect(Collectors.toSet()));
+  }
+
+  /** Everything of these messages that their first producer wrote, with the types of values. */
+  private static List<String> described(List<Received> messages) {
+    return messages.stream().map(LongRetryConformance::described).sorted().toList();
+  }
+
+  private static String described(Received message) {
+    RawMessage raw = message.raw();
+    List<String> headers =
+        raw.headers().stream()
+            .filter(header -> !header.name().startsWith("bowline-"))
+            .sorted(Comparator.comparing(RawMessage.Header::name))
+            .map(header -> header.name() + "=" + header.value().map(LongRetryConformance::typed))
+            .toList();
+    return "key %s %s, headers %s, properties %s, body %s"
+        .formatted(
+            message.key(),
+            raw.key().map(LongRetryConformance::typed),
+            headers,
+            new TreeMap<>(raw.properties()),
+            raw.hasBody() ? typed(message.body()) : "none");
+  }
+
+  private static String typed(Object value) {
+    Object shown = value instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : value;
+    return value.getClass().getSimpleName() + " " + shown;
+  }
+
+  @Test
+  final void healthyMessagesCostNoCallOfTheStoreExceptOneForEachPollOfSharedLanes() {
+    Traffic traffic = traffic();
+    Map<String, Integer> calls = new ConcurrentHashMap<>();
+    Interceptor counter =
+        (method, call) -> {
+          Object result = call.proceed();
+          boolean emptyPoll = method.equals("poll") && List.of().equals(result);
+          calls.merge(method, emptyPoll ? 0 : 1, Integer::sum);
+          return result;
+        };
+    ToIntFunction<String> count = method -> calls.getOrDefault(method, 0);
+    SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    Connected broker =
+        connected(counter.around(Transport.class, env().transport()))
+            .telemetry(Telemetry.NONE.meters(meters));
+    boolean alone;
+    try (Subscription any = env().subscribe(env().place(1))) {
+      alone = any.holdsLanesAlone();
+    }
+    store = counter.around(RetryStore.class, store);
+    long start = System.nanoTime();
+    ReliableConsumer consumer = start(member(broker, traffic.place()), traffic::handle);
+    for (int round = 0; round < 3 * Traffic.LANES; round++) {
+      traffic.sendSpread(round % Traffic.LANES, 40);
+      traffic.awaitHandled("healthy messages", any -> true);
+    }
+    Counter assigned = meters.get("bowline.consumer.lanes").tag("change", "assigned").counter();
+    consumer.close(fixture().patience());
+    long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
+
+    assertEquals(0, count.applyAsInt("append") + count.applyAsInt("update"), calls::toString);
+    assertTrue(
+        count.applyAsInt("claim") > 0 && count.applyAsInt("claim") <= assigned.count(),
+        calls::toString);
+    int polls = alone ? 0 : count.applyAsInt("poll");
+    assertTrue(count.applyAsInt("entered") <= polls, calls::toString);
+    // Due keys are searched and counted each second, with or without messages.
+    assertTrue(
+        count.applyAsInt("lease") + count.applyAsInt("summary") <= 2 * seconds + 3,
+        calls::toString);
+  }
+}

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.broker;
+
+import io.bowline.retrystore.RetryQueues;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.transport.Subscription;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.util.Set;
+
+/**
+ * Surrounds the calls of a transport, a retry store or a data source, and those of the
+ * subscriptions, views and connections that it returns.
+ */
+@FunctionalInterface
+public interface Interceptor {
+  Set<Class<?>> NESTED =
+      Set.of(Subscription.class, RetryQueues.class, StoredKeys.class, Connection.class);
+
+  /** The intercepted call. */
+  interface Call {
+    Object proceed() throws Throwable;
+  }
+
+  /** Makes the call of the method with this name, and returns its result. */
+  Object intercept(String method, Call call) throws Throwable;
+
+  /** The target, with its calls intercepted. */
+  default <T> T around(Class<T> type, Object target) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          try {
+            Object result = intercept(method.getName(), () -> method.invoke(target, arguments));
+            Class<?> returned = method.getReturnType();
+            return NESTED.contains(returned) ? around(returned, result) : result;
+          } catch (InvocationTargetException failure) {
+            throw failure.getCause() == null ? failure : failure.getCause();
+          }
+        };
+    ClassLoader loader = Interceptor.class.getClassLoader();
+    return type.cast(Proxy.newProxyInstance(loader, new Class<?>[] {type}, handler));
+  }
+}
