@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.jdbc.engine.sql.CallersTransaction;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.Script;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -14,6 +15,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Collectors;
 import javax.sql.DataSource;
 
 /**
@@ -50,9 +52,15 @@ public final class JdbcSchema {
     }
   }
 
-  /** The statements of a dialect. */
+  /** The statements of all scripts of a dialect. */
   static String ddl(Dialect dialect) {
-    String file = dialect.schema();
+    return Arrays.stream(Script.values())
+        .map(script -> text(script.file(dialect)))
+        .collect(Collectors.joining("\n"));
+  }
+
+  /** The text of a resource. */
+  static String text(String file) {
     try (InputStream in = JdbcSchema.class.getClassLoader().getResourceAsStream(file)) {
       if (in == null) {
         throw new IllegalStateException("No " + file + " on the class path: is the jar whole?");

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,12 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.RedactedAddress;
+import io.bowline.jdbc.engine.sql.Script;
 import io.bowline.jdbc.engine.sql.Transactions;
-import java.io.IOException;
-import java.io.InputStream;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -25,11 +22,10 @@ final class SchemaTest {
   /** Who changes a schema writes down in docs/decisions how users come from one to the other. */
   @ParameterizedTest
   @MethodSource("io.bowline.jdbc.engine.sql.Dialects#all")
-  void theStatementsAreThoseThatUsersRan(Dialect dialect) throws IOException {
-    String golden = dialect.schema().replace("bowline/", "golden-");
-    try (InputStream in = SchemaTest.class.getClassLoader().getResourceAsStream(golden)) {
-      String expected = new String(Objects.requireNonNull(in).readAllBytes(), UTF_8);
-      assertEquals(expected, JdbcSchema.ddl(dialect));
+  void theStatementsAreThoseThatUsersRan(Dialect dialect) {
+    for (Script script : Script.values()) {
+      String file = script.file(dialect);
+      assertEquals(JdbcSchema.text(file.replace("bowline/", "golden-")), JdbcSchema.text(file));
     }
   }
 

@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Everything that differs between databases. To support another one, extend this class, add the
- * file {@link #schema()}, and list the class in {@link Dialects}. Stateless.
+ * Everything that differs between databases. To support another one, extend this class, add a
+ * file for each {@link Script}, and list the class in {@link Dialects}. Stateless.
  */
 public abstract class Dialect {
   /** The time at which a statement, or its transaction, begins, in microseconds. */
@@ -26,16 +26,11 @@ public abstract class Dialect {
   static final Set<String> DEFINES =
       Set.of("create", "alter", "drop", "truncate", "rename", "grant", "revoke", "comment");
 
-  /** The name in the file name of the schema. */
+  /** The name in the file names of the scripts. */
   abstract String name();
 
   /** The names by which JDBC drivers call the database, in lower case. */
   abstract Set<String> products();
-
-  /** The resource with the statements that create Bowline's tables. */
-  public final String schema() {
-    return "bowline/schema-" + name() + ".sql";
-  }
 
   @Override
   public final String toString() {

@@ -9,8 +9,14 @@ import java.sql.Statement;
  * A table that a store needs.
  *
  * @param columns the columns that the store uses, with commas
+ * @param script creates it
  */
-public record Table(String name, String columns) {
+public record Table(String name, String columns, Script script) {
+  /** A table of the first release. */
+  public Table(String name, String columns) {
+    this(name, columns, Script.SCHEMA);
+  }
+
   /**
    * Checks that the table exists and has its columns.
    *
@@ -31,7 +37,7 @@ public record Table(String name, String columns) {
                       columns,
                       RedactedAddress.of(connection),
                       failure.getMessage(),
-                      dialect.schema())
+                      script.file(dialect))
               + " in the jar of bowline-store-jdbc, or, in development,"
               + " JdbcSchema.of(dataSource).create()",
           failure);

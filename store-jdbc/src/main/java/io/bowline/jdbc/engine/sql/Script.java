@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.util.Locale;
+
+/**
+ * The files that create Bowline's tables. Later tables get a file of their own, since migration
+ * tools refuse a file that has changed.
+ */
+public enum Script {
+  /** The tables of the first release. */
+  SCHEMA;
+
+  /** The name of the resource for a database. */
+  public String file(Dialect dialect) {
+    return "bowline/" + name().toLowerCase(Locale.ROOT) + "-" + dialect.name() + ".sql";
+  }
+}
