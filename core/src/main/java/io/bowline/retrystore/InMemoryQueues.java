@@ -277,7 +277,9 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
   }
 
   private Stream<Queue> of(String key) {
-    return queues.values().stream().filter(queue -> key.equals(queue.key));
+    return queues.values().stream()
+        .filter(queue -> key.equals(queue.key))
+        .sorted(comparing(queue -> queue.first().row()));
   }
 
   @Override

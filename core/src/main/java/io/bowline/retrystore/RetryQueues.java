@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * not empty. The member that receives a lane appends to its queues. Any member leases queues that
  * are due, and handles their messages.
  *
- * <p>Each call is atomic, and durable when it returns. Keys and ids are any text, of any length,
- * and are compared exactly. Thread-safe.
+ * <p>Each call is atomic, and durable when it returns. Keys, ids and reasons are any text; keys and
+ * ids have any length, and are compared exactly. Thread-safe.
  */
 public interface RetryQueues {
   /** A version below that of every lane, for {@link #entered}. */
@@ -62,17 +62,33 @@ public interface RetryQueues {
    * @param create the wait of the queue if it has to be created, which needs a message; null to
    *     append only to an existing queue. The wait of an existing queue never changes
    */
-  record Append(
-      @Nullable String key, List<StoredMessage.Content> messages, @Nullable Wait create) {}
+  record Append(@Nullable String key, List<StoredMessage.Content> messages, @Nullable Wait create) {
+
+    /**
+     * Checks the combination.
+     *
+     * @throws IllegalArgumentException if a queue would be empty, or a message would have none
+     */
+    public Append {
+      if (create != null && messages.isEmpty()) {
+        throw new IllegalArgumentException("A queue cannot be created without a message");
+      }
+      if (create == null && key == null) {
+        throw new IllegalArgumentException("A message without a key needs the wait of a new queue");
+      }
+    }
+  }
 
   /**
    * Appends to queues of a lane. If the last message of a queue is removed at the same time, then
-   * either the queue stays with the new messages, or it is found missing.
+   * either the queue stays with the new messages, or it is found missing. Claims and appends of a
+   * lane take turns, so a queue is not reported missing while an earlier call, even one that has
+   * thrown, may still create it.
    *
    * @param claim the caller's claim; empty where the broker shares lanes among members
    * @param appends at most one for each key
    * @return the keys that have no queue, so that nothing was appended for them; empty, and nothing
-   *     has changed, if the lane has another claim by now
+   *     has changed, if the lane has another claim by now, or was never claimed
    */
   Optional<Set<String>> append(int lane, OptionalLong claim, List<Append> appends);
 
@@ -90,13 +106,15 @@ public interface RetryQueues {
    *
    * @param id the store's name for the queue
    * @param reason as of its last {@link Wait}
-   * @param messages its first messages, in order; at least one
+   * @param messages its first messages, in order; at least one, and as many as the limits allow
+   *     unless later messages were removed before earlier ones
    */
   record Leased(String id, String reason, List<StoredMessage> messages) {}
 
   /**
    * Leases queues that are due, those due for longest first: each gets this token, and is due again
-   * after the term. Concurrent calls get different queues.
+   * after the term. Concurrent calls get different queues. A queue that another call is changing at
+   * this moment may be left out.
    */
   List<Leased> lease(long token, Duration term, Limits limits);
 

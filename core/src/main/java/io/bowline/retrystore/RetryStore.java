@@ -19,6 +19,6 @@ public interface RetryStore {
   /** The stored keys of a group, for its consumers. Does not access the store. */
   RetryQueues queues(String topic, String group);
 
-  /** The groups whose members have received messages of this topic while they used this store. */
+  /** The groups that have {@linkplain RetryQueues#claim claimed} a lane of this topic. */
   Set<String> groups(String topic);
 }

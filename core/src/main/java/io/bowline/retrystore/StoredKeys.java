@@ -9,8 +9,8 @@ import java.util.Optional;
  * The keys of one group and topic that have messages in a {@link RetryStore}. A key either waits
  * for its next attempt, or is parked until {@link #retry}, {@link #skip} or {@link #edit}. Changes
  * affect no other group; a running member takes them up within about a second. If a key has
- * messages from several lanes, as after lanes were added, a change applies to each lane.
- * Thread-safe.
+ * messages from several lanes, as after lanes were added, a change applies to each lane, and {@link
+ * #find} and {@link #messages} begin with the lane that has its oldest message. Thread-safe.
  */
 public interface StoredKeys {
 
@@ -62,7 +62,8 @@ public interface StoredKeys {
 
   /**
    * Gives up the first message of a parked key, and continues with the next ones. A member sends
-   * the message to the dead letters, with its original body. Stored duplicates of it go there too.
+   * the message to the dead letters, with its original body and its count of attempts. Stored
+   * duplicates of it go there too.
    *
    * @param messageId the id of the first message, so that a repeated call skips no other one
    * @return false if the key is not parked, or its first message has another id

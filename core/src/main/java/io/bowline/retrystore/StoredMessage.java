@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * A message in a {@link RetryStore}. Do not change the arrays.
  *
- * @param row identifies it within its key; a later message has a higher number
+ * @param row identifies it within its queue, while that exists; a later message has a higher number
  * @param content what was stored, with the attempts so far
  * @param storedAt when it was stored
  * @param skipped whether it goes to the dead letters without another attempt

@@ -120,6 +120,11 @@ public final class JdbcVersionGuard {
     }
 
     @Override
+    public boolean reorders() {
+      return true;
+    }
+
+    @Override
     public Runnable serve(String topic, String consumerGroup) {
       return groups.serve(topic, consumerGroup);
     }

@@ -28,6 +28,13 @@ import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
+import io.bowline.retrystore.RetryQueues;
+import io.bowline.retrystore.RetryQueues.Append;
+import io.bowline.retrystore.RetryQueues.Leased;
+import io.bowline.retrystore.RetryQueues.Limits;
+import io.bowline.retrystore.RetryQueues.Progress;
+import io.bowline.retrystore.RetryQueues.Wait;
+import io.bowline.retrystore.StoredMessage.Content;
 import io.bowline.sequence.SequenceKey;
 import java.sql.Connection;
 import java.time.Duration;
@@ -36,6 +43,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
 
@@ -70,6 +80,7 @@ final class AllStores {
     uses.put("JdbcVersionGuard", this::versionGuard);
     uses.put("JdbcOutbox", this::outbox);
     uses.put("OutboxKeys", this::parkedByHand);
+    uses.put("JdbcRetryStore", this::retryStore);
     return uses;
   }
 
@@ -222,6 +233,22 @@ final class AllStores {
     OutboxKeys keys = OutboxKeys.in(database, name);
     assertTrue(keys.park("beans", "user-8", "a test"));
     assertFalse(keys.park("beans", "user-8", "a test"));
+  }
+
+  private void retryStore() {
+    RetryQueues queues = JdbcRetryStore.in(database).queues(name, "billing");
+    queues.claim(0);
+    OptionalLong claim = OptionalLong.of(queues.claim(0).claim());
+    Content message = new Content("m1", new byte[1], new byte[1], 1, 0);
+    Wait parked = new Wait(Optional.empty(), "a test");
+    queues.append(0, claim, List.of(new Append("user-7", List.of(message), parked)));
+    JdbcRetryStore next = JdbcRetryStore.in(database);
+    assertEquals(Set.of("billing"), next.groups(name));
+    assertTrue(next.keys(name, "billing").edit("user-7", "m1", new byte[2]));
+    Leased leased = queues.lease(7, MINUTE, new Limits(1, 1, 1)).get(0);
+    List<Long> done = List.of(leased.messages().get(0).row());
+    queues.update(MINUTE, List.of(new Progress(leased.id(), 7, done, List.of(), null, null)));
+    assertEquals(0, next.keys(name, "billing").summary().keys());
   }
 
   /** Passes a fence in a transaction of its own, with this token. */

@@ -7,6 +7,7 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 
 /** A real database whose connections fail in the ways that are set. Thread-safe. */
@@ -20,6 +21,14 @@ public final class FickleSource {
 
   /** A rollback fails, and the connection stays as it is. */
   public volatile boolean cannotRollBack;
+
+  /** Runs once, before the next commit. */
+  final AtomicReference<Step> beforeCommit = new AtomicReference<>();
+
+  /** Something that happens while a transaction is open on this connection. */
+  interface Step {
+    void in(Connection connection) throws Exception;
+  }
 
   public FickleSource(DataSource database) {
     this.database = database;
@@ -74,6 +83,10 @@ public final class FickleSource {
               }
               if (method.getName().equals("rollback") && cannotRollBack) {
                 throw new SQLException("it is not rolled back");
+              }
+              Step step = method.getName().equals("commit") ? beforeCommit.getAndSet(null) : null;
+              if (step != null) {
+                step.in(real);
               }
               Object answer = invoked(real, method, arguments);
               if (method.getName().equals("commit") && losesAnswer) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
@@ -300,6 +301,22 @@ final class JdbcVersionGuardTest {
         .handle(fixture.message("a", 2));
     assertEquals("1 2 ", fixture.reported("a"));
     assertEquals("1", fixture.text("select count(*) from bowline_version where waits_since = -1"));
+  }
+
+  @Test
+  void aConsumerWithARetryStoreIsRefused() {
+    try (Bowline bowline = Bowline.connect("memory://" + broker)) {
+      bowline.admin().ensure(TopicSpec.of(fixture.topic).groups("billing"));
+      ConsumerBuilder consumer =
+          bowline
+              .consumer(fixture.topic, "billing")
+              .retry(Retry.forever())
+              .retryStore(JdbcRetryStore.in(fixture.database), Duration.ofSeconds(1));
+      Handler guarded = guard().open().handler(fixture::apply);
+      String said =
+          assertThrows(IllegalStateException.class, () -> consumer.start(guarded)).toString();
+      assertTrue(said.contains("Use an inbox with the retry store"), said);
+    }
   }
 
   @Test

@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Everything that differs between databases. To support another one, extend this class, add a
- * file for each {@link Script}, and list the class in {@link Dialects}. Stateless.
+ * Everything that differs between databases. To support another one, extend this class, add a file
+ * for each {@link Script}, and list the class in {@link Dialects}. Stateless.
  */
 public abstract class Dialect {
   /** The time at which a statement, or its transaction, begins, in microseconds. */
@@ -127,6 +127,14 @@ public abstract class Dialect {
     return Optional.empty();
   }
 
+  /**
+   * A statement that has this transaction use indexes even if the statistics describe a table that
+   * is almost empty. Empty if the database does so by itself.
+   */
+  Optional<String> useIndexes() {
+    return Optional.empty();
+  }
+
   /** Restores a setting of a session. */
   interface Undo extends AutoCloseable {
     @Override
@@ -138,6 +146,14 @@ public abstract class Dialect {
    * that wait.
    */
   Undo waitForLocks(Connection connection, int seconds) throws SQLException {
+    return () -> {};
+  }
+
+  /**
+   * Has the database end the session if its process is paused for 5 s, where {@link #commitToDisk}
+   * cannot do that for one transaction.
+   */
+  Undo endIfPaused(Connection connection) throws SQLException {
     return () -> {};
   }
 

@@ -32,13 +32,15 @@ public final class IdList {
 
   /**
    * Runs a statement for all ids, in parts: {@code %s} stands for the ids, which follow the other
-   * parameters.
+   * parameters. Returns how many rows it changed.
    */
-  public static void update(Transaction transaction, String sql, List<?> ids, Object... before)
+  public static int update(Transaction transaction, String sql, List<?> ids, Object... before)
       throws SQLException {
+    int changed = 0;
     for (List<?> some : parts(ids, AT_ONCE)) {
-      transaction.update(withMarks(sql, some), values(before, some));
+      changed += transaction.update(withMarks(sql, some), values(before, some));
     }
+    return changed;
   }
 
   /**

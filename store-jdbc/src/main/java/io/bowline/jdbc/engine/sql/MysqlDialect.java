@@ -106,6 +106,14 @@ final class MysqlDialect extends Dialect {
     return Optional.of("set transaction isolation level read committed");
   }
 
+  /** MySQL has no limit for idle transactions, only this one for idle sessions. */
+  @Override
+  Undo endIfPaused(Connection connection) throws SQLException {
+    String before = text(connection, "select @@session.wait_timeout").orElseThrow();
+    execute(connection, "set session wait_timeout = 5");
+    return () -> execute(connection, "set session wait_timeout = " + before);
+  }
+
   /** By SQL, since MySQL's driver may not send the release of a savepoint. */
   @Override
   TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {

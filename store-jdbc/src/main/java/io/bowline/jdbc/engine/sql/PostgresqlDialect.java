@@ -197,6 +197,14 @@ final class PostgresqlDialect extends Dialect {
     return Optional.of(IDLE_LIMIT);
   }
 
+  /** A session keeps the plan that it made for a small table until that is analyzed again. */
+  @Override
+  Optional<String> useIndexes() {
+    return Optional.of(
+        "select set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off',"
+            + " true)");
+  }
+
   @Override
   public boolean failureEndsTransaction() {
     return true;

@@ -9,7 +9,9 @@ import java.util.Locale;
  */
 public enum Script {
   /** The tables of the first release. */
-  SCHEMA;
+  SCHEMA,
+  /** The tables of the retry store. */
+  RETRY;
 
   /** The name of the resource for a database. */
   public String file(Dialect dialect) {

@@ -16,6 +16,7 @@ public final class Transaction {
   private final Connection connection;
   private final Dialect dialect;
   private final int seconds;
+  private Dialect.Undo session = () -> {};
 
   /** A transaction whose statements may take {@link Transactions#QUERY_SECONDS}. */
   public Transaction(Connection connection, Dialect dialect) {
@@ -137,6 +138,28 @@ public final class Transaction {
     if (set.isPresent()) {
       execute(set.get());
     }
+  }
+
+  /**
+   * Does {@link #commitToDisk}, and ends the transaction of a paused process on MariaDB and MySQL
+   * too, at the cost of three round trips. Once in a transaction of {@link Transactions#run}.
+   */
+  public void beginLocking() throws SQLException {
+    commitToDisk();
+    session = dialect.endIfPaused(connection);
+  }
+
+  /** For tables that are almost empty for long, and then fill within moments. */
+  public void useIndexes() throws SQLException {
+    Optional<String> set = dialect.useIndexes();
+    if (set.isPresent()) {
+      execute(set.get());
+    }
+  }
+
+  /** Restores what {@link #beginLocking} has set, after the transaction has ended. */
+  void restoreSession() throws SQLException {
+    session.close();
   }
 
   private static void set(PreparedStatement statement, Object[] values) throws SQLException {

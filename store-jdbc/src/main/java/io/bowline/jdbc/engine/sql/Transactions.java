@@ -161,15 +161,25 @@ public final class Transactions {
   private <T> T once(Connection connection, String what, int seconds, Work<T> work)
       throws SQLException {
     BorrowedConnection borrowed = lend(connection, NETWORK_SECONDS * 1_000);
+    Transaction transaction = new Transaction(connection, borrowed.dialect(), seconds);
     try {
-      T result = work.in(new Transaction(connection, borrowed.dialect(), seconds));
+      T result = work.in(transaction);
       commit(borrowed, what);
       return result;
     } catch (Throwable failure) {
       undo(borrowed, failure);
       throw failure;
     } finally {
+      restoreSession(transaction);
       borrowed.giveBack();
+    }
+  }
+
+  private static void restoreSession(Transaction ended) {
+    try {
+      ended.restoreSession();
+    } catch (SQLException | RuntimeException broken) {
+      log.debug("The settings of a session could not be restored", broken);
     }
   }
 

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc;
+
+import io.bowline.jdbc.engine.retry.KeyRows;
+import io.bowline.jdbc.engine.retry.LaneRows;
+import io.bowline.jdbc.engine.retry.MemberCalls;
+import io.bowline.jdbc.engine.retry.MessageRows;
+import io.bowline.jdbc.engine.retry.OperatorCalls;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.retrystore.RetryQueues;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.retrystore.StoredKeys;
+import java.util.Set;
+import javax.sql.DataSource;
+
+/**
+ * Holds waiting and parked keys in the tables {@code bowline_retry_lane}, {@code bowline_retry_key}
+ * and {@code bowline_retry_message}, which the script {@code retry-….sql} creates ({@link
+ * JdbcSchema}). The database has the only copy of their messages, so on PostgreSQL each change
+ * waits for the disk even if {@code synchronous_commit} is off. Times are those of the database, in
+ * milliseconds. Thread-safe.
+ *
+ * <p>Each call makes its changes in one transaction, and throws a {@link JdbcStoreException} if the
+ * database fails; if a table is missing, an IllegalStateException names the script to run. A
+ * statement may take 5 s. The data source itself limits how long getting a connection takes; set it
+ * to a few seconds.
+ *
+ * <p>PostgreSQL, MariaDB and MySQL end the transaction of a process that is paused for 5 s, which
+ * frees its lanes and keys. Only if it is paused while it sends a statement does that take longer:
+ * {@code net_read_timeout} on MariaDB and MySQL, and {@code transaction_timeout} from PostgreSQL 17
+ * on, if that is set.
+ */
+public final class JdbcRetryStore implements RetryStore {
+  private final Transactions transactions;
+
+  private JdbcRetryStore(DataSource database) {
+    transactions = new Transactions(database, LaneRows.TABLE, KeyRows.TABLE, MessageRows.TABLE);
+  }
+
+  /** A store in this database, which is not used before the first call. */
+  public static JdbcRetryStore in(DataSource database) {
+    return new JdbcRetryStore(database);
+  }
+
+  @Override
+  public StoredKeys keys(String topic, String group) {
+    return new OperatorCalls(transactions, topic, group);
+  }
+
+  @Override
+  public RetryQueues queues(String topic, String group) {
+    return new MemberCalls(transactions, topic, group);
+  }
+
+  @Override
+  public Set<String> groups(String topic) {
+    return transactions.run(
+        "Reading the groups of " + RowKey.shown(topic) + " in the retry store",
+        transaction -> LaneRows.groups(transaction, topic));
+  }
+}

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.retry;
+
+import static java.util.Comparator.comparingLong;
+
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transaction.RowReader;
+import io.bowline.retrystore.RetryQueues.Leased;
+import io.bowline.retrystore.RetryQueues.Limits;
+import io.bowline.retrystore.StoredMessage;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Reads the first messages of queues for one lease: their sizes, and then those that fit. It asks
+ * for ranges of row numbers, so that no plan of the database reads the rest of a long queue.
+ */
+final class FirstMessages {
+  private static final int QUEUES_AT_ONCE = 32;
+
+  private static final String RANGE =
+      "select %s, queue_key from bowline_retry_message"
+          + " where queue_key = ? and row_id between ? and ?";
+
+  private final Transaction transaction;
+  private final Limits limits;
+  private long bytesLeft;
+  private boolean tookOne;
+
+  /** The messages of a queue up to this row. */
+  record Range(LockedQueue queue, long lastRow) {}
+
+  private record Size(long row, long bytes) {}
+
+  FirstMessages(Transaction transaction, Limits limits) {
+    this.transaction = transaction;
+    this.limits = limits;
+    this.bytesLeft = limits.bytes();
+  }
+
+  /** The most messages that fit into these bytes, if the first one always does. */
+  static long mostIn(long bytes) {
+    return Math.max(1, bytes / StoredMessage.OVERHEAD);
+  }
+
+  /** The first of these locked queues, as far as their messages fit. */
+  List<Range> fitting(List<LockedQueue> queues) throws SQLException {
+    List<Range> fitting = new ArrayList<>();
+    for (List<LockedQueue> some : IdList.parts(queues, QUEUES_AT_ONCE)) {
+      Map<String, List<Size>> sizes = sizes(some);
+      for (LockedQueue queue : some) {
+        List<Size> ofQueue = sizes.get(queue.id);
+        if (ofQueue == null) { // its first messages were deleted by hand
+          MessageRows.findFirst(transaction, queue);
+          KeyRows.save(transaction, List.of(queue));
+          continue;
+        }
+        long lastRow = take(ofQueue);
+        if (lastRow == 0) {
+          return fitting;
+        }
+        fitting.add(new Range(queue, lastRow));
+      }
+    }
+    return fitting;
+  }
+
+  private Map<String, List<Size>> sizes(List<LockedQueue> queues) throws SQLException {
+    return query(
+        transaction,
+        "row_id, message_size",
+        row -> new Size(row.getLong(1), StoredMessage.OVERHEAD + row.getLong(2)),
+        queues.stream().map(this::wanted).toList());
+  }
+
+  private Range wanted(LockedQueue queue) {
+    long most = queue.reason.isEmpty() ? Math.min(limits.messagesOfQueue(), mostIn(bytesLeft)) : 1;
+    return new Range(queue, queue.firstRow + most - 1);
+  }
+
+  /** Takes the messages that fit, and returns the row of the last one; 0 if there is none. */
+  private long take(List<Size> sizes) {
+    sizes.sort(comparingLong(Size::row));
+    long lastRow = 0;
+    for (Size size : sizes) {
+      if (tookOne && size.bytes > bytesLeft) {
+        break;
+      }
+      tookOne = true;
+      bytesLeft -= size.bytes;
+      lastRow = size.row;
+    }
+    return lastRow;
+  }
+
+  /** Reads these messages. It leaves out a queue that another member has taken over and drained. */
+  static List<Leased> read(Transaction transaction, List<Range> ranges) throws SQLException {
+    transaction.useIndexes();
+    List<Leased> leased = new ArrayList<>();
+    for (List<Range> some : IdList.parts(ranges, QUEUES_AT_ONCE)) {
+      Map<String, List<StoredMessage>> read =
+          query(transaction, MessageRows.MESSAGE, MessageRows::read, some);
+      for (Range range : some) {
+        List<StoredMessage> messages = read.get(range.queue.id);
+        if (messages != null) {
+          messages.sort(comparingLong(StoredMessage::row));
+          leased.add(new Leased(range.queue.id, range.queue.reason, messages));
+        }
+      }
+    }
+    return leased;
+  }
+
+  /** One query; the rows of each queue by its id, in any order. */
+  private static <T> Map<String, List<T>> query(
+      Transaction transaction, String columns, RowReader<T> reader, List<Range> ranges)
+      throws SQLException {
+    Map<String, List<T>> byQueue = new HashMap<>();
+    List<Object> values = new ArrayList<>();
+    ranges.forEach(one -> values.addAll(List.of(one.queue.key, one.queue.firstRow, one.lastRow)));
+    transaction.list(
+        String.join(" union all ", Collections.nCopies(ranges.size(), RANGE.formatted(columns))),
+        row -> {
+          String id = HexFormat.of().formatHex(row.getBytes("queue_key"));
+          return byQueue.computeIfAbsent(id, any -> new ArrayList<>()).add(reader.read(row));
+        },
+        values.toArray());
+    return byQueue;
+  }
+}

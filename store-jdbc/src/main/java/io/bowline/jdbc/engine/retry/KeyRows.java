@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.retry;
+
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Script;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.Transaction;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The rows of {@code bowline_retry_key}: one for each queue. */
+public final class KeyRows {
+  private static final String STATE =
+      "messages, first_row, last_row, first_stored_at, due_at, token, whole_reason, queue_key";
+
+  public static final Table TABLE =
+      new Table(
+          "bowline_retry_key",
+          "group_key, lane_key, lane, key_name, whole_key, entered, " + STATE,
+          Script.RETRY);
+
+  /** MariaDB makes a join of 1,000 values or more, which may lock other rows and in any order. */
+  private static final int LOCKED_AT_ONCE = 512;
+
+  private static final String LOCK =
+      "select "
+          + STATE
+          + " from bowline_retry_key where queue_key in (%s) order by queue_key for update";
+
+  /**
+   * H2 skips parked keys only with the lower bound, and reads in the order of an index only if all
+   * its columns are named.
+   */
+  private static final String DUE =
+      "select %s from bowline_retry_key where group_key = ? and due_at between 0 and %s"
+          + " order by group_key, due_at";
+
+  private static final String ENTERED =
+      "select whole_key from bowline_retry_key where lane_key = ? and entered > ?"
+          + " and whole_key is not null";
+  private static final String INSERT =
+      "insert into bowline_retry_key (" + TABLE.columns() + ") values (?" + ", ?".repeat(13) + ")";
+  private static final String UPDATE =
+      "update bowline_retry_key set messages = ?, first_row = ?, last_row = ?,"
+          + " first_stored_at = ?, due_at = ?, token = ?, whole_reason = ? where queue_key = ?";
+  private static final String DELETE = "delete from bowline_retry_key where queue_key = ?";
+
+  /**
+   * A queue that has no row yet.
+   *
+   * @param key null for a message without one
+   * @param entered the version of the lane
+   */
+  record Created(LockedQueue queue, @Nullable String key, long entered) {}
+
+  private KeyRows() {}
+
+  /** Locks those of these queues that exist, and returns them by id. */
+  static Map<String, LockedQueue> lock(Transaction transaction, Collection<String> ids)
+      throws SQLException {
+    List<byte[]> ascending = ids.stream().sorted().map(HexFormat.of()::parseHex).toList();
+    Map<String, LockedQueue> locked = new TreeMap<>();
+    for (List<byte[]> some : IdList.parts(ascending, LOCKED_AT_ONCE)) {
+      IdList.list(transaction, LOCK, KeyRows::read, some).forEach(one -> locked.put(one.id, one));
+    }
+    return locked;
+  }
+
+  /** One query that locks nothing. PostgreSQL uses an index only for a time from a subquery. */
+  static boolean anyIsDue(Transaction transaction, Group group) throws SQLException {
+    String query = DUE.formatted("due_at", "(select " + transaction.dialect().millis() + ")");
+    return transaction
+        .first(transaction.dialect().limit(query, "1"), row -> 1, group.key)
+        .isPresent();
+  }
+
+  /** Locks the queues that have been due for longest, and waits for none that is locked. */
+  static List<LockedQueue> lockDue(Transaction transaction, Group group, long now, long most)
+      throws SQLException {
+    String query = transaction.dialect().limit(DUE.formatted(STATE, "?"));
+    return transaction.list(query + " for update skip locked", KeyRows::read, group.key, now, most);
+  }
+
+  private static LockedQueue read(ResultSet row) throws SQLException {
+    LockedQueue queue = new LockedQueue(HexFormat.of().formatHex(row.getBytes(8)));
+    queue.messages = row.getLong(1);
+    queue.firstRow = row.getLong(2);
+    queue.lastRow = row.getLong(3);
+    queue.firstStoredAt = row.getLong(4);
+    queue.dueAt = row.getObject(5, Long.class);
+    queue.token = row.getObject(6, Long.class);
+    queue.reason = WholeText.read(row.getBytes(7));
+    return queue;
+  }
+
+  /** The keys of a lane whose queues were created after a version. */
+  static Set<String> entered(Transaction transaction, Group group, int lane, long after)
+      throws SQLException {
+    return Set.copyOf(
+        transaction.list(
+            ENTERED, row -> WholeText.read(row.getBytes(1)), group.laneKey(lane), after));
+  }
+
+  static void insert(Transaction transaction, Group group, int lane, List<Created> created)
+      throws SQLException {
+    byte[] laneKey = group.laneKey(lane);
+    transaction.batch(
+        INSERT,
+        created,
+        one -> {
+          List<@Nullable Object> values = new ArrayList<>(List.of(group.key, laneKey, lane));
+          values.add(one.key == null ? null : RowKey.shown(one.key));
+          values.add(one.key == null ? null : WholeText.write(one.key));
+          values.add(one.entered);
+          values.addAll(state(one.queue));
+          return values;
+        });
+  }
+
+  /** Saves these queues, and deletes the empty ones. */
+  static void save(Transaction transaction, Collection<LockedQueue> queues) throws SQLException {
+    transaction.batch(
+        UPDATE, queues.stream().filter(queue -> queue.messages > 0).toList(), KeyRows::state);
+    transaction.batch(
+        DELETE,
+        queues.stream().filter(queue -> queue.messages <= 0).toList(),
+        queue -> List.of(queue.key));
+  }
+
+  private static List<?> state(LockedQueue queue) {
+    return Arrays.asList(
+        queue.messages,
+        queue.firstRow,
+        queue.lastRow,
+        queue.firstStoredAt,
+        queue.dueAt,
+        queue.token,
+        WholeText.write(queue.reason),
+        queue.key);
+  }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.retry;
+
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Script;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.Transaction;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** The rows of {@code bowline_retry_lane}. The lock of one orders claims and appends. */
+public final class LaneRows {
+  public static final Table TABLE =
+      new Table(
+          "bowline_retry_lane",
+          "group_key, lane, topic_key, topic, group_name, whole_group, claim, version",
+          Script.RETRY);
+
+  private static final String ALL =
+      "select lane, claim, version from bowline_retry_lane where group_key = ?";
+  private static final String LOCK = ALL + " and lane = ? for update";
+  private static final String INSERT =
+      "insert into bowline_retry_lane (" + TABLE.columns() + ") values (?, ?, ?, ?, ?, ?, 1, 0)";
+  private static final String UPDATE =
+      "update bowline_retry_lane set claim = ?, version = ? where group_key = ? and lane = ?";
+  private static final String GROUPS =
+      "select whole_group from bowline_retry_lane where topic_key = ?";
+
+  record Lane(int number, long claim, long version) {}
+
+  private LaneRows() {}
+
+  /** The groups that have claimed a lane of a topic. */
+  public static Set<String> groups(Transaction transaction, String topic) throws SQLException {
+    return Set.copyOf(
+        transaction.list(GROUPS, row -> WholeText.read(row.getBytes(1)), WholeText.key(topic)));
+  }
+
+  static List<Lane> all(Transaction transaction, Group group) throws SQLException {
+    return transaction.list(ALL, LaneRows::read, group.key);
+  }
+
+  /** Empty if the lane was never claimed. */
+  static Optional<Lane> lock(Transaction transaction, Group group, int lane) throws SQLException {
+    return transaction.first(LOCK, LaneRows::read, group.key, lane);
+  }
+
+  private static Lane read(ResultSet row) throws SQLException {
+    return new Lane(row.getInt(1), row.getLong(2), row.getLong(3));
+  }
+
+  /** Raises the claim of a lane, which stays locked. */
+  static Lane claim(Transaction transaction, Group group, int lane) throws SQLException {
+    Lane was = lock(transaction, group, lane).orElse(null);
+    if (was != null) {
+      Lane claimed = new Lane(lane, was.claim + 1, was.version);
+      save(transaction, group, claimed);
+      return claimed;
+    }
+    // If another transaction inserts it at the same time, this one is repeated.
+    transaction.update(
+        INSERT,
+        group.key,
+        lane,
+        WholeText.key(group.topic),
+        RowKey.shown(group.topic),
+        RowKey.shown(group.name),
+        WholeText.write(group.name));
+    return new Lane(lane, 1, 0);
+  }
+
+  static void save(Transaction transaction, Group group, Lane lane) throws SQLException {
+    transaction.update(UPDATE, lane.claim, lane.version, group.key, lane.number);
+  }
+}

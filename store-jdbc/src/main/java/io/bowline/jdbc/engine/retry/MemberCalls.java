@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.retry;
+
+import io.bowline.jdbc.engine.retry.FirstMessages.Range;
+import io.bowline.jdbc.engine.retry.KeyRows.Created;
+import io.bowline.jdbc.engine.retry.LaneRows.Lane;
+import io.bowline.jdbc.engine.retry.MessageRows.Appended;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.retrystore.RetryQueues;
+import io.bowline.retrystore.StoredMessage.Content;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/**
+ * The calls of a group's members. Each makes its changes in one transaction, and reads large
+ * results in another: PostgreSQL would not end the first while it waits to send them to a paused
+ * process. Thread-safe.
+ */
+public final class MemberCalls implements RetryQueues {
+  private final Transactions transactions;
+  private final Group group;
+
+  public MemberCalls(Transactions transactions, String topic, String group) {
+    this.transactions = transactions;
+    this.group = new Group(topic, group);
+  }
+
+  @Override
+  public LaneKeys claim(int lane) {
+    Lane claimed =
+        transactions.run(
+            "Claiming lane " + lane + " for " + group,
+            transaction -> {
+              transaction.beginLocking();
+              return LaneRows.claim(transaction, group, lane);
+            });
+    return transactions.run(
+        "Reading the keys of lane " + lane + " of " + group,
+        transaction -> keys(transaction, claimed, NO_VERSION));
+  }
+
+  /** The lane was read first, so no key of its version can be missing. */
+  private LaneKeys keys(Transaction transaction, Lane lane, long after) throws SQLException {
+    transaction.useIndexes();
+    Set<String> keys = KeyRows.entered(transaction, group, lane.number(), after);
+    return new LaneKeys(lane.claim(), lane.version(), keys);
+  }
+
+  @Override
+  public Map<Integer, LaneKeys> entered(Map<Integer, Long> versions) {
+    return transactions.run(
+        "Reading the new keys of " + group,
+        transaction -> {
+          Map<Integer, LaneKeys> newer = new HashMap<>();
+          for (Lane lane : LaneRows.all(transaction, group)) {
+            long known = versions.getOrDefault(lane.number(), Long.MAX_VALUE);
+            if (lane.version() > known) {
+              newer.put(lane.number(), keys(transaction, lane, known));
+            }
+          }
+          return newer;
+        });
+  }
+
+  @Override
+  public Optional<Set<String>> append(int lane, OptionalLong claim, List<Append> appends) {
+    List<String> ids =
+        appends.stream()
+            .map(one -> one.key() == null ? group.queueAlone() : group.queue(lane, one.key()))
+            .toList();
+    return transactions.run(
+        "Appending to lane " + lane + " of " + group,
+        transaction -> {
+          transaction.beginLocking();
+          transaction.useIndexes();
+          // Also if nothing is written: a queue whose commit is in flight must not count as
+          // missing.
+          Lane locked = LaneRows.lock(transaction, group, lane).orElse(null);
+          return locked == null || claim.orElse(locked.claim()) != locked.claim()
+              ? Optional.empty()
+              : Optional.of(append(transaction, locked, ids, appends));
+        });
+  }
+
+  /** The lock of the lane keeps other transactions from creating the missing queues. */
+  private Set<String> append(
+      Transaction transaction, Lane lane, List<String> ids, List<Append> appends)
+      throws SQLException {
+    Map<String, LockedQueue> existing = KeyRows.lock(transaction, ids);
+    long now = transaction.now();
+    Set<String> missing = new HashSet<>();
+    List<Created> created = new ArrayList<>();
+    List<Appended> messages = new ArrayList<>();
+    for (int i = 0; i < ids.size(); i++) {
+      Append append = appends.get(i);
+      LockedQueue queue = existing.get(ids.get(i));
+      if (queue == null) {
+        Wait create = append.create();
+        if (create == null) {
+          missing.add(append.key());
+          continue;
+        }
+        queue = new LockedQueue(ids.get(i));
+        queue.firstStoredAt = now;
+        queue.release(create, now);
+        created.add(new Created(queue, append.key(), lane.version() + 1));
+      }
+      for (Content content : append.messages()) {
+        queue.messages++;
+        messages.add(new Appended(queue, ++queue.lastRow, content));
+      }
+    }
+    if (!created.isEmpty()) {
+      LaneRows.save(transaction, group, new Lane(lane.number(), lane.claim(), lane.version() + 1));
+      KeyRows.insert(transaction, group, lane.number(), created);
+    }
+    KeyRows.save(transaction, existing.values());
+    MessageRows.insert(transaction, messages, now);
+    return missing;
+  }
+
+  @Override
+  public List<Leased> lease(long token, Duration term, Limits limits) {
+    List<Range> leased =
+        transactions.run(
+            "Leasing keys of " + group, transaction -> lease(transaction, token, term, limits));
+    return leased.isEmpty()
+        ? List.of()
+        : transactions.run(
+            "Reading the leased messages of " + group,
+            transaction -> FirstMessages.read(transaction, leased));
+  }
+
+  private List<Range> lease(Transaction transaction, long token, Duration term, Limits limits)
+      throws SQLException {
+    transaction.useIndexes();
+    if (!KeyRows.anyIsDue(transaction, group)) {
+      return List.of();
+    }
+    transaction.beginLocking();
+    long now = transaction.now();
+    long most = Math.min(limits.queues(), FirstMessages.mostIn(limits.bytes()));
+    List<LockedQueue> due = KeyRows.lockDue(transaction, group, now, most);
+    List<Range> fitting = new FirstMessages(transaction, limits).fitting(due);
+    List<LockedQueue> leased = fitting.stream().map(Range::queue).toList();
+    leased.forEach(queue -> queue.lease(token, term, now));
+    KeyRows.save(transaction, leased);
+    return fitting;
+  }
+
+  @Override
+  public Set<String> update(Duration term, List<Progress> progress) {
+    List<String> ids = progress.stream().map(Progress::id).toList();
+    return transactions.run(
+        "Saving the progress of " + group,
+        transaction -> {
+          transaction.beginLocking();
+          transaction.useIndexes();
+          Map<String, LockedQueue> locked = KeyRows.lock(transaction, ids);
+          long now = transaction.now();
+          Set<String> lost = new HashSet<>();
+          List<LockedQueue> changed = new ArrayList<>();
+          for (Progress one : progress) {
+            LockedQueue queue = locked.get(one.id());
+            if (queue == null || !queue.hasToken(one.token())) {
+              lost.add(one.id());
+            } else {
+              update(transaction, queue, one, term, now);
+              changed.add(queue);
+            }
+          }
+          KeyRows.save(transaction, changed);
+          return lost;
+        });
+  }
+
+  private static void update(
+      Transaction transaction, LockedQueue queue, Progress progress, Duration term, long now)
+      throws SQLException {
+    MessageRows.delete(transaction, queue, progress.done());
+    MessageRows.count(transaction, queue, progress.tried());
+    String deadLettered = progress.deadLettered();
+    if (deadLettered != null) {
+      MessageRows.skip(transaction, queue, deadLettered);
+    }
+    Wait release = progress.release();
+    if (release == null) {
+      queue.lease(progress.token(), term, now);
+    } else {
+      queue.release(release, now);
+    }
+  }
+}

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.retry;
+
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.Script;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.retrystore.RetryQueues.Tried;
+import io.bowline.retrystore.StoredMessage;
+import io.bowline.retrystore.StoredMessage.Content;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/** The rows of {@code bowline_retry_message}. They change only while their queue is locked. */
+public final class MessageRows {
+  /** The columns that {@link #read} needs. */
+  static final String MESSAGE =
+      "row_id, whole_id, envelope, body, attempts, deferrals, stored_at, skipped, edited_body";
+
+  public static final Table TABLE =
+      new Table(
+          "bowline_retry_message",
+          "queue_key, message_key, message_size, " + MESSAGE,
+          Script.RETRY);
+
+  private static final int INSERTED_AT_ONCE = 64;
+
+  /** Far below the largest packet of MariaDB, which is 16 MiB by default. */
+  private static final int BYTES_AT_ONCE = 1 << 20;
+
+  private static final int DELETED_AT_ONCE = 512;
+
+  private static final String INSERT =
+      "insert into bowline_retry_message (queue_key, message_key, message_size, row_id, whole_id,"
+          + " envelope, body, attempts, deferrals, stored_at, skipped) values ";
+  private static final String ROW = "(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0)";
+  private static final String DELETE =
+      "delete from bowline_retry_message where queue_key = ? and row_id between ? and ?"
+          + " and row_id in (%s)";
+  private static final String BETWEEN =
+      "select %s from bowline_retry_message where queue_key = ? and row_id between ? and ?"
+          + " order by queue_key, row_id";
+  private static final String COUNTS =
+      "update bowline_retry_message set attempts = ?, deferrals = ?"
+          + " where queue_key = ? and row_id = ?";
+  private static final String RESET =
+      "update bowline_retry_message set attempts = 0, deferrals = 0"
+          + " where queue_key = ? and row_id = ? and skipped = 0";
+  private static final String HAS_ID =
+      "select count(*) from bowline_retry_message"
+          + " where queue_key = ? and row_id = ? and message_key = ?";
+  private static final String SKIP =
+      "update bowline_retry_message set skipped = 1 where message_key = ?";
+  private static final String EDIT =
+      "update bowline_retry_message set edited_body = ?,"
+          + " message_size = octet_length(envelope) + octet_length(body) + ? where message_key = ?";
+
+  /** A message that has its place in a queue, and no row yet. */
+  record Appended(LockedQueue queue, long row, Content content) {
+    long size() {
+      return (long) content.envelope().length + content.body().length;
+    }
+  }
+
+  private record Place(long row, long storedAt) {}
+
+  private MessageRows() {}
+
+  private static byte[] key(LockedQueue queue, String messageId) {
+    return WholeText.key(queue.id, messageId);
+  }
+
+  /**
+   * Inserts several rows with each statement, since MySQL's driver sends a batch row by row. Their
+   * number is a power of two, so that the database can reuse its plans.
+   */
+  static void insert(Transaction transaction, List<Appended> messages, long now)
+      throws SQLException {
+    for (int from = 0; from < messages.size(); ) {
+      int rows = Integer.highestOneBit(fitting(messages.subList(from, messages.size())));
+      List<Object> values = new ArrayList<>();
+      messages.subList(from, from + rows).forEach(one -> values.addAll(values(one, now)));
+      transaction.update(
+          INSERT + String.join(", ", Collections.nCopies(rows, ROW)), values.toArray());
+      from += rows;
+    }
+  }
+
+  /** How many of these messages fit into one statement; at least the first. */
+  private static int fitting(List<Appended> messages) {
+    int most = Math.min(INSERTED_AT_ONCE, messages.size());
+    long bytes = messages.get(0).size();
+    for (int rows = 1; rows < most; rows++) {
+      bytes += messages.get(rows).size();
+      if (bytes > BYTES_AT_ONCE) {
+        return rows;
+      }
+    }
+    return most;
+  }
+
+  private static List<Object> values(Appended one, long now) {
+    return List.of(
+        one.queue.key,
+        key(one.queue, one.content.id()),
+        one.size(),
+        one.row,
+        WholeText.write(one.content.id()),
+        one.content.envelope(),
+        one.content.body(),
+        one.content.attempts(),
+        one.content.deferrals(),
+        now);
+  }
+
+  static StoredMessage read(ResultSet row) throws SQLException {
+    Content content =
+        new Content(
+            WholeText.read(row.getBytes(2)),
+            row.getBytes(3),
+            row.getBytes(4),
+            row.getInt(5),
+            row.getInt(6));
+    return new StoredMessage(
+        row.getLong(1),
+        content,
+        Instant.ofEpochMilli(row.getLong(7)),
+        row.getInt(8) != 0,
+        Optional.ofNullable(row.getBytes(9)));
+  }
+
+  /** The first messages of a queue. */
+  static List<StoredMessage> first(Transaction transaction, byte[] queue, int most)
+      throws SQLException {
+    return transaction.limit(
+        BETWEEN.formatted(MESSAGE), MessageRows::read, queue, 0, Long.MAX_VALUE, most);
+  }
+
+  /**
+   * Deletes those of these rows that exist. The statements name a range of rows: with outdated
+   * statistics a database would otherwise read the whole queue.
+   */
+  static void delete(Transaction transaction, LockedQueue queue, List<Long> rows)
+      throws SQLException {
+    long deleted = 0;
+    for (List<Long> some : IdList.parts(rows, DELETED_AT_ONCE)) {
+      deleted +=
+          IdList.update(
+              transaction, DELETE, some, queue.key, Collections.min(some), Collections.max(some));
+    }
+    queue.messages -= deleted;
+    if (deleted > 0
+        && queue.messages > 0
+        && !findFirst(transaction, queue, queue.firstRow + deleted)) {
+      findFirst(transaction, queue);
+    }
+  }
+
+  /** Notes which message of a queue is the first one now, or that it has none. */
+  static void findFirst(Transaction transaction, LockedQueue queue) throws SQLException {
+    if (!findFirst(transaction, queue, queue.lastRow)) {
+      queue.messages = 0;
+    }
+  }
+
+  /** Returns false if the queue has no message up to this row. */
+  private static boolean findFirst(Transaction transaction, LockedQueue queue, long lastRow)
+      throws SQLException {
+    String query = transaction.dialect().limit(BETWEEN.formatted("row_id, stored_at"), "1");
+    Optional<Place> first =
+        transaction.first(
+            query,
+            row -> new Place(row.getLong(1), row.getLong(2)),
+            queue.key,
+            queue.firstRow,
+            lastRow);
+    first.ifPresent(
+        place -> {
+          queue.firstRow = place.row;
+          queue.firstStoredAt = place.storedAt;
+        });
+    return first.isPresent();
+  }
+
+  static void count(Transaction transaction, LockedQueue queue, List<Tried> tried)
+      throws SQLException {
+    transaction.batch(
+        COUNTS, tried, one -> List.of(one.attempts(), one.deferrals(), queue.key, one.row()));
+  }
+
+  /** A skipped message keeps its counts, since its dead letter says how often it was tried. */
+  static void resetFirst(Transaction transaction, LockedQueue queue) throws SQLException {
+    transaction.update(RESET, queue.key, queue.firstRow);
+  }
+
+  static boolean isFirst(Transaction transaction, LockedQueue queue, String messageId)
+      throws SQLException {
+    return transaction.number(HAS_ID, queue.key, queue.firstRow, key(queue, messageId)) > 0;
+  }
+
+  /** Marks all messages of a queue that have this id. */
+  static void skip(Transaction transaction, LockedQueue queue, String messageId)
+      throws SQLException {
+    transaction.update(SKIP, key(queue, messageId));
+  }
+
+  /** Gives all messages of a queue that have this id another body. */
+  static void edit(Transaction transaction, LockedQueue queue, String messageId, byte[] body)
+      throws SQLException {
+    transaction.update(EDIT, body, body.length, key(queue, messageId));
+  }
+}

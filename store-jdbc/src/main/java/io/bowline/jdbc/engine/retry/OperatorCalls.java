@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.retry;
+
+import static java.util.Comparator.comparing;
+
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.retrystore.RetryQueues.Wait;
+import io.bowline.retrystore.StoredKey;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.retrystore.StoredMessage;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+
+/** The calls of a group's operators, each one transaction. Thread-safe. */
+public final class OperatorCalls implements StoredKeys {
+  private static final String SUMMARY =
+      "select count(*), count(due_at), sum(messages), min(first_stored_at), min(due_at), %s"
+          + " from bowline_retry_key where group_key = ?";
+
+  /** Some rows of keys, each with its first message. */
+  private static final String DESCRIBED =
+      "select k.whole_key, k.lane, k.messages, m.whole_id, m.attempts, k.first_stored_at, k.due_at,"
+          + " k.token, k.whole_reason, %s from (%s) k join bowline_retry_message m"
+          + " on m.queue_key = k.queue_key and m.row_id = k.first_row order by %s";
+
+  private static final String KEYS =
+      "select queue_key, whole_key, lane, entered, messages, first_row, first_stored_at, due_at,"
+          + " token, whole_reason from bowline_retry_key where ";
+  private static final String OLDEST_FIRST = "first_stored_at, lane, entered";
+  private static final String PARKED =
+      KEYS + "group_key = ? and due_at is null order by " + OLDEST_FIRST;
+  private static final String WAITING =
+      KEYS + "group_key = ? and due_at >= 0 order by group_key, due_at";
+  private static final String NAMED = KEYS + "queue_key in (%s)";
+
+  private final Transactions transactions;
+  private final Group group;
+
+  public OperatorCalls(Transactions transactions, String topic, String group) {
+    this.transactions = transactions;
+    this.group = new Group(topic, group);
+  }
+
+  @Override
+  public Summary summary() {
+    return transactions.run(
+        "Counting the keys of " + group,
+        transaction -> {
+          String query = SUMMARY.formatted(transaction.dialect().millis());
+          return transaction.first(query, OperatorCalls::summary, group.key).orElseThrow();
+        });
+  }
+
+  private static Summary summary(ResultSet row) throws SQLException {
+    long keys = row.getLong(1);
+    long now = row.getLong(6);
+    return new Summary(
+        keys, keys - row.getLong(2), row.getLong(3), since(row, 4, now), since(row, 5, now));
+  }
+
+  /** Zero for null, and for a time in the future. */
+  private static Duration since(ResultSet row, int column, long now) throws SQLException {
+    long then = row.getLong(column);
+    return row.wasNull() ? Duration.ZERO : Duration.ofMillis(Math.max(0, now - then));
+  }
+
+  @Override
+  public List<StoredKey> parked(int most) {
+    return list("parked", PARKED, OLDEST_FIRST, most);
+  }
+
+  @Override
+  public List<StoredKey> waiting(int most) {
+    return list("waiting", WAITING, "due_at", most);
+  }
+
+  private List<StoredKey> list(String kind, String keys, String order, int most) {
+    checkLimit(most);
+    return transactions.run(
+        "Listing the " + kind + " keys of " + group,
+        transaction -> {
+          transaction.useIndexes();
+          String query = described(transaction, transaction.dialect().limit(keys), order);
+          return transaction.list(query, OperatorCalls::describe, group.key, most);
+        });
+  }
+
+  private static void checkLimit(int most) {
+    if (most < 1) {
+      throw new IllegalArgumentException("A limit is at least 1, but it was " + most);
+    }
+  }
+
+  private static String described(Transaction transaction, String keys, String order) {
+    return DESCRIBED.formatted(transaction.dialect().millis(), keys, order);
+  }
+
+  private static StoredKey describe(ResultSet row) throws SQLException {
+    Optional<Long> dueAt = Optional.ofNullable(row.getObject(7, Long.class));
+    boolean leased = row.getObject(8) != null;
+    return new StoredKey(
+        Optional.ofNullable(row.getBytes(1)).map(WholeText::read),
+        row.getInt(2),
+        row.getLong(3),
+        WholeText.read(row.getBytes(4)),
+        row.getInt(5),
+        Instant.ofEpochMilli(row.getLong(6)),
+        dueAt.map(Instant::ofEpochMilli),
+        leased && dueAt.orElse(0L) > row.getLong(10),
+        WholeText.read(row.getBytes(9)));
+  }
+
+  @Override
+  public Optional<StoredKey> find(String key) {
+    return transactions.run(
+        "Reading " + named(key), transaction -> inEachLane(transaction, key).stream().findFirst());
+  }
+
+  private String named(String key) {
+    return "key " + RowKey.shown(key) + " of " + group;
+  }
+
+  /** The ids of the queues that a key can have. */
+  private List<String> queues(Transaction transaction, String key) throws SQLException {
+    return LaneRows.all(transaction, group).stream()
+        .map(lane -> group.queue(lane.number(), key))
+        .toList();
+  }
+
+  /** The queue with the oldest message first. */
+  private List<StoredKey> inEachLane(Transaction transaction, String key) throws SQLException {
+    transaction.useIndexes();
+    List<byte[]> queues = queues(transaction, key).stream().map(HexFormat.of()::parseHex).toList();
+    String query = described(transaction, NAMED, OLDEST_FIRST);
+    return IdList.list(transaction, query, OperatorCalls::describe, queues).stream()
+        .sorted(comparing(StoredKey::since))
+        .toList();
+  }
+
+  @Override
+  public List<StoredMessage> messages(String key, int most) {
+    checkLimit(most);
+    return transactions.run(
+        "Reading the messages of " + named(key),
+        transaction -> {
+          List<StoredMessage> messages = new ArrayList<>();
+          for (StoredKey ofLane : inEachLane(transaction, key)) {
+            byte[] queue = HexFormat.of().parseHex(group.queue(ofLane.lane(), key));
+            messages.addAll(MessageRows.first(transaction, queue, most - messages.size()));
+          }
+          return messages;
+        });
+  }
+
+  @Override
+  public boolean retry(String key) {
+    return change("Retrying ", key, (transaction, queue, now) -> !queue.isRunning(now));
+  }
+
+  @Override
+  public boolean skip(String key, String messageId) {
+    return change(
+        "Skipping a message of ",
+        key,
+        (transaction, queue, now) -> {
+          boolean applies = isParkedAt(transaction, queue, messageId);
+          if (applies) {
+            MessageRows.skip(transaction, queue, messageId);
+          }
+          return applies;
+        });
+  }
+
+  @Override
+  public boolean edit(String key, String messageId, byte[] body) {
+    return change(
+        "Editing a message of ",
+        key,
+        (transaction, queue, now) -> {
+          boolean applies = isParkedAt(transaction, queue, messageId);
+          if (applies) {
+            MessageRows.edit(transaction, queue, messageId, body);
+          }
+          return applies;
+        });
+  }
+
+  private static boolean isParkedAt(Transaction transaction, LockedQueue queue, String messageId)
+      throws SQLException {
+    return queue.dueAt == null && MessageRows.isFirst(transaction, queue, messageId);
+  }
+
+  private interface Change {
+    /** Returns false if it does not apply to this queue. */
+    boolean apply(Transaction transaction, LockedQueue queue, long now) throws SQLException;
+  }
+
+  /** Applies a change to the queues of a key, and makes those due to which it applied. */
+  private boolean change(String doing, String key, Change change) {
+    return transactions.run(
+        doing + named(key),
+        transaction -> {
+          transaction.beginLocking();
+          transaction.useIndexes();
+          Collection<LockedQueue> queues =
+              KeyRows.lock(transaction, queues(transaction, key)).values();
+          long now = transaction.now();
+          List<LockedQueue> changed = new ArrayList<>();
+          for (LockedQueue queue : queues) {
+            if (change.apply(transaction, queue, now)) {
+              MessageRows.resetFirst(transaction, queue);
+              queue.release(new Wait(Optional.of(Duration.ZERO), queue.reason), now);
+              changed.add(queue);
+            }
+          }
+          KeyRows.save(transaction, changed);
+          return !changed.isEmpty();
+        });
+  }
+}
