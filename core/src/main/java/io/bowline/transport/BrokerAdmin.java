@@ -8,6 +8,7 @@ import io.bowline.audit.TopicAudit;
 import io.bowline.transport.Provisioning.Mode;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Administration of a broker: topics, groups, backlog and settings. Thread-safe; each call may wait
@@ -102,6 +103,41 @@ public interface BrokerAdmin {
    */
   default boolean knowsGroup(String topic, String group) {
     return backlog(topic, group).messages() >= 0; // refused if there is none
+  }
+
+  /**
+   * The groups that read a topic, sorted, also those without a running member. Changes nothing.
+   *
+   * @throws TransportException REFUSED if this connection cannot list them; UNKNOWN if the broker
+   *     did not answer
+   */
+  default List<String> groups(String topic) {
+    throw new TransportException(
+        Verdict.REFUSED, "This transport cannot list the groups of topic " + topic);
+  }
+
+  /**
+   * Whether a member of the group may hold messages that the {@link #backlog} leaves out. Only
+   * transports whose backlog is {@linkplain Backlog.Quality#AT_LEAST a lower bound} implement it;
+   * false by default. Changes nothing.
+   *
+   * @throws TransportException as {@link #backlog}
+   */
+  default boolean holdsUncounted(String topic, String group) {
+    return false;
+  }
+
+  /**
+   * Opens the {@link #backlog} of a group for reading, without joining or creating the group. The
+   * caller closes the cursor.
+   *
+   * @return empty if the broker delivers only to members, as RabbitMQ does and by default; or if
+   *     the group does not exist on a broker that creates groups
+   * @throws TransportException REFUSED if the topic does not exist or may not be read; UNKNOWN if
+   *     the broker did not answer
+   */
+  default Optional<BacklogCursor> browse(String topic, String group) {
+    return Optional.empty();
   }
 
   /**

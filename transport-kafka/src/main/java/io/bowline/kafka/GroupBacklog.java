@@ -3,8 +3,10 @@ package io.bowline.kafka;
 
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
+import io.bowline.transport.Loss;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +112,40 @@ final class GroupBacklog {
                 partition,
                 (same, commit) ->
                     StartPositions.isAhead(commit, end.leaderEpoch()) ? null : commit));
+  }
+
+  /** The offsets that a member would read now, and the losses that it would report. */
+  KafkaCursor.Unread ranges(TopicDescription described) {
+    int partitions = described.partitions().size();
+    Set<TopicPartition> everCommitted = committed().keySet();
+    Map<TopicPartition, OffsetAndMetadata> committed = committedFor(described);
+    Map<TopicPartition, ListOffsetsResultInfo> first = offsets(partitions, OffsetSpec::earliest);
+    Map<TopicPartition, ListOffsetsResultInfo> last = offsets(partitions, OffsetSpec::latest);
+    dropThoseAhead(committed, last);
+    List<KafkaCursor.Range> ranges = new ArrayList<>();
+    List<Loss> losses = new ArrayList<>();
+    last.forEach(
+        (partition, latest) -> {
+          long oldest = Objects.requireNonNull(first.get(partition)).offset();
+          OffsetAndMetadata commit = committed.get(partition);
+          long unread = unread(commit, oldest, latest.offset());
+          if (unread > 0) {
+            ranges.add(new KafkaCursor.Range(partition, latest.offset() - unread, latest.offset()));
+          }
+          LaneLookup.Log log = new LaneLookup.Log(oldest, latest.leaderEpoch());
+          Uuid id = described.topicId();
+          int lane = partition.partition();
+          if (commit == null) {
+            if (everCommitted.contains(partition)) {
+              losses.add(KafkaLosses.deletion(id, lane, log));
+            }
+          } else if (commit.offset() < oldest) {
+            losses.add(KafkaLosses.retention(id, lane, commit.offset(), log));
+          } else if (commit.offset() > latest.offset()) {
+            losses.add(KafkaLosses.truncation(id, lane, commit.offset(), log));
+          }
+        });
+    return new KafkaCursor.Unread(topic, ranges, losses);
   }
 
   /** Whether the group has commits or members. */

@@ -4,18 +4,24 @@ package io.bowline.kafka;
 import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
 import io.bowline.transport.Backlog;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.Consumer;
 
 /** Requests to a cluster other than sending and receiving. Thread-safe. */
 final class KafkaAdmin implements BrokerAdmin {
@@ -23,14 +29,21 @@ final class KafkaAdmin implements BrokerAdmin {
   private final Duration patience;
   private final KafkaAudit audit;
   private final TopicProvision provision;
+  private final Supplier<Consumer<byte[], byte[]>> readers;
 
   /**
    * Uses this client.
    *
    * @param patience the longest wait for one answer
    * @param largestRequest the limit of our producer, in bytes
+   * @param readers opens a consumer without a group
    */
-  KafkaAdmin(Admin admin, Duration patience, IntSupplier largestRequest) {
+  KafkaAdmin(
+      Admin admin,
+      Duration patience,
+      IntSupplier largestRequest,
+      Supplier<Consumer<byte[], byte[]>> readers) {
+    this.readers = readers;
     this.admin = admin;
     this.patience = patience;
     this.audit = new KafkaAudit(admin, patience, largestRequest);
@@ -62,6 +75,34 @@ final class KafkaAdmin implements BrokerAdmin {
   public Backlog backlog(String topic, String group) {
     GroupBacklog question = new GroupBacklog(admin, topic, group, patience);
     return question.count(described(topic));
+  }
+
+  @Override
+  public Optional<BacklogCursor> browse(String topic, String group) {
+    KafkaCursor.Unread unread =
+        new GroupBacklog(admin, topic, group, patience).ranges(described(topic));
+    return Optional.of(new KafkaCursor(readers.get(), unread, patience));
+  }
+
+  /** The groups with a commit for the topic, as far as the user may describe them. */
+  @Override
+  @SuppressWarnings({"deprecation", "removal"}) // clients before 4.1 have no listGroups
+  public List<String> groups(String topic) {
+    String tried = "Listing the groups of topic " + topic + " on Kafka";
+    Map<String, ListConsumerGroupOffsetsSpec> all = new HashMap<>();
+    KafkaAnswers.await(admin.listConsumerGroups().all(), patience, tried)
+        .forEach(group -> all.put(group.groupId(), new ListConsumerGroupOffsetsSpec()));
+    if (all.isEmpty()) {
+      return List.of();
+    }
+    return KafkaAnswers.await(admin.listConsumerGroupOffsets(all).all(), patience, tried)
+        .entrySet()
+        .stream()
+        .filter(
+            group -> group.getValue().keySet().stream().anyMatch(at -> at.topic().equals(topic)))
+        .map(Map.Entry::getKey)
+        .sorted()
+        .toList();
   }
 
   /** Kafka has a group as long as it has members or commits. */

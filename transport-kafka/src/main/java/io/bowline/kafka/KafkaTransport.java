@@ -67,7 +67,12 @@ final class KafkaTransport implements Transport {
     this.config = config;
     this.settings = settings;
     this.client = client;
-    this.admin = new KafkaAdmin(client, config.connectTimeout(), settings::largestRequest);
+    this.admin =
+        new KafkaAdmin(
+            client,
+            config.connectTimeout(),
+            settings::largestRequest,
+            () -> made(config, settings, () -> new KafkaConsumer<>(settings.cursor())));
     CompressedCopies copies =
         new CompressedCopies(
             codec ->

@@ -41,6 +41,9 @@ final class SafeSettings {
 
   private static final int MAX_POLL_RECORDS = 500;
 
+  /** Few, since a small response may be decompressed to records of many megabytes each. */
+  private static final int CURSOR_POLL_RECORDS = 8;
+
   /** A lane that is resumed waits this long for a fetch of idle lanes that is in flight. */
   private static final Duration FETCH_WAIT = Duration.ofMillis(50);
 
@@ -193,6 +196,14 @@ final class SafeSettings {
     settings.put("allow.auto.create.topics", false);
     settings.put("key.deserializer", ByteArrayDeserializer.class);
     settings.put("value.deserializer", ByteArrayDeserializer.class);
+    return settings;
+  }
+
+  /** For a consumer without a group. */
+  Map<String, Object> cursor() {
+    Map<String, Object> settings =
+        consumer(new SubscriptionSpec("any", "none", CURSOR_POLL_RECORDS), 1);
+    settings.keySet().removeIf(name -> name.startsWith("group."));
     return settings;
   }
 

@@ -77,15 +77,47 @@ final class RabbitAdmin implements BrokerAdmin {
 
   @Override
   public List<String> topics() {
-    Fact<List<String>> found = audit.topics();
+    return listed("The topics", audit.topics());
+  }
+
+  /** A foreign queue that is bound to the topic counts as a group. */
+  @Override
+  public List<String> groups(String topic) {
+    return listed("The groups of topic " + topic, audit.queues(topic)).stream()
+        .map(queue -> RabbitNames.groupOf(topic, queue.name()))
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  private static <T> List<T> listed(String what, Fact<List<T>> found) {
     return found
         .value()
         .orElseThrow(
             () ->
                 new TransportException(
                     Verdict.REFUSED,
-                    "The topics cannot be listed: %s. To enable it: %s"
-                        .formatted(found.why(), found.remedy())));
+                    "%s cannot be listed: %s. To enable it: %s"
+                        .formatted(what, found.why(), found.remedy())));
+  }
+
+  /** Whether a queue of the group has a consumer. */
+  @Override
+  public boolean holdsUncounted(String topic, String group) {
+    RabbitNames.check(topic, group);
+    int lanes = topics.find(topic).lanes();
+    return topics.ask(
+        "count the consumers of topic " + topic + " in group " + group,
+        channels -> {
+          AtomicLong consumers = new AtomicLong();
+          for (int lane = 0; lane < lanes && consumers.get() == 0; lane++) {
+            String queue = RabbitNames.queue(topic, group, lane);
+            channels.exists(
+                "count the consumers of queue " + queue,
+                channel -> consumers.set(channel.consumerCount(queue)));
+          }
+          return consumers.get() > 0;
+        });
   }
 
   /**

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -29,6 +30,12 @@ final class RabbitNames {
    */
   static String queue(String topic, String group, int lane) {
     return prefix(topic, group) + lane;
+  }
+
+  /** The group that a queue of a topic belongs to; the queue's name if Bowline did not name it. */
+  static String groupOf(String topic, String queue) {
+    Matcher ours = Pattern.compile(Pattern.quote(topic) + "\\.([^.]+)\\.\\d+").matcher(queue);
+    return ours.matches() ? ours.group(1).replace("%2E", ".").replace("%25", "%") : queue;
   }
 
   /** The queue whose consumers are the members of the group. */

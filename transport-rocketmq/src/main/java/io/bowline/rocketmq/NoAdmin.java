@@ -71,6 +71,14 @@ final class NoAdmin implements TopicAdmin {
   }
 
   @Override
+  public List<String> groups(String topic) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "The proxy at %s cannot list the groups of topic %s: add namesrv=host:9876 to the address"
+            .formatted(settings.endpoints(), topic));
+  }
+
+  @Override
   public Backlog backlog(String topic, String group) {
     throw new TransportException(
         Verdict.REFUSED,

@@ -2,7 +2,9 @@
 package io.bowline.rocketmq;
 
 import io.bowline.audit.TopicAudit;
+import io.bowline.rocketmq.RocketMessages.SubscribedTopic;
 import io.bowline.transport.Backlog;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
@@ -13,8 +15,10 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -37,6 +41,9 @@ import org.slf4j.LoggerFactory;
 final class RocketAdmin implements TopicAdmin {
   private static final Logger log = LoggerFactory.getLogger(RocketAdmin.class);
   private static final Duration POLL = Duration.ofMillis(50);
+
+  /** The messages in one answer to a cursor. Few, since each may be decompressed to 4 MiB. */
+  private static final int CURSOR_PAGE = 8;
 
   private final RocketSettings settings;
   private final RocketClient client;
@@ -284,6 +291,41 @@ final class RocketAdmin implements TopicAdmin {
             admin -> new GroupBacklog(admin, asked, reader).count(brokersOf(asked)));
     return new Backlog(
         topic, group, left.messages(), left.lanes(), left.quality(), left.age(), left.heldBack());
+  }
+
+  @Override
+  public Optional<BacklogCursor> cursor(
+      SubscribedTopic topic, String group, RocketMessages messages) {
+    String asked = RocketNames.topic(topic.name());
+    String reader = RocketNames.group(group);
+    String what = "Reading what is left of topic " + asked + " for group " + reader;
+    RocketCursor cursor =
+        new RocketCursor(
+            topic,
+            messages,
+            (queue, offset) -> ask(what, admin -> queue.read(offset, CURSOR_PAGE)));
+    return ask(what, admin -> cursor.open(admin, Brokers.of(admin, asked), reader));
+  }
+
+  /** The groups with a position in the topic. Two hyphens in a name are shown as a dot. */
+  @Override
+  public List<String> groups(String topic) {
+    String asked = RocketNames.topic(topic);
+    return ask(
+        "Listing the groups of topic " + asked,
+        admin -> {
+          Set<String> groups = new TreeSet<>();
+          for (String master : Brokers.masters(Brokers.of(admin, asked))) {
+            admin
+                .getDefaultMQAdminExtImpl()
+                .getMqClientInstance()
+                .getMQClientAPIImpl()
+                .queryTopicConsumeByWho(master, asked, settings.connectTimeout().toMillis())
+                .getGroupList()
+                .forEach(name -> groups.add(RocketNames.withDots(name)));
+          }
+          return List.copyOf(groups);
+        });
   }
 
   @Override

@@ -35,6 +35,11 @@ final class RocketNames {
     return checked("group", group, LONGEST_GROUP);
   }
 
+  /** The user's name for one of the broker. */
+  static String withDots(String name) {
+    return name.replace(DOT, ".");
+  }
+
   private static String checked(String what, String name, int longest) {
     String allowed = name.replace(".", DOT);
     if (!ALLOWED.matcher(allowed).matches() || allowed.length() > longest) {

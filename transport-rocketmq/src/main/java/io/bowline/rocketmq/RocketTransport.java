@@ -6,6 +6,7 @@ import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
 import io.bowline.rocketmq.RocketMessages.SubscribedTopic;
 import io.bowline.transport.Backlog;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.ConsumingConnection;
 import io.bowline.transport.LaneListener;
@@ -22,6 +23,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -195,6 +197,16 @@ final class RocketTransport implements Transport {
     @Override
     public Backlog backlog(String topic, String group) {
       return admin.backlog(topic, group);
+    }
+
+    @Override
+    public List<String> groups(String topic) {
+      return admin.groups(topic);
+    }
+
+    @Override
+    public Optional<BacklogCursor> browse(String topic, String group) {
+      return admin.cursor(new SubscribedTopic(topic, lanes(topic)), group, messages);
     }
 
     @Override

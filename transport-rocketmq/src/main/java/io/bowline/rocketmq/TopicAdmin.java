@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.rocketmq.RocketMessages.SubscribedTopic;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Requests that proxies do not support. Uses RocketMQ's own names. Thread-safe. */
@@ -17,6 +20,12 @@ interface TopicAdmin extends BrokerAdmin, AutoCloseable {
 
   /** Starts to look for a member's retries and losses at the brokers, until its news are closed. */
   void watch(RocketMember member, RocketMessages messages, GroupNews news);
+
+  /** Implements {@link #browse(String, String)}; empty by default. */
+  default Optional<BacklogCursor> cursor(
+      SubscribedTopic topic, String group, RocketMessages messages) {
+    return Optional.empty();
+  }
 
   @Override
   void close();

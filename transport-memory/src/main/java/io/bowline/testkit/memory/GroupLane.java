@@ -3,6 +3,7 @@ package io.bowline.testkit.memory;
 
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The messages of a lane that a group has not accepted, and the member that holds the lane. */
@@ -43,6 +44,11 @@ final class GroupLane {
   void forget(long offset) {
     pending.remove(offset);
     available.remove(offset);
+  }
+
+  /** The pending messages, oldest first. */
+  Stream<StoredMessage> messages() {
+    return pending.values().stream().map(one -> one.stored);
   }
 
   int size() {

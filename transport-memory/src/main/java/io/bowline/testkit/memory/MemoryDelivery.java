@@ -15,18 +15,21 @@ import org.jspecify.annotations.Nullable;
 final class MemoryDelivery implements Delivery {
   private final StoredMessage stored;
   private final int attempt;
-  private final Membership member;
+
+  /** Null if it was read by a cursor. */
+  private final @Nullable Membership member;
+
   private final byte[] body;
   boolean settled;
 
-  MemoryDelivery(StoredMessage stored, int attempt, Membership member) {
+  MemoryDelivery(StoredMessage stored, int attempt, @Nullable Membership member) {
     this.stored = stored;
     this.attempt = attempt;
     this.member = member;
     this.body = stored.message().body().clone();
   }
 
-  Membership member() {
+  @Nullable Membership member() {
     return member;
   }
 

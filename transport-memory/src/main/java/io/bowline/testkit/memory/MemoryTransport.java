@@ -2,6 +2,7 @@
 package io.bowline.testkit.memory;
 
 import io.bowline.transport.Backlog;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.ConsumingConnection;
 import io.bowline.transport.LaneListener;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -122,6 +124,21 @@ final class MemoryTransport implements Transport {
     public Backlog backlog(String topic, String group) {
       String what = "Counting the backlog of " + topic + " for group " + group;
       return answered(what, () -> left(topic, group));
+    }
+
+    @Override
+    public List<String> groups(String topic) {
+      return answered(
+          "Listing the groups of " + topic,
+          () -> broker.existing(topic).groups.keySet().stream().sorted().toList());
+    }
+
+    @Override
+    public Optional<BacklogCursor> browse(String topic, String group) {
+      return answered(
+          "Reading the backlog of " + topic + " for group " + group,
+          () ->
+              Optional.ofNullable(broker.existing(topic).groups.get(group)).map(MemoryCursor::new));
     }
   }
 

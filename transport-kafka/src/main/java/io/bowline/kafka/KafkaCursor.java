@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka;
+
+import io.bowline.kafka.KafkaVerdicts.Moment;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Loss;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+
+/** Reads ranges of offsets with a consumer that has no group. Confined to one thread. */
+final class KafkaCursor implements BacklogCursor {
+  /**
+   * The unread offsets of a partition.
+   *
+   * @param end the offset after the last
+   */
+  record Range(TopicPartition partition, long from, long end) {}
+
+  /** What a group has not read, and what it has lost. */
+  record Unread(String topic, List<Range> ranges, List<Loss> losses) {}
+
+  private final Consumer<byte[], byte[]> consumer;
+  private final Unread unread;
+  private final Duration patience;
+
+  /** The ends of the partitions that are still being read. */
+  private final Map<TopicPartition, Long> ends = new HashMap<>();
+
+  /**
+   * Takes over a consumer.
+   *
+   * @param patience the longest wait for a position
+   */
+  KafkaCursor(Consumer<byte[], byte[]> consumer, Unread unread, Duration patience) {
+    this.consumer = consumer;
+    this.unread = unread;
+    this.patience = patience;
+    unread.ranges.forEach(range -> ends.put(range.partition, range.end));
+    consumer.assign(Set.copyOf(ends.keySet()));
+    unread.ranges.forEach(range -> consumer.seek(range.partition, range.from));
+  }
+
+  @Override
+  public long size() {
+    return unread.ranges.stream().mapToLong(range -> range.end - range.from).sum();
+  }
+
+  @Override
+  public List<Delivery> next(Duration wait) {
+    try {
+      return isAtEnd() ? List.of() : within(consumer.poll(wait));
+    } catch (KafkaException e) {
+      throw KafkaVerdicts.exception(Moment.POLLED, "Reading topic " + unread.topic, e);
+    }
+  }
+
+  private List<Delivery> within(ConsumerRecords<byte[], byte[]> records) {
+    List<Delivery> deliveries = new ArrayList<>();
+    for (TopicPartition partition : records.partitions()) {
+      long end = ends.getOrDefault(partition, 0L);
+      for (ConsumerRecord<byte[], byte[]> record : records.records(partition)) {
+        if (record.offset() < end) {
+          deliveries.add(new KafkaDelivery(record, 0, 1));
+        }
+      }
+    }
+    // The last offsets may have no records: markers of transactions, or compacted ones.
+    for (TopicPartition partition :
+        records.isEmpty() ? Set.copyOf(ends.keySet()) : records.partitions()) {
+      if (consumer.position(partition, patience) >= ends.getOrDefault(partition, 0L)) {
+        ends.remove(partition);
+        consumer.pause(Set.of(partition));
+      }
+    }
+    return deliveries;
+  }
+
+  @Override
+  public boolean isAtEnd() {
+    return ends.isEmpty();
+  }
+
+  @Override
+  public List<Loss> losses() {
+    return unread.losses;
+  }
+
+  @Override
+  public void close() {
+    boolean interrupted = Thread.interrupted();
+    try {
+      consumer.close();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}
