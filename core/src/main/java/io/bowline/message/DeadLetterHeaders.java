@@ -60,5 +60,11 @@ public final class DeadLetterHeaders {
   /** The stamp of the message that was replayed, as it was before its first replay. */
   public static final String REPLAYED_STAMP = "bowline-replayed-stamp";
 
+  /**
+   * On a message that was replayed to one group only: that group, a space, and the {@link
+   * #REPLAY_RUN}. Copies of the message do not have it.
+   */
+  public static final String REPLAY_FOR = "bowline-replay-for";
+
   private DeadLetterHeaders() {}
 }

@@ -59,8 +59,9 @@ public final class Message {
   /**
    * Creates a copy of a received message for another topic, or to send it again: with its id, key,
    * headers, body and everything else that {@link Received#raw} has, but without Bowline's own
-   * header, which the new sender writes. Names of headers that Bowline does not allow are
-   * percent-encoded here, and sent unchanged. An outbox stores only the text.
+   * header, which the new sender writes, and without {@link DeadLetterHeaders#REPLAY_FOR}. Names of
+   * headers that Bowline does not allow are percent-encoded here, and sent unchanged. An outbox
+   * stores only the text.
    *
    * <p>Copies with one id are one message for an inbox, whatever their bodies. To make several
    * messages from one, give each its own {@link #id(String) id}.
@@ -70,11 +71,15 @@ public final class Message {
   public static Message copyOf(Received received, String topic) {
     Address address =
         new Address(Names.required("topic", topic), received.id(), received.key().orElse(null));
-    return new Message(
-        address,
-        CarriedHeaders.of(received.headers()),
-        received.body(),
-        received.raw().without(StampCodec.HEADER::equals));
+    Message copy =
+        new Message(
+            address,
+            CarriedHeaders.of(received.headers()),
+            received.body(),
+            received.raw().without(StampCodec.HEADER::equals));
+    return received.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)
+        ? copy.withoutHeaders(DeadLetterHeaders.REPLAY_FOR::equals)
+        : copy;
   }
 
   /** Sets the key. Messages of one key stay in the order in which they were sent. */

@@ -1,29 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay;
 
+import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Names;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
-import io.bowline.producer.ProducerBuilder;
-import io.bowline.producer.ReliableProducer;
+import io.bowline.replay.engine.Criteria;
+import io.bowline.replay.engine.GroupLetters;
 import io.bowline.replay.engine.ReplayLimits;
-import io.bowline.replay.engine.ReplayRun;
 import io.bowline.replay.engine.Selection;
+import io.bowline.replay.engine.Selection.Change;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Chooses dead letters of a group to be sent back to their original topics. The effects on later
- * messages and other readers are in {@code docs/dead-letters.md}. Not thread-safe.
+ * Selects dead letters of a group, and then {@linkplain #read reads}, {@linkplain #summary
+ * summarises}, {@linkplain #run replays} or {@linkplain #discard discards} them. Several selections
+ * are combined with AND. The effects on later messages and other readers are in {@code
+ * docs/dead-letters.md}. Not thread-safe.
  */
 public final class ReplayBuilder {
   /** The default {@link #maxReplays}: 3. */
@@ -32,7 +35,7 @@ public final class ReplayBuilder {
   /** The default {@link #quiet}: 10 s. */
   public static final Duration DEFAULT_QUIET = Duration.ofSeconds(10);
 
-  /** The most dead letters that a dry run reads: 10,000. */
+  /** The most dead letters that a dry run reads where it must join a group: 10,000. */
   public static final int MAX_DRY_RUN_LETTERS = 10_000;
 
   /**
@@ -45,12 +48,16 @@ public final class ReplayBuilder {
   /** How long the first lane or letter may take, if that is longer than the quiet time: 30 s. */
   private static final Duration FIRST_SIGN = Duration.ofSeconds(30);
 
-  private static final Logger log = LoggerFactory.getLogger(ReplayBuilder.class);
-
   private final Connected broker;
   private final String topic;
   private final String group;
-  private @Nullable Predicate<Received> selected;
+  private final Criteria criteria = new Criteria();
+  private boolean onlyToGroup;
+  private byte @Nullable [] body;
+  private boolean join;
+  private String who = ChangeLog.processUser();
+  private Consumer<ReplayProgress> progress = step -> {};
+  private Consumer<ReplayReport.Entry> results = entry -> {};
   private int limit = Integer.MAX_VALUE;
   private int maxReplays = DEFAULT_MAX_REPLAYS;
   private boolean dryRun;
@@ -80,33 +87,130 @@ public final class ReplayBuilder {
 
   /** Selects all dead letters of the group. */
   public ReplayBuilder all() {
-    return where(letter -> true);
+    criteria.all();
+    return this;
   }
 
   /** Selects dead letters with these message ids. */
   public ReplayBuilder ids(Set<String> ids) {
-    Set<String> wanted = Set.copyOf(ids);
-    return where(letter -> wanted.contains(letter.id()));
+    criteria.ids(Set.copyOf(ids));
+    return this;
   }
 
   /** Selects dead letters with this key. */
   public ReplayBuilder key(String key) {
-    Objects.requireNonNull(key);
-    return where(letter -> letter.key().filter(key::equals).isPresent());
-  }
-
-  /**
-   * Selects dead letters that match; several conditions are combined with AND. The predicate
-   * receives the dead letter with the headers of {@link DeadLetterHeaders}, on the replaying
-   * thread; if it throws, the replay ends.
-   */
-  public ReplayBuilder where(Predicate<Received> choice) {
-    Objects.requireNonNull(choice);
-    selected = selected == null ? choice : selected.and(choice);
+    criteria.key(Objects.requireNonNull(key));
     return this;
   }
 
-  /** Ends the replay after this many messages; unlimited by default. */
+  /**
+   * Selects dead letters by the {@linkplain DeadLetterSummary.Cause#id id of a cause}, or by the
+   * class of their exception, with or without its package.
+   *
+   * @throws IllegalArgumentException if it is blank
+   */
+  public ReplayBuilder cause(String cause) {
+    criteria.cause(Names.required("cause", cause));
+    return this;
+  }
+
+  /**
+   * Selects dead letters whose reason contains this text, with the same case.
+   *
+   * @throws IllegalArgumentException if it is blank
+   */
+  public ReplayBuilder reason(String part) {
+    criteria.reason(Names.required("part of the reason", part));
+    return this;
+  }
+
+  /** Selects those that were dead-lettered at this time or later, by their consumer's clock. */
+  public ReplayBuilder since(Instant from) {
+    criteria.since(Objects.requireNonNull(from));
+    return this;
+  }
+
+  /** Selects those that were dead-lettered before this time, by their consumer's clock. */
+  public ReplayBuilder until(Instant to) {
+    criteria.until(Objects.requireNonNull(to));
+    return this;
+  }
+
+  /**
+   * Selects dead letters that came from this topic.
+   *
+   * @throws IllegalArgumentException if it is blank
+   */
+  public ReplayBuilder topic(String original) {
+    criteria.topic(Names.required("topic", original));
+    return this;
+  }
+
+  /**
+   * Selects dead letters that match. The predicate receives the dead letter with the headers of
+   * {@link DeadLetterHeaders}, on the calling thread; if it throws, the run ends. The other
+   * selections are applied first, and only they save a run from writing back the rest.
+   */
+  public ReplayBuilder where(Predicate<Received> choice) {
+    criteria.where(Objects.requireNonNull(choice));
+    return this;
+  }
+
+  /**
+   * Replays to the group that failed, and to no other: their consumers acknowledge the messages
+   * without calling a handler. Plain clients, and consumers of versions without this method, still
+   * handle them: see {@link DeadLetterHeaders#REPLAY_FOR}.
+   */
+  public ReplayBuilder onlyToGroup() {
+    this.onlyToGroup = true;
+    return this;
+  }
+
+  /**
+   * Replays one message, which {@link #ids} must name, with this body instead of its own. Its id,
+   * key and headers stay. The array is not copied.
+   */
+  public ReplayBuilder body(byte[] corrected) {
+    this.body = Objects.requireNonNull(corrected);
+    return this;
+  }
+
+  /**
+   * Names the person for the logger {@code io.bowline.changes}, which records each replay and
+   * discard; the user of the process by default.
+   *
+   * @throws IllegalArgumentException if it is blank
+   */
+  public ReplayBuilder by(String who) {
+    this.who = Names.required("name of the operator", who);
+    return this;
+  }
+
+  /**
+   * Continues although the broker does not know the group, or cannot count its dead letters. The
+   * {@linkplain #reader reading group} may then be created.
+   */
+  public ReplayBuilder join() {
+    this.join = true;
+    return this;
+  }
+
+  /** Reports progress on the calling thread, very often. If the listener throws, the run ends. */
+  public ReplayBuilder onProgress(Consumer<ReplayProgress> listener) {
+    this.progress = Objects.requireNonNull(listener);
+    return this;
+  }
+
+  /**
+   * Reports each entry of a replay or discard on the calling thread, also those beyond {@link
+   * ReplayReport#MAX_ENTRIES}. If the listener throws, the run ends.
+   */
+  public ReplayBuilder onResult(Consumer<ReplayReport.Entry> listener) {
+    this.results = Objects.requireNonNull(listener);
+    return this;
+  }
+
+  /** Ends after this many were read, replayed or discarded; unlimited by default. */
   public ReplayBuilder limit(int letters) {
     this.limit = positive("limit of letters", letters);
     return this;
@@ -122,22 +226,65 @@ public final class ReplayBuilder {
   }
 
   /**
-   * Sends and acknowledges nothing, and reports what a replay would do. It checks at most {@value
-   * #MAX_DRY_RUN_LETTERS} dead letters, and not more than the broker delivers at once.
+   * Sends and acknowledges nothing, and reports what a replay or discard would do.
    *
-   * <p>On RabbitMQ it counts as a delivery of each dead letter. It is refused if their queue is
-   * known to have a delivery limit below Bowline's own; a policy is known only with the property
-   * {@code management}.
+   * <p>On RabbitMQ it must join the reading group. It sees no more than the broker delivers without
+   * acknowledgements, and ends with {@link ReplayReport.End#TROUBLE} if there are more. It counts
+   * as a delivery of each dead letter. It is refused if their queue is known to have a delivery
+   * limit below Bowline's own; a policy is known only with the property {@code management}.
    */
   public ReplayBuilder dryRun() {
     this.dryRun = true;
     return this;
   }
 
-  /** The replay ends when nothing new has arrived for this time; 10 s by default. */
+  /**
+   * Where the broker cannot count the dead letters, a run ends when none has arrived for this time;
+   * 10 s by default.
+   */
   public ReplayBuilder quiet(Duration longest) {
     this.quiet = Objects.requireNonNull(longest);
     return this;
+  }
+
+  /**
+   * Counts the selected dead letters by cause; all if none were selected. See {@link #read}.
+   *
+   * @throws TransportException as {@link #read}
+   */
+  public DeadLetterSummary summary(Duration timeout) {
+    return read(timeout, letter -> {});
+  }
+
+  /**
+   * Passes the selected dead letters to a reader, one by one on the calling thread; all if none
+   * were selected. Changes nothing, as a {@linkplain #dryRun dry run}, and keeps no letter in
+   * memory. It ends early after the timeout, at an interrupt, or if the reader throws.
+   *
+   * @return the summary of what the reader received; check that it is {@linkplain
+   *     DeadLetterSummary#complete complete}
+   * @throws TransportException if the dead-letter topic does not exist or cannot be read, if a dry
+   *     run is refused, or if the group is not known, unless you {@link #join}
+   */
+  public DeadLetterSummary read(Duration timeout, Consumer<Received> reader) {
+    return letters(new Change(false, false, null), timeout, !join).read(reader);
+  }
+
+  /**
+   * Removes the selected dead letters from those of the group for good, without sending them. In
+   * all other respects it works as {@link #run}. Kafka and RocketMQ keep the records until their
+   * retention ends.
+   *
+   * @throws IllegalStateException if nothing was selected, or an option of replays was set
+   * @throws TransportException as {@link #read}
+   */
+  public ReplayReport discard(Duration timeout) {
+    requireSelection("discard");
+    if (body != null || onlyToGroup) {
+      throw new IllegalStateException(
+          "A discard sends nothing: leave out body(…) and onlyToGroup(), or call run(…)");
+    }
+    return letters(new Change(true, false, null), timeout, !join).change(who, results);
   }
 
   /**
@@ -150,42 +297,35 @@ public final class ReplayBuilder {
    * with {@link ReplayReport.End#TROUBLE}, at a second interrupt, or after 30 s or the quiet time
    * without progress, whichever is longer.
    *
-   * @throws IllegalStateException if nothing was chosen
+   * @throws IllegalStateException if nothing was selected, or a {@link #body} is not for one id
    * @throws TransportException if the dead-letter topic does not exist or cannot be read, or if a
    *     {@linkplain #dryRun dry run} is refused
    */
   public ReplayReport run(Duration timeout) {
-    if (selected == null) {
+    requireSelection("replay");
+    if (body != null && !criteria.namesOneId()) {
       throw new IllegalStateException(
-          "Say which dead letters of " + topic + " to replay: all(), ids(…), key(…) or where(…)");
+          "A corrected body is for one message: select it with ids(Set.of(id))");
     }
-    Selection selection =
-        new Selection(UuidV7Ids.system().next(), topic, group, selected, maxReplays);
-    Duration firstSign = quiet.compareTo(FIRST_SIGN) > 0 ? quiet : FIRST_SIGN;
-    ReplayLimits limits = new ReplayLimits(limit, dryRun, quiet, firstSign, MAX_DRY_RUN_LETTERS);
-    log.info("Replay {} of {} for {} started", selection.run(), topic, group);
-    ReplayReport report = run(limits, selection, timeout);
-    log.info(
-        "Replay {} of {} for {} ended: {} {}",
-        selection.run(),
-        topic,
-        group,
-        report.end(),
-        report.counts());
-    return report;
+    return letters(new Change(false, onlyToGroup, body), timeout, false).change(who, results);
   }
 
-  private ReplayReport run(ReplayLimits limits, Selection selection, Duration timeout) {
-    ReliableProducer producer =
-        new ProducerBuilder(broker, reader(group)).window(10_000, 1L << 30).open();
-    ReplayRun run;
-    try {
-      run = new ReplayRun(broker, limits, selection, producer);
-    } catch (RuntimeException | Error unreadable) {
-      producer.close();
-      throw unreadable;
+  private void requireSelection(String action) {
+    if (criteria.isEmpty()) {
+      throw new IllegalStateException(
+          "Say which dead letters of %s to %s: all(), ids(…), key(…), cause(…) or where(…)"
+              .formatted(topic, action));
     }
-    return run.run(timeout);
+  }
+
+  private GroupLetters letters(Change change, Duration timeout, boolean needsCount) {
+    Selection selection =
+        new Selection(UuidV7Ids.system().next(), topic, group, criteria, maxReplays, change);
+    Duration firstSign = quiet.compareTo(FIRST_SIGN) > 0 ? quiet : FIRST_SIGN;
+    ReplayLimits limits =
+        new ReplayLimits(
+            limit, dryRun, timeout, quiet, firstSign, MAX_DRY_RUN_LETTERS, needsCount, !join);
+    return new GroupLetters(broker, selection, limits, progress);
   }
 
   private static int positive(String what, int value) {

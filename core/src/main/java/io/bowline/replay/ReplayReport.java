@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a replay. Immutable.
+ * The result of a replay or a discard. Immutable.
  *
  * @param dryRun whether nothing was sent: then the counts say what would happen
  * @param counts how many dead letters had each result; without results that none had
@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  *     of other groups that share the topic, and a later replay may not report them again
  * @param outOfOrder how many were processed after a newer dead letter of their key, because an
  *     earlier replay had left them behind it and too far away to be read ahead
+ * @param complete whether all dead letters were seen, by the broker's own count or positions. It is
+ *     false despite {@link End#DONE} if the broker cannot count them, so that silence ended the run
+ * @param warnings what an operator should know: an end that is not certain, and other groups that
+ *     receive the replayed messages
  */
 public record ReplayReport(
     boolean dryRun,
@@ -32,7 +36,9 @@ public record ReplayReport(
     End end,
     @Nullable String trouble,
     List<Loss> losses,
-    long outOfOrder) {
+    long outOfOrder,
+    boolean complete,
+    List<String> warnings) {
   /** The most dead letters that a report names: 1,000. */
   public static final int MAX_ENTRIES = 1_000;
 
@@ -48,6 +54,30 @@ public record ReplayReport(
     counts = Map.copyOf(counts);
     entries = List.copyOf(entries);
     losses = List.copyOf(losses);
+    warnings = List.copyOf(warnings);
+  }
+
+  /** A report without warnings, which is complete if it is {@link End#DONE}. */
+  public ReplayReport(
+      boolean dryRun,
+      Map<Fate, Long> counts,
+      List<Entry> entries,
+      long comesAgain,
+      End end,
+      @Nullable String trouble,
+      List<Loss> losses,
+      long outOfOrder) {
+    this(
+        dryRun,
+        counts,
+        entries,
+        comesAgain,
+        end,
+        trouble,
+        losses,
+        outOfOrder,
+        end == End.DONE,
+        List.of());
   }
 
   /** A report without losses, and with all dead letters in order. */
@@ -62,8 +92,8 @@ public record ReplayReport(
   }
 
   /**
-   * The result for a dead letter. Except for the first and the last, it stays among the dead
-   * letters.
+   * The result for a dead letter. It stays among the group's dead letters, unless it is replayed,
+   * discarded or of another group.
    */
   public enum Fate {
     /** Its copy was confirmed by its original topic. */
@@ -72,14 +102,20 @@ public record ReplayReport(
     NOT_SELECTED,
     /** It was replayed as often as is allowed: see {@link ReplayBuilder#maxReplays}. */
     REPLAYED_TOO_OFTEN,
-    /** It does not name its original topic, or names the dead-letter topic. */
+    /**
+     * It does not name its original topic, or names the dead-letter topic. With {@link
+     * ReplayBuilder#onlyToGroup} also if the group received it as a dead letter, and not from
+     * there.
+     */
     NO_ORIGIN,
     /** Its topic refused it, for its size for example, or does not exist any more. */
     REFUSED,
     /** An earlier one of its key was refused, which it must not overtake. */
     KEY_WAITS,
     /** It is the dead letter of another group, whose own replay reads it. */
-    OTHER_GROUP
+    OTHER_GROUP,
+    /** It was removed by {@link ReplayBuilder#discard}. */
+    DISCARDED
   }
 
   /** Why a replay ended. */
@@ -110,5 +146,10 @@ public record ReplayReport(
   /** How many were replayed, or would have been. */
   public long replayed() {
     return count(Fate.REPLAYED);
+  }
+
+  /** How many were discarded, or would have been. */
+  public long discarded() {
+    return count(Fate.DISCARDED);
   }
 }

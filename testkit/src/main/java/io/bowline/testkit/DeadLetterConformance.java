@@ -2,6 +2,7 @@
 package io.bowline.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,6 +13,7 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.End;
@@ -19,20 +21,29 @@ import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.testkit.engine.broker.Environment;
 import io.bowline.testkit.engine.broker.Numbered;
 import io.bowline.testkit.engine.broker.Samples;
+import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.Backlog;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Connected;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,6 +69,9 @@ public abstract class DeadLetterConformance extends Conformance {
   private static final int IN_SHORT_LANE = 40;
   private static final int MIDWAY = LANES * IN_SHORT_LANE;
   private static final int UNEVEN = MIDWAY + 200;
+
+  /** More than a replay writes back if it can leave them where they are. */
+  private static final int MANY = 1_100;
 
   /** For subclasses. */
   protected DeadLetterConformance() {}
@@ -293,6 +307,115 @@ public abstract class DeadLetterConformance extends Conformance {
         .text(Integer.toString(number))
         .header(DeadLetterHeaders.TOPIC, setup.topic)
         .header(DeadLetterHeaders.GROUP, setup.group);
+  }
+
+  /** Stores the dead letters "0", "1" and so on, with these ids; each third failed for a price. */
+  private Setup stored(int count) {
+    Setup setup = setup();
+    env()
+        .send(
+            "shop",
+            IntStream.range(0, count)
+                .mapToObj(
+                    i ->
+                        deadLetter(setup, "k" + i % 50, i)
+                            .id(Integer.toString(i))
+                            .header(
+                                DeadLetterHeaders.REASON, (i % 3 == 0 ? "price " : "user ") + i))
+                .toList());
+    env().await(count + " dead letters", () -> backlog(setup) >= count, () -> backlog(setup));
+    return setup;
+  }
+
+  private static long backlog(Setup setup) {
+    String reader = ReplayBuilder.reader(setup.group);
+    return setup.broker.transport().admin().backlog(setup.dead, reader).messages();
+  }
+
+  private static boolean canBrowse(Setup setup) {
+    String reader = ReplayBuilder.reader(setup.group);
+    Optional<BacklogCursor> cursor = setup.broker.transport().admin().browse(setup.dead, reader);
+    cursor.ifPresent(BacklogCursor::close);
+    return cursor.isPresent();
+  }
+
+  /** The quiet time is endless, so only the broker's count can end a run. */
+  private ReplayBuilder counted(Setup setup) {
+    return replay(setup).quiet(fixture().patience().multipliedBy(2));
+  }
+
+  private DeadLetterSummary summary(Setup setup) {
+    DeadLetterSummary summary = counted(setup).summary(fixture().patience());
+    assertTrue(summary.complete(), summary::toString);
+    return summary;
+  }
+
+  @Test
+  final void aSummaryEndsWithoutSilenceAndChangesNothing() {
+    Setup setup = stored(KEYS * OF_A_KEY);
+    DeadLetterSummary summary = summary(setup);
+    assertEquals(
+        List.of("20 user #", "10 price #"),
+        summary.causes().stream().map(cause -> cause.letters() + " " + cause.reason()).toList());
+    assertEquals(KEYS * OF_A_KEY, summary(setup).letters());
+  }
+
+  /** As after a reader was killed, whose session the broker has not ended yet. */
+  @Test
+  final void lettersThatAnotherMemberHoldsAreNotTakenForNone() {
+    Setup setup = stored(1);
+    SubscriptionSpec spec = new SubscriptionSpec(setup.dead, ReplayBuilder.reader(setup.group), 10);
+    try (Subscription holder = setup.broker.transport().subscribe(spec, new IgnoringListener())) {
+      env()
+          .await("the letter", () -> !holder.poll(1, Duration.ofMillis(100)).isEmpty(), () -> spec);
+      if (canBrowse(setup)) {
+        assertEquals(1, summary(setup).letters());
+      } else {
+        assertFalse(claimsNone(replay(setup).quiet(Duration.ofMillis(100))));
+      }
+    }
+  }
+
+  private static boolean claimsNone(ReplayBuilder letters) {
+    try {
+      DeadLetterSummary summary = letters.summary(Duration.ofSeconds(2));
+      return summary.complete() && summary.letters() == 0;
+    } catch (TransportException refused) {
+      return false;
+    }
+  }
+
+  @Test
+  final void aDiscardRemovesTheSelectedLettersAndNoOthers() {
+    Setup setup = stored(KEYS * OF_A_KEY);
+    ReplayReport report = replay(setup).reason("price").discard(fixture().patience());
+    assertEquals(Map.of(Fate.DISCARDED, 10L, Fate.NOT_SELECTED, 20L), report.counts());
+    assertTrue(report.complete(), report::toString);
+    assertEquals(
+        List.of("20 user #"),
+        summary(setup).causes().stream()
+            .map(cause -> cause.letters() + " " + cause.reason())
+            .toList());
+  }
+
+  @Test
+  final void aFewOfManyLettersAreChangedWithoutWritingTheOthersAgain() {
+    Setup setup = stored(MANY);
+    boolean inPlace = canBrowse(setup);
+    assertEquals(1, run(replay(setup).ids(Set.of("500"))).replayed());
+    assertEquals(1, replay(setup).ids(Set.of("7")).discard(fixture().patience()).discarded());
+    if (inPlace) {
+      assertEquals(MANY - 2, summary(setup).letters());
+      assertTrue(backlog(setup) >= MANY, "the position has passed a letter");
+      assertTrue(backlog(setup) < MANY + KEYS, "letters were written again");
+    }
+    Set<String> rest = new HashSet<>();
+    ReplayReport all =
+        counted(setup).all().onResult(entry -> rest.add(entry.id())).discard(fixture().patience());
+    assertTrue(all.complete(), all::toString);
+    assertEquals(MANY - 2, rest.size());
+    assertTrue(!rest.contains("500") && !rest.contains("7"));
+    assertEquals(0, summary(setup).letters());
   }
 
   @Test

@@ -262,6 +262,9 @@ final class PollLoop implements LaneAssignments.Settler {
         Received message = delivery.asReceived();
         if (Watermark.is(message)) {
           marked(delivery, message);
+        } else if (ReplayRestriction.excludes(settings.group(), message)) {
+          log.debug("{} was replayed for another group than {}", message, settings.group());
+          arrived(delivery, message).finish(); // its number counts, so that no gap is reported
         } else {
           messages.add(arrived(delivery, message));
         }

@@ -6,11 +6,27 @@ import java.time.Duration;
 /**
  * The limits of a run.
  *
- * @param limit how many letters it replays at most
- * @param dryRun whether it sends nothing
+ * @param limit how many letters it reads, replays or discards at most
+ * @param dryRun whether it changes nothing
+ * @param timeout for all its passes together
  * @param quiet how long nothing new must arrive before the end is assumed
  * @param firstSign the same time while a lane or letter must still arrive
- * @param mostLooked how many letters a dry run reads at most, and a replay reads ahead
+ * @param mostLooked how many letters a member reads without acknowledging them
+ * @param needsCount whether it is refused if the broker cannot count the letters
+ * @param needsGroup whether it fails for a group that neither the broker nor a letter names
  */
 public record ReplayLimits(
-    int limit, boolean dryRun, Duration quiet, Duration firstSign, int mostLooked) {}
+    int limit,
+    boolean dryRun,
+    Duration timeout,
+    Duration quiet,
+    Duration firstSign,
+    int mostLooked,
+    boolean needsCount,
+    boolean needsGroup) {
+
+  /** How long to wait for letters that the broker counts: longer than a killed member's session. */
+  Duration heldElsewhere() {
+    return firstSign.multipliedBy(2);
+  }
+}

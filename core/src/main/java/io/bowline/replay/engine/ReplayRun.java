@@ -5,11 +5,14 @@ import io.bowline.machine.Machine;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
-import io.bowline.replay.ReplayReport;
+import io.bowline.replay.ReplayProgress;
+import io.bowline.replay.ReplayProgress.Step;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.replay.engine.UnreadLetters.Unread;
 import io.bowline.retry.SteadyClock;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
@@ -17,14 +20,13 @@ import io.bowline.transport.Loss;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
-import io.bowline.transport.TopicSpec;
-import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,14 +35,15 @@ import org.slf4j.LoggerFactory;
  * One pass over the dead letters. Each one is sent to its topic or back to the end of the dead
  * letters, and accepted when that is confirmed. So the accepted letters of a lane have no gaps, and
  * later passes do not see what this one replayed. The end of a lane is reached when a letter
- * arrives that this pass has sent itself.
+ * arrives that this pass has sent itself, or when it has accepted as many as the broker counted.
+ * Silence is the end only where the broker cannot count.
  *
  * <p>Two steps keep the order of a key. A pass that ends early completes its {@link Rotation}.
  * Since a crash prevents that, a pass first reads ahead and sorts its {@link UnreadLetters}.
  *
  * <p>Confined to one thread, except for the completion of sends.
  */
-public final class ReplayRun implements LaneListener {
+final class ReplayRun implements LaneListener {
   private static final Logger log = LoggerFactory.getLogger(ReplayRun.class);
 
   /** The most letters being sent, which is also how many may be replayed twice after a crash. */
@@ -52,9 +55,13 @@ public final class ReplayRun implements LaneListener {
   /** After this silence the broker is assumed to deliver no more without acknowledgements. */
   private static final Duration READ_AHEAD_PAUSE = Duration.ofSeconds(3);
 
-  private static final Duration IDLE_WAIT = Duration.ofMillis(100);
+  /** A poll asks for about so many bytes, by the largest letter so far. */
+  private static final int POLL_BYTES = 4 << 20;
+
+  private static final Duration RECOUNT_PAUSE = Duration.ofSeconds(1);
+  private static final Duration IDLE_WAIT = RunTime.IDLE_WAIT;
   private static final Duration BUSY_WAIT = Duration.ofMillis(10);
-  private static final Duration LAST_WORDS = Duration.ofSeconds(5);
+  private static final Duration LAST_WORDS = RunTime.LAST_WORDS;
 
   private final ReplayLimits limits;
   private final Selection selection;
@@ -64,9 +71,12 @@ public final class ReplayRun implements LaneListener {
   private final BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
   private final UnreadLetters unread;
   private final ReplayQueues lines = new ReplayQueues();
-  private final ReplayTally tally = new ReplayTally();
+  private final ReplayTally tally;
+  private final Consumer<ReplayProgress> progress;
+  private final BrokerAdmin admin;
+  private final Start start;
+  private final Countdown countdown;
   private final Rotation rotation = new Rotation();
-  private final int lanes;
   private final int readAhead;
   private final Subscription subscription;
   private long lastProgress;
@@ -76,7 +86,9 @@ public final class ReplayRun implements LaneListener {
   private boolean interrupted;
   private boolean closing;
   private int chosen;
-  private int looked;
+  private int largest;
+  private long writtenBack;
+  private long countedAt;
   private @Nullable End end;
   private @Nullable String trouble;
 
@@ -84,51 +96,46 @@ public final class ReplayRun implements LaneListener {
   private record Sent(
       Letter letter, boolean toOrigin, @Nullable Receipt receipt, @Nullable Throwable failure) {}
 
-  public ReplayRun(
-      Connected broker, ReplayLimits limits, Selection selection, ReliableProducer producer) {
-    Transport transport = broker.transport();
+  /**
+   * What was found out before the run.
+   *
+   * @param lost whether the broker has removed letters. The run then stays for the quiet time, so
+   *     that its position passes the loss, which is not reported again
+   */
+  record Start(int lanes, Countdown countdown, Marks marks, boolean lost) {}
+
+  ReplayRun(
+      Connected broker,
+      ReplayLimits limits,
+      Selection selection,
+      ReliableProducer producer,
+      Start start,
+      ReplayTally tally,
+      Consumer<ReplayProgress> progress) {
+    this.admin = broker.transport().admin();
     this.machine = broker.machine();
     this.clock = machine.clock();
     this.limits = limits;
     this.selection = selection;
     this.producer = producer;
+    this.start = start;
+    this.tally = tally;
+    this.progress = progress;
+    this.countdown = start.countdown;
     this.unread = new UnreadLetters(selection);
-    this.lanes = transport.lanes(selection.topic());
-    String reader = TopicSpec.replayGroup(selection.group());
-    long backlog = limits.dryRun() ? 0 : backlog(transport, selection.topic(), reader);
-    this.readAhead = backlog > limits.mostLooked() ? 0 : (int) backlog;
+    this.readAhead = countdown.total() > limits.mostLooked() ? 0 : (int) countdown.total();
     // The copies that arrive at the end of a lane stay unsettled, and must leave room for others.
-    int unsettled =
-        limits.dryRun() ? limits.mostLooked() : Math.max(readAhead, WINDOW * (1 + lanes));
+    int unsettled = Math.max(readAhead, WINDOW * (1 + start.lanes));
     this.subscription =
-        transport.subscribe(new SubscriptionSpec(selection.topic(), reader, unsettled), this);
+        broker
+            .transport()
+            .subscribe(
+                new SubscriptionSpec(selection.topic(), selection.reader(), unsettled), this);
     this.lastProgress = clock.nanos();
-    if (limits.dryRun()) {
-      announceDryRun();
-    }
+    this.countedAt = lastProgress;
   }
 
-  private void announceDryRun() {
-    try {
-      subscription.onlyLooks();
-    } catch (RuntimeException refused) {
-      closing = true;
-      subscription.close();
-      throw refused;
-    }
-  }
-
-  private static long backlog(Transport transport, String topic, String reader) {
-    try {
-      return transport.admin().backlog(topic, reader).messages();
-    } catch (TransportException uncounted) {
-      log.info(
-          "The dead letters of {} cannot be counted, so none are read ahead", topic, uncounted);
-      return 0;
-    }
-  }
-
-  public ReplayReport run(Duration timeout) {
+  Ending run(Duration timeout) {
     long deadline = clock.nanos() + SteadyClock.nanos(timeout);
     try {
       readAhead(deadline - SteadyClock.nanos(timeout) / 2);
@@ -144,7 +151,8 @@ public final class ReplayRun implements LaneListener {
     } finally {
       close();
     }
-    return tally.report(limits.dryRun(), end == null ? End.TROUBLE : end, trouble);
+    String doubt = end == End.DONE && !areAllAtOwnCopies() ? countdown.doubt() : null;
+    return new Ending(end == null ? End.TROUBLE : end, trouble, doubt, List.of());
   }
 
   /** Reads the whole backlog without acknowledging, if the broker allows it, and sorts it. */
@@ -174,6 +182,7 @@ public final class ReplayRun implements LaneListener {
     while (!unread.isEmpty() && room() > 0 && (end == null || completing)) {
       takeFirst();
     }
+    progress.accept(new ReplayProgress(Step.CHANGING, countdown.passed(), countdown.total()));
   }
 
   private int room() {
@@ -181,7 +190,9 @@ public final class ReplayRun implements LaneListener {
   }
 
   private void poll(int most, Duration wait) {
-    for (Delivery delivery : subscription.poll(most, wait)) {
+    int fitting = largest == 0 ? 1 : Math.max(1, POLL_BYTES / largest);
+    for (Delivery delivery : subscription.poll(Math.min(most, fitting), wait)) {
+      largest = Math.max(largest, delivery.size());
       unread.add(delivery);
     }
   }
@@ -193,7 +204,50 @@ public final class ReplayRun implements LaneListener {
     if (lines.size() > 0 || !unread.isEmpty()) {
       return null;
     }
-    return isQuiet() || rotation.lanesAtEnd() >= lanes ? End.DONE : null;
+    if (areAllAtOwnCopies() || (isCountedOut() && !start.lost && !rotation.awaitsOwnCopy(false))) {
+      return End.DONE;
+    }
+    if (!isQuiet()) {
+      return null;
+    }
+    if (!countdown.isKnown() || isCountedOut() || isEmptyAtBroker()) {
+      return End.DONE;
+    }
+    if (isSilentFor(limits.heldElsewhere())) {
+      String why = subscription.readFailure().orElse("another replay may hold them; try again");
+      stop(
+          "the broker has more dead letters than the %d that arrived: %s"
+              .formatted(countdown.passed(), why),
+          null);
+    }
+    return end;
+  }
+
+  private boolean areAllAtOwnCopies() {
+    return rotation.lanesAtEnd() >= start.lanes;
+  }
+
+  /** A queue that cannot be read may be counted as empty. */
+  private boolean isCountedOut() {
+    return countdown.isReached(rotation::isAtEnd) && subscription.readFailure().isEmpty();
+  }
+
+  /** Counts again, since lanes may have been lost, or letters removed. */
+  private boolean isEmptyAtBroker() {
+    if (clock.nanos() - countedAt < RECOUNT_PAUSE.toNanos()) {
+      return false;
+    }
+    countedAt = clock.nanos();
+    try {
+      Backlog left = admin.backlog(selection.topic(), selection.reader());
+      return subscription.readFailure().isEmpty()
+          && (left.lanes().isEmpty()
+              ? left.messages() <= writtenBack
+              : Countdown.of(left).isReached(rotation::isAtEnd));
+    } catch (TransportException uncounted) {
+      log.debug("The dead letters of {} cannot be counted now", selection.topic(), uncounted);
+      return false;
+    }
   }
 
   private boolean isQuiet() {
@@ -220,6 +274,11 @@ public final class ReplayRun implements LaneListener {
       return;
     }
     progressed();
+    if (!start.marks.isLetter(first.received())) {
+      unread.removeFirst();
+      var unused = accept(first.delivery());
+      return;
+    }
     Fate fate;
     try {
       fate = completing ? Fate.NOT_SELECTED : selection.fate(first.received());
@@ -237,9 +296,7 @@ public final class ReplayRun implements LaneListener {
   private void take(Unread next, Fate fate) {
     Letter letter = new Letter(next.delivery(), next.received(), fate);
     letter.kept = completing;
-    if (limits.dryRun()) {
-      tally.add(letter.received, fate);
-    } else if (selection.isOfOtherGroup(letter.received)) {
+    if (fate == Fate.DISCARDED || selection.isOfOtherGroup(letter.received)) {
       accepted(letter);
     } else {
       checkOrder(next);
@@ -263,9 +320,8 @@ public final class ReplayRun implements LaneListener {
   }
 
   private boolean isLast(Fate fate) {
-    looked++;
-    chosen += fate == Fate.REPLAYED ? 1 : 0;
-    return chosen >= limits.limit() || (limits.dryRun() && looked >= limits.mostLooked());
+    chosen += fate == selection.goal() ? 1 : 0;
+    return chosen >= limits.limit();
   }
 
   private void progressed() {
@@ -314,6 +370,7 @@ public final class ReplayRun implements LaneListener {
   }
 
   private void confirmed(Letter letter, Receipt receipt) {
+    writtenBack += letter.goesToOrigin() ? 0 : 1;
     if (!letter.goesToOrigin() && letter.delivery.key() != null) {
       rotation.wroteBack(letter.delivery.lane(), receipt.lane());
     }
@@ -325,9 +382,17 @@ public final class ReplayRun implements LaneListener {
     if (!letter.kept) {
       tally.add(letter.received, letter.fate);
     }
-    if (letter.lost || !subscription.accept(letter.delivery)) {
+    if (letter.lost || !accept(letter.delivery)) {
       tally.comesAgain();
     }
+  }
+
+  private boolean accept(Delivery delivery) {
+    boolean accepted = subscription.accept(delivery);
+    if (accepted) {
+      countdown.pass(delivery.lane());
+    }
+    return accepted;
   }
 
   private void next(Letter letter) {
@@ -472,11 +537,16 @@ public final class ReplayRun implements LaneListener {
     while (held.stream().anyMatch(letter -> letter.begun) && mayWait(until)) {
       settle(await(BUSY_WAIT));
     }
-    lost(leaving);
+    drop(leaving);
   }
 
   @Override
   public void lost(Set<Integer> gone) {
+    countdown.lost(gone);
+    drop(gone);
+  }
+
+  private void drop(Set<Integer> gone) {
     lines.of(gone).forEach(letter -> letter.lost = true);
     unread.drop(gone);
     rotation.lost(gone);
@@ -484,15 +554,6 @@ public final class ReplayRun implements LaneListener {
 
   @Override
   public void missed(Loss loss) {
-    if (tally.missed(loss)) {
-      log.warn(
-          "Dead letters of {} for {} are lost in lane {} ({}, {}): {}",
-          selection.topic(),
-          selection.group(),
-          loss.lane(),
-          loss.cause(),
-          loss.messages() == 0 ? "their number is unknown" : "at most " + loss.messages(),
-          loss.detail());
-    }
+    tally.missed(loss);
   }
 }

@@ -4,7 +4,6 @@ package io.bowline.replay.engine;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.replay.ReplayReport;
-import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Entry;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Loss;
@@ -13,23 +12,54 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Counts the results of dead letters. Pure. */
+/** Counts the results of dead letters. Confined to one thread. */
 final class ReplayTally {
+  private static final Logger log = LoggerFactory.getLogger(ReplayTally.class);
+  private static final int MAX_TOPICS = 20;
+
+  private final Selection selection;
+  private final Consumer<Entry> results;
   private final Map<Fate, Long> counts = new EnumMap<>(Fate.class);
   private final List<Entry> entries = new ArrayList<>();
   private final List<Loss> losses = new ArrayList<>();
+  private final Set<String> topics = new TreeSet<>();
   private long comesAgain;
   private long outOfOrder;
 
+  ReplayTally(Selection selection, Consumer<Entry> results) {
+    this.selection = selection;
+    this.results = results;
+  }
+
   void add(Received letter, Fate fate) {
     counts.merge(fate, 1L, Long::sum);
-    boolean named = fate != Fate.NOT_SELECTED && fate != Fate.OTHER_GROUP;
-    if (named && entries.size() < ReplayReport.MAX_ENTRIES) {
-      Optional<String> topic = Optional.ofNullable(letter.headers().get(DeadLetterHeaders.TOPIC));
-      entries.add(new Entry(letter.id(), topic, fate));
+    if (fate == Fate.NOT_SELECTED || fate == Fate.OTHER_GROUP) {
+      return;
     }
+    Optional<String> topic = Optional.ofNullable(letter.headers().get(DeadLetterHeaders.TOPIC));
+    if (fate == Fate.REPLAYED && topics.size() < MAX_TOPICS) {
+      topic.ifPresent(topics::add);
+    }
+    Entry entry = new Entry(letter.id(), topic, fate);
+    if (entries.size() < ReplayReport.MAX_ENTRIES) {
+      entries.add(entry);
+    }
+    results.accept(entry);
+  }
+
+  long count(Fate fate) {
+    return counts.getOrDefault(fate, 0L);
+  }
+
+  /** The first topics to which letters were replayed. */
+  Set<String> topics() {
+    return topics;
   }
 
   /** A letter was processed but not acknowledged. */
@@ -42,8 +72,8 @@ final class ReplayTally {
     return ++outOfOrder == 1;
   }
 
-  /** Notes a loss; false if it is known, as after a lane was assigned again. */
-  boolean missed(Loss loss) {
+  /** Notes and logs a loss, unless it is known, as after a lane was assigned again. */
+  void missed(Loss loss) {
     boolean known =
         losses.stream()
             .anyMatch(
@@ -51,13 +81,35 @@ final class ReplayTally {
                     earlier.lane() == loss.lane()
                         && earlier.cause() == loss.cause()
                         && earlier.incident() == loss.incident());
-    if (!known && losses.size() < ReplayReport.MAX_ENTRIES) {
+    if (known) {
+      return;
+    }
+    if (losses.size() < ReplayReport.MAX_ENTRIES) {
       losses.add(loss);
     }
-    return !known;
+    log.warn(
+        "Dead letters of {} for {} are lost in lane {} ({}, {}): {}",
+        selection.topic(),
+        selection.group(),
+        loss.lane(),
+        loss.cause(),
+        loss.messages() == 0 ? "their number is unknown" : "at most " + loss.messages(),
+        loss.detail());
   }
 
-  ReplayReport report(boolean dryRun, End end, @Nullable String trouble) {
-    return new ReplayReport(dryRun, counts, entries, comesAgain, end, trouble, losses, outOfOrder);
+  ReplayReport report(boolean dryRun, Ending ending, List<String> warnings) {
+    List<String> all = new ArrayList<>(warnings);
+    Optional.ofNullable(ending.doubt()).ifPresent(all::add);
+    return new ReplayReport(
+        dryRun,
+        counts,
+        entries,
+        comesAgain,
+        ending.end(),
+        ending.trouble(),
+        losses,
+        outOfOrder,
+        ending.isComplete(),
+        all);
   }
 }

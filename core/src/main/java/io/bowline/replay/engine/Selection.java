@@ -11,7 +11,7 @@ import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.TopicSpec;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides about a dead letter, and creates the message to send for it. Pure.
@@ -21,9 +21,28 @@ import java.util.function.Predicate;
  * @param group the group whose dead letters are replayed
  * @param selected the selected dead letters
  * @param maxReplays how often one may be replayed in total
+ * @param change what happens to them
  */
 public record Selection(
-    String run, String topic, String group, Predicate<Received> selected, int maxReplays) {
+    String run, String topic, String group, Criteria selected, int maxReplays, Change change) {
+
+  /**
+   * What happens to the selected letters.
+   *
+   * @param discards whether they are removed instead of replayed
+   * @param body replaces their own, unless it is null
+   */
+  public record Change(boolean discards, boolean onlyToGroup, byte @Nullable [] body) {}
+
+  /** The group that reads the letters. */
+  String reader() {
+    return TopicSpec.replayGroup(group);
+  }
+
+  /** The fate of the letters that leave the dead letters of the group. */
+  Fate goal() {
+    return change.discards ? Fate.DISCARDED : Fate.REPLAYED;
+  }
 
   /**
    * Whether this run has sent the message, or its replayed message was dead-lettered again: then
@@ -37,7 +56,7 @@ public record Selection(
   Optional<String> writtenBackBy(Received letter) {
     return letter
         .stamp()
-        .filter(stamp -> stamp.source().equals(TopicSpec.replayGroup(group)))
+        .filter(stamp -> stamp.source().equals(reader()))
         .map(stamp -> letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
   }
 
@@ -52,12 +71,18 @@ public record Selection(
     if (isOfOtherGroup(letter)) {
       return Fate.OTHER_GROUP;
     }
+    if (change.discards) {
+      return selected.test(letter) ? Fate.DISCARDED : Fate.NOT_SELECTED;
+    }
     String origin = headers.get(DeadLetterHeaders.TOPIC);
     if (origin == null || origin.isBlank() || origin.equals(topic)) {
       return Fate.NO_ORIGIN;
     }
     if (!selected.test(letter)) {
       return Fate.NOT_SELECTED;
+    }
+    if (change.onlyToGroup && !headers.getOrDefault(DeadLetterHeaders.DEATHS, "1").equals("1")) {
+      return Fate.NO_ORIGIN; // the group may not read that topic, and all others would skip it
     }
     return replays(letter) < maxReplays ? Fate.REPLAYED : Fate.REPLAYED_TOO_OFTEN;
   }
@@ -66,7 +91,7 @@ public record Selection(
   Message toOrigin(Received letter) {
     String origin = letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, topic);
     Message message =
-        Message.copyOf(letter, origin)
+        changed(Message.copyOf(letter, origin))
             .withoutHeaders(name -> name.startsWith(DeadLetterHeaders.PREFIX))
             .header(DeadLetterHeaders.REPLAYS, Integer.toString(replays(letter) + 1))
             .header(DeadLetterHeaders.REPLAY_RUN, run);
@@ -77,6 +102,29 @@ public record Selection(
     return first
         .map(stamp -> message.header(DeadLetterHeaders.REPLAYED_STAMP, stamp))
         .orElse(message);
+  }
+
+  private Message changed(Message copy) {
+    Message corrected = change.body == null ? copy : copy.body(change.body);
+    return change.onlyToGroup
+        ? corrected.header(DeadLetterHeaders.REPLAY_FOR, group + " " + run)
+        : corrected;
+  }
+
+  /** For the log of changes. */
+  @Override
+  public String toString() {
+    return "%s %s of %s for %s (%s)%s%s"
+        .formatted(
+            change.discards ? "discard" : "replay",
+            run,
+            topic,
+            group,
+            selected,
+            change.onlyToGroup ? " to that group only" : "",
+            change.body == null
+                ? ""
+                : " with a corrected body of " + change.body.length + " bytes");
   }
 
   /** The dead letter for the end of the dead-letter topic. */

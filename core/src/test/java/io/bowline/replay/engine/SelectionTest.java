@@ -18,7 +18,14 @@ import org.junit.jupiter.api.Test;
 
 /** What becomes of a dead letter, and what goes out for it. */
 final class SelectionTest {
-  private final Selection all = new Selection("run-1", "dead", "billing", letter -> true, 3);
+  private final Selection all = selection(true);
+
+  private static Selection selection(boolean selected) {
+    Criteria criteria = new Criteria();
+    criteria.where(letter -> selected);
+    return new Selection(
+        "run-1", "dead", "billing", criteria, 3, new Selection.Change(false, false, null));
+  }
 
   private static Received letter(Map<String, String> headers) {
     Map<String, String> all = new HashMap<>(headers);
@@ -104,7 +111,7 @@ final class SelectionTest {
     assertEquals(Fate.OTHER_GROUP, all.fate(letter(dead("bowline-dead-group", "shipping"))));
     assertEquals(Fate.NO_ORIGIN, all.fate(letter(Map.of())));
     assertEquals(Fate.NO_ORIGIN, all.fate(letter(dead("bowline-dead-topic", "dead"))));
-    Selection none = new Selection("run-1", "dead", "billing", letter -> false, 3);
+    Selection none = selection(false);
     assertEquals(Fate.NOT_SELECTED, none.fate(letter(dead())));
   }
 

@@ -126,7 +126,9 @@ class ReplayTest {
         IntStream.range(0, count)
             .mapToObj(i -> dead("" + i, "k" + i % 200))
             .toArray(Message[]::new));
-    assertEquals(End.LIMIT, fixture.replay().ids(Set.of("1000")).limit(1).run(LONG).end());
+    assertEquals(
+        End.LIMIT,
+        fixture.replay().where(letter -> letter.id().equals("1000")).limit(1).run(LONG).end());
     ReplayReport rest = fixture.replay().all().run(LONG);
     assertEquals(Map.of(Fate.REPLAYED, count - 1L), rest.counts());
     Map<String, Integer> last = new HashMap<>();
@@ -143,7 +145,7 @@ class ReplayTest {
   void theOrderOfAKeyIsRestoredAfterALetterCouldNotBeWrittenBack() {
     fixture.send(dead("a1", "a"), dead("a2", "a").body(new byte[5_000]), dead("a3", "a"));
     fixture.broker.limitMessages(4_000);
-    assertEquals(End.TROUBLE, fixture.replay().key("b").run(LONG).end());
+    assertEquals(End.TROUBLE, fixture.replay().where(letter -> false).run(LONG).end());
     fixture.broker.limitMessages(InMemoryBroker.MESSAGE_LIMIT);
     assertEquals(1, fixture.replay().all().limit(1).run(LONG).replayed());
     assertEquals(2, fixture.replay().all().run(LONG).replayed());
@@ -177,7 +179,7 @@ class ReplayTest {
         dead("same", "k").text("other group").header("bowline-dead-group", "shipping"),
         dead("same", "k").text("2"),
         dead("same", "other").text("3"));
-    assertEquals(3, fixture.replay().key("none").run(LONG).count(Fate.NOT_SELECTED));
+    assertEquals(3, fixture.replay().where(letter -> false).run(LONG).count(Fate.NOT_SELECTED));
     assertEquals(3, fixture.replay().ids(Set.of("same")).run(LONG).replayed());
     assertEquals(
         List.of("1", "2", "3"),

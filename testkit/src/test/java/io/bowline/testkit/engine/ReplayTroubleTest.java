@@ -11,7 +11,6 @@ import io.bowline.message.Message;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Fate;
-import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import java.util.List;
@@ -113,21 +112,13 @@ class ReplayTroubleTest {
   }
 
   @Test
-  void anInterruptEndsIt() throws InterruptedException {
-    AtomicBoolean interrupted = new AtomicBoolean();
-    Thread replaying =
-        new Thread(
-            () -> {
-              ReplayReport report = fixture.replay().all().quiet(LONG).run(LONG);
-              interrupted.set(
-                  report.end() == End.TROUBLE && Thread.currentThread().isInterrupted());
-            });
-    fixture.send(dead("a", "k"));
-    replaying.start();
-    Patience.until("it replays", () -> fixture.deadLetters() == 0);
-    replaying.interrupt();
-    replaying.join();
-    assertTrue(interrupted.get());
+  void anInterruptEndsIt() {
+    fixture.send(dead("a", "k"), dead("b", "k"));
+    ReplayReport report =
+        fixture.replay().all().onResult(entry -> Thread.currentThread().interrupt()).run(LONG);
+    assertTrue(Thread.interrupted());
+    assertEquals(End.TROUBLE, report.end());
+    assertEquals(List.of("a"), fixture.ids("orders"));
   }
 
   @Test

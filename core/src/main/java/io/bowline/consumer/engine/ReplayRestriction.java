@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Received;
+import io.bowline.transport.TopicSpec;
+
+/** Recognises a message that was replayed to one group only. Pure. */
+final class ReplayRestriction {
+  private ReplayRestriction() {}
+
+  /**
+   * Whether a replay sent this very message for another group. Older versions and other programs
+   * copy the header to dead letters and further topics. Such a copy has the run of another replay,
+   * another source or a mismatched stamp, and is handled.
+   */
+  static boolean excludes(String group, Received message) {
+    String restriction = message.headers().get(DeadLetterHeaders.REPLAY_FOR);
+    if (restriction == null) {
+      return false;
+    }
+    String run = " " + message.headers().get(DeadLetterHeaders.REPLAY_RUN);
+    if (!restriction.endsWith(run) || message.stampMismatched()) {
+      return false;
+    }
+    String addressee = restriction.substring(0, restriction.length() - run.length());
+    return !addressee.equals(group)
+        && message
+            .stamp()
+            .filter(stamp -> stamp.source().equals(TopicSpec.replayGroup(addressee)))
+            .isPresent();
+  }
+}

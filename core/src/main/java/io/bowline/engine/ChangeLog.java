@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine;
+
+import java.time.Instant;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs the actions of operators that change or destroy data, as INFO of one logger. */
+public final class ChangeLog {
+  private static final Logger log = LoggerFactory.getLogger("io.bowline.changes");
+  private static final int MAX_WHO = 200;
+  private static final int MAX_WHAT = 10_000;
+
+  private ChangeLog() {}
+
+  /** The user of the operating system that runs this process. */
+  public static String processUser() {
+    return System.getProperty("user.name", "unknown");
+  }
+
+  /**
+   * Writes one line, whatever the texts contain.
+   *
+   * @param what without a body or a secret
+   */
+  public static void record(String who, Instant when, String what) {
+    log.info("{} at {}: {}", UserText.shown(who, MAX_WHO), when, UserText.shown(what, MAX_WHAT));
+  }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.transport.Backlog;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** How many of the records that the broker counted a run must still pass. Pure. */
+final class Countdown {
+  /** Stands for all lanes, if the broker does not count by lane. */
+  private static final int ALL = -1;
+
+  private final Map<Integer, Long> left;
+  private final long total;
+  private final @Nullable String doubt;
+  private long passed;
+
+  private Countdown(Map<Integer, Long> left, @Nullable String doubt) {
+    this.left = new HashMap<>(left);
+    this.total = left.values().stream().mapToLong(Long::longValue).sum();
+    this.doubt = doubt;
+  }
+
+  static Countdown of(Map<Integer, Long> lanes) {
+    return new Countdown(lanes, null);
+  }
+
+  static Countdown of(Backlog backlog) {
+    return new Countdown(
+        backlog.lanes().isEmpty() ? Map.of(ALL, backlog.messages()) : backlog.lanes(),
+        backlog.quality() == Backlog.Quality.ESTIMATE ? "the broker only estimates it" : null);
+  }
+
+  static Countdown unknown(String why) {
+    return new Countdown(Map.of(), why);
+  }
+
+  boolean isKnown() {
+    return doubt == null;
+  }
+
+  /** Says that silence was taken for the end, and why; null if the count is known. */
+  @Nullable String doubt() {
+    return doubt == null
+        ? null
+        : "There may be more dead letters: none arrived any more, but their number is not known: "
+            + doubt;
+  }
+
+  long total() {
+    return total;
+  }
+
+  long passed() {
+    return passed;
+  }
+
+  void pass(int lane) {
+    passed++;
+    left.computeIfPresent(left.containsKey(ALL) ? ALL : lane, (same, count) -> count - 1);
+  }
+
+  /** Records that were passed may come again, so counting cannot show the end of these lanes. */
+  void lost(Set<Integer> lanes) {
+    left.replaceAll((lane, count) -> lane == ALL || lanes.contains(lane) ? Long.MAX_VALUE : count);
+  }
+
+  /** Whether the count is known, and used up in all lanes but those that ended in another way. */
+  boolean isReached(IntPredicate ended) {
+    return isKnown()
+        && left.entrySet().stream()
+            .allMatch(lane -> lane.getValue() <= 0 || ended.test(lane.getKey()));
+  }
+}

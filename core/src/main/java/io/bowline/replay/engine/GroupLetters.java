@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.engine.ChangeLog;
+import io.bowline.message.Received;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.replay.DeadLetterSummary;
+import io.bowline.replay.ReplayProgress;
+import io.bowline.replay.ReplayReport;
+import io.bowline.replay.ReplayReport.Entry;
+import io.bowline.transport.Connected;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** One request on the dead letters of a group: chooses its passes. Confined to one thread. */
+public final class GroupLetters {
+  private static final int MAX_LOGGED_IDS = 100;
+
+  private final Connected broker;
+  private final Selection selection;
+  private final ReplayLimits limits;
+  private final Consumer<ReplayProgress> progress;
+  private final RunTime time;
+  private final LetterScan scan;
+
+  public GroupLetters(
+      Connected broker,
+      Selection selection,
+      ReplayLimits limits,
+      Consumer<ReplayProgress> progress) {
+    this.broker = broker;
+    this.selection = selection;
+    this.limits = limits;
+    this.progress = progress;
+    this.time = new RunTime(broker.machine(), limits.timeout());
+    this.scan = new LetterScan(broker.transport(), selection, limits, time, progress);
+  }
+
+  public DeadLetterSummary read(Consumer<Received> reader) {
+    CauseCounts counts = new CauseCounts();
+    Ending ending =
+        scan.read(
+            letter -> {
+              if (!selection.isOfOtherGroup(letter) && selection.selected().test(letter)) {
+                reader.accept(letter);
+                counts.add(letter);
+              }
+              return counts.letters() < limits.limit();
+            });
+    String unknown = ending.isComplete() ? scan.unknownGroup() : null;
+    if (unknown != null) {
+      throw new TransportException(Verdict.REFUSED, unknown);
+    }
+    return new DeadLetterSummary(
+        counts.letters(),
+        counts.largest(),
+        ending.isComplete(),
+        ending.end(),
+        ending.trouble() == null ? ending.doubt() : ending.trouble(),
+        ending.losses());
+  }
+
+  /** Replays or discards, or reports what that would do. */
+  public ReplayReport change(String who, Consumer<Entry> results) {
+    ReplayTally tally = new ReplayTally(selection, results);
+    if (limits.dryRun()) {
+      return report(tally, dryRun(tally));
+    }
+    record(who, "started");
+    ReplayReport report;
+    try {
+      report = report(tally, change(tally));
+    } catch (RuntimeException failed) {
+      record(who, "failed");
+      throw failed;
+    }
+    List<String> ids =
+        report.entries().stream()
+            .filter(entry -> entry.fate() == selection.goal())
+            .map(Entry::id)
+            .limit(MAX_LOGGED_IDS)
+            .toList();
+    record(who, "ended %s with %s, the first: %s".formatted(report.end(), report.counts(), ids));
+    return report;
+  }
+
+  private void record(String who, String state) {
+    ChangeLog.record(who, broker.machine().clock().instant(), selection + " " + state);
+  }
+
+  private Ending dryRun(ReplayTally tally) {
+    return ofKnownGroup(
+        scan.read(
+            letter -> {
+              tally.add(letter, selection.fate(letter));
+              return tally.count(selection.goal()) < limits.limit();
+            }));
+  }
+
+  private Ending ofKnownGroup(Ending ending) {
+    String unknown = ending.isComplete() ? scan.unknownGroup() : null;
+    return unknown == null ? ending : ending.failed(unknown);
+  }
+
+  private Ending change(ReplayTally tally) {
+    int lanes = broker.transport().lanes(selection.topic());
+    Marks marks = new Marks(selection);
+    Survey survey = new Survey(selection, marks);
+    Optional<Ending> searched =
+        scan.search(
+                delivery -> {
+                  Received record = delivery.asReceived();
+                  if (marks.isLetter(record)) {
+                    scan.noteGroup(record);
+                  }
+                  survey.add(delivery, record);
+                })
+            .map(this::ofKnownGroup);
+    if (searched.isEmpty()) {
+      return writeBack(new ReplayRun.Start(lanes, scan.count(), marks, false), tally);
+    }
+    Ending found = searched.get();
+    if (!found.isComplete() || (survey.isEmpty() && found.losses().isEmpty())) {
+      return found;
+    }
+    found.losses().forEach(tally::missed);
+    if (!survey.favoursMarks()) {
+      boolean lost = !found.losses().isEmpty();
+      return writeBack(new ReplayRun.Start(lanes, survey.countdown(), marks, lost), tally);
+    }
+    ReliableProducer producer = producer();
+    try {
+      return new MarkingRun(broker, selection, limits, time, marks, tally, producer).run(scan);
+    } finally {
+      producer.close(Duration.ZERO);
+    }
+  }
+
+  private Ending writeBack(ReplayRun.Start start, ReplayTally tally) {
+    ReliableProducer producer = producer();
+    ReplayRun run;
+    try {
+      run = new ReplayRun(broker, limits, selection, producer, start, tally, progress);
+    } catch (RuntimeException | Error unreadable) {
+      producer.close();
+      throw unreadable;
+    }
+    return run.run(time.left());
+  }
+
+  private ReliableProducer producer() {
+    return new ProducerBuilder(broker, selection.reader()).window(10_000, 1L << 30).open();
+  }
+
+  private ReplayReport report(ReplayTally tally, Ending ending) {
+    ending.losses().forEach(tally::missed);
+    List<String> warnings =
+        selection.change().onlyToGroup()
+            ? List.of()
+            : OtherGroups.warn(broker.transport().admin(), tally.topics(), selection.group());
+    return tally.report(limits.dryRun(), ending, warnings);
+  }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Received;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.HexFormat;
+import java.util.Optional;
+
+/**
+ * Why a letter failed, without what differs from message to message. Pure.
+ *
+ * @param reason with {@code #} for each word that has a digit, as most ids and amounts do
+ */
+record LetterCause(String exception, String reason) {
+  private static final int MAX_REASON = 200;
+  private static final int MAX_EXCEPTION = 250;
+  private static final int ID_BYTES = 6;
+
+  static LetterCause of(Received letter) {
+    String exception = letter.headers().getOrDefault(DeadLetterHeaders.EXCEPTION, "");
+    String reason = letter.headers().getOrDefault(DeadLetterHeaders.REASON, "");
+    return new LetterCause(cut(exception, MAX_EXCEPTION), cut(withoutNumbers(reason), MAX_REASON));
+  }
+
+  /** When it was dead-lettered; empty if another client wrote no such time. */
+  static Optional<Instant> time(Received letter) {
+    try {
+      return Optional.ofNullable(letter.headers().get(DeadLetterHeaders.AT)).map(Instant::parse);
+    } catch (DateTimeParseException garbled) {
+      return Optional.empty();
+    }
+  }
+
+  private static String withoutNumbers(String reason) {
+    StringBuilder shown = new StringBuilder();
+    int at = 0;
+    while (at < reason.length() && shown.length() <= MAX_REASON) {
+      int end = at;
+      boolean hasDigit = false;
+      for (; end < reason.length() && isOfWord(reason.charAt(end)); end++) {
+        hasDigit |= Character.isDigit(reason.charAt(end));
+      }
+      end = Math.max(end, at + 1);
+      shown.append(hasDigit ? "#" : reason.substring(at, end));
+      at = end;
+    }
+    return shown.toString();
+  }
+
+  /** Scripts without spaces, such as Chinese, must not make a sentence one word. */
+  private static boolean isOfWord(char c) {
+    return c == '-' || c == '_' || (c < 128 && Character.isLetterOrDigit(c));
+  }
+
+  private static String cut(String text, int most) {
+    if (text.length() <= most) {
+      return text;
+    }
+    return text.substring(0, Character.isLowSurrogate(text.charAt(most)) ? most - 1 : most);
+  }
+
+  /** A digest, since a discard by cause must not hit another one. */
+  String id() {
+    try {
+      byte[] digest =
+          MessageDigest.getInstance("SHA-256").digest((exception + "\n" + reason).getBytes(UTF_8));
+      return HexFormat.of().formatHex(digest, 0, ID_BYTES);
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException("Every JVM has SHA-256", impossible);
+    }
+  }
+
+  /** Whether this is its id, or its exception with or without the package. */
+  boolean isNamed(String name) {
+    return exception.equals(name)
+        || exception.endsWith("." + name)
+        || exception.endsWith("$" + name)
+        || (name.length() == 2 * ID_BYTES && id().equals(name));
+  }
+}

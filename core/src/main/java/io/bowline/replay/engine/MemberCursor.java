@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Reads dead letters where the broker has no cursor: as a member of the reading group that settles
+ * nothing. Its end is the broker's count, and silence only if there is none.
+ */
+final class MemberCursor implements BacklogCursor, LaneListener {
+  private static final int BATCH = 8;
+
+  private final ReplayLimits limits;
+  private final RunTime time;
+  private final Countdown countdown;
+  private final Subscription subscription;
+  private final List<Loss> losses = new ArrayList<>();
+  private final Set<Integer> lanes = new HashSet<>();
+
+  /** How often each letter was returned, and how often the broker will deliver it again. */
+  private final Map<InLane, Integer> returned = new HashMap<>();
+
+  private final Map<InLane, Integer> repeats = new HashMap<>();
+  private long lastHeard;
+  private boolean polled;
+
+  private record InLane(int lane, String id) {}
+
+  MemberCursor(
+      Transport transport,
+      Selection selection,
+      ReplayLimits limits,
+      RunTime time,
+      Countdown countdown) {
+    this.limits = limits;
+    this.time = time;
+    this.countdown = countdown;
+    this.subscription =
+        transport.subscribe(
+            new SubscriptionSpec(selection.topic(), selection.reader(), limits.mostLooked()), this);
+    this.lastHeard = time.now();
+    try {
+      subscription.onlyLooks();
+    } catch (RuntimeException refused) {
+      subscription.close();
+      throw refused;
+    }
+  }
+
+  @Override
+  public long size() {
+    return countdown.total();
+  }
+
+  @Override
+  public List<Delivery> next(Duration wait) {
+    int room = (int) Math.min(BATCH, limits.mostLooked() - countdown.passed());
+    requireMore(room);
+    if (subscription.prefetches()) {
+      subscription.demand(true, Set.copyOf(lanes));
+    }
+    List<Delivery> fresh = new ArrayList<>();
+    for (Delivery delivery : subscription.poll(room, wait)) {
+      lastHeard = time.now();
+      InLane letter = new InLane(delivery.lane(), delivery.asReceived().id());
+      if (repeats.getOrDefault(letter, 0) > 0) {
+        repeats.merge(letter, -1, Integer::sum);
+      } else {
+        returned.merge(letter, 1, Integer::sum);
+        countdown.pass(delivery.lane());
+        fresh.add(delivery);
+      }
+    }
+    polled = true;
+    return fresh;
+  }
+
+  private void requireMore(int room) {
+    if (room == 0) {
+      throw incomplete("no more are read without acknowledging them");
+    }
+    if (countdown.isKnown() && time.hasPassed(lastHeard, limits.quiet())) {
+      Optional<String> limit =
+          lanes.stream().map(subscription::limitReached).flatMap(Optional::stream).findFirst();
+      if (limit.isPresent()) {
+        throw incomplete("a lane delivers no more without acknowledgements, as " + limit.get());
+      }
+      if (time.hasPassed(lastHeard, limits.heldElsewhere())) {
+        throw incomplete(subscription.readFailure().orElse("another reader may hold the rest"));
+      }
+    }
+  }
+
+  private TransportException incomplete(String why) {
+    String of = countdown.isKnown() ? " of " + countdown.total() : "";
+    return new TransportException(
+        Verdict.UNKNOWN,
+        "only %d%s dead letters were read: %s. A replay or discard without a dry run reads all"
+            .formatted(countdown.passed(), of, why));
+  }
+
+  /** A queue that cannot be read may be counted as empty, so at least one poll must work. */
+  @Override
+  public boolean isAtEnd() {
+    if (countdown.isKnown()) {
+      return polled && countdown.isReached(lane -> false) && subscription.readFailure().isEmpty();
+    }
+    return time.hasPassed(lastHeard, lanes.isEmpty() ? limits.firstSign() : limits.quiet());
+  }
+
+  @Override
+  public List<Loss> losses() {
+    return losses;
+  }
+
+  @Override
+  public void close() {
+    subscription.close();
+  }
+
+  @Override
+  public void assigned(Set<Integer> fresh) {
+    lanes.addAll(fresh);
+    lastHeard = time.now();
+  }
+
+  @Override
+  public void revoking(Set<Integer> leaving) {
+    lost(leaving);
+  }
+
+  @Override
+  public void lost(Set<Integer> gone) {
+    returned.forEach(
+        (letter, times) -> {
+          if (gone.contains(letter.lane)) {
+            repeats.put(letter, times);
+          }
+        });
+  }
+
+  @Override
+  public void missed(Loss loss) {
+    if (losses.size() < limits.mostLooked() && !losses.contains(loss)) {
+      losses.add(loss);
+    }
+  }
+}

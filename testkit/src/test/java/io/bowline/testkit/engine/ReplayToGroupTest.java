@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine;
+
+import static io.bowline.testkit.engine.ReplayFixture.LONG;
+import static io.bowline.testkit.engine.ReplayFixture.dead;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.testkit.Patience;
+import io.bowline.transport.TopicSpec;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Replays that reach the group that failed, and no other; through a broker in memory. */
+class ReplayToGroupTest {
+  private final ReplayFixture fixture = new ReplayFixture();
+
+  @AfterEach
+  void close() {
+    fixture.close();
+  }
+
+  private void addMailer() {
+    fixture.bowline.admin().ensure(TopicSpec.of("orders").lanes(4).groups("mailer"));
+  }
+
+  /** The messages that a group handles of all that are stored. */
+  private List<Received> handled(String topic, String group) {
+    List<Received> handled = new CopyOnWriteArrayList<>();
+    try (ReliableConsumer consumer = fixture.bowline.consumer(topic, group).start(handled::add)) {
+      Patience.until("all are read", () -> fixture.broker.unaccepted(topic, consumer.group()) == 0);
+    }
+    return handled;
+  }
+
+  private List<String> ids(String topic, String group) {
+    return handled(topic, group).stream().map(Received::id).toList();
+  }
+
+  @Test
+  void otherGroupsAcknowledgeItUnhandled() {
+    addMailer();
+    fixture.send(dead("a", "k"), dead("b", "k"));
+    assertEquals(List.of(), fixture.replay().all().onlyToGroup().run(LONG).warnings());
+    fixture.send(Message.to("orders").id("c").key("k"));
+    assertEquals(List.of("a", "b", "c"), ids("orders", "billing"));
+    assertEquals(List.of("c"), ids("orders", "mailer"));
+  }
+
+  @Test
+  void aReplayToAllWarnsOfOtherGroups() {
+    fixture.send(dead("a", "k"));
+    assertEquals(List.of(), fixture.replay().all().dryRun().run(LONG).warnings());
+    addMailer();
+    List<String> warnings = fixture.replay().all().run(LONG).warnings();
+    assertTrue(
+        warnings.get(0).contains("to orders also reaches the groups [mailer]"), warnings::toString);
+    assertEquals(List.of("a"), ids("orders", "mailer"));
+  }
+
+  @Test
+  void itsDeadLetterCanBeReplayedToAll() {
+    addMailer();
+    fixture.send(dead("a", "k"));
+    fixture.replay().all().onlyToGroup().run(LONG);
+    try (ReliableConsumer failing =
+        fixture.consumer(
+            message -> {
+              throw new Unprocessable("still wrong");
+            })) {
+      Patience.until("it is dead", () -> fixture.broker.unaccepted("orders", failing.group()) == 0);
+    }
+    assertFalse(
+        fixture.broker.stored("dead").get(1).headers().containsKey(DeadLetterHeaders.REPLAY_FOR));
+    assertEquals(1, fixture.replay().all().run(LONG).replayed());
+    assertEquals(List.of("a"), ids("orders", "mailer"));
+  }
+
+  /** As a service does that forwards all headers, and the replay of a released version. */
+  @Test
+  void aCopiedRestrictionExcludesNoGroup() {
+    addMailer();
+    fixture.send(dead("a", "k"));
+    fixture.replay().all().onlyToGroup().run(LONG);
+    Map<String, String> headers = handled("orders", "billing").get(0).headers();
+    Message copy = Message.to("orders").key("k").headers(headers);
+    fixture.send(copy.id("forwarded"));
+    try (ReliableProducer released = fixture.bowline.producer("billing.replay").open()) {
+      released.send(copy.id("replayed").header(DeadLetterHeaders.REPLAY_RUN, "later")).join();
+    }
+    assertEquals(List.of("forwarded", "replayed"), ids("orders", "mailer"));
+  }
+
+  /** The group failed on a dead letter of another group, and does not read the original topic. */
+  @Test
+  void aLetterThatNoGroupWouldHandleStays() {
+    fixture.send(dead("a", "k").header(DeadLetterHeaders.DEATHS, "2"));
+    assertEquals(
+        Map.of(Fate.NO_ORIGIN, 1L), fixture.replay().all().onlyToGroup().run(LONG).counts());
+    assertEquals(1, fixture.deadLetters());
+  }
+}
