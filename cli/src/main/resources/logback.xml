@@ -10,6 +10,9 @@
     </encoder>
   </appender>
   <logger name="io.bowline" level="${bowline.log:-WARN}" />
+  <logger name="io.bowline.changes" level="INFO" />
+  <!-- The commands print these warnings themselves. -->
+  <logger name="io.bowline.replay.engine.OtherGroups" level="ERROR" />
   <root level="${bowline.log:-OFF}">
     <appender-ref ref="ERR" />
   </root>

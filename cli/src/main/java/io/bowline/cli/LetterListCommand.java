@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import io.bowline.engine.UserText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.replay.DeadLetterSummary;
+import io.bowline.replay.ReplayReport.End;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +19,14 @@ import picocli.CommandLine.Option;
     description = "Lists the dead letters of a group. Acknowledges nothing.",
     footer = {"", "  bowline dead-letters list kafka://localhost:9092 beans.dead bean-service"})
 final class LetterListCommand extends Subcommand {
+  /** A table is printed, and the next begun, at about so many characters. */
+  private static final int TABLE_CHARS = 256 << 10;
+
+  /** A longer key or reason is cut in the table, since it would widen all rows. */
+  private static final int CELL_CHARS = 200;
+
   @Mixin private final Letters letters;
+  @Mixin private final LetterChoice choice = new LetterChoice();
 
   @Option(
       names = "--limit",
@@ -25,58 +35,81 @@ final class LetterListCommand extends Subcommand {
       description = "Stops after N dead letters, ${DEFAULT-VALUE} by default.")
   private int limit;
 
+  private Table table = table();
+  private long chars;
+  private long listed;
+
   LetterListCommand(Terminal terminal) {
     super(terminal);
     letters = new Letters(terminal, output);
   }
 
+  private static Table table() {
+    return new Table("ID", "KEY", "TOPIC", "DIED", "ATTEMPTS", "REASON");
+  }
+
   @Override
   public Integer call() {
-    Letters.Found found = letters.find(limit, letter -> true);
-    boolean done = letters.isDone(found.report());
-    boolean intact = letters.isIntact(found.report());
+    ProgressLine line = letters.progress();
+    DeadLetterSummary read =
+        letters.read(all -> choice.in(all).limit(limit), line, letter -> add(letter, line));
     if (output.isJson()) {
-      output.document(
-          Output.fields(
-              "deadLetters",
-              letters.topic(),
-              "group",
-              letters.group(),
-              "complete",
-              done && found.letters().size() < limit,
-              "losses",
-              Letters.losses(found.report()),
-              "letters",
-              found.letters().stream().map(LetterListCommand::json).toList()));
+      output.verbatim(
+          "%s],\"complete\":%b,\"losses\":%s}"
+              .formatted(
+                  listed == 0 ? opening() : "",
+                  read.complete(),
+                  output.part(Letters.losses(read.losses()))));
     } else {
-      print(found.letters());
+      printTable();
+      output.print(
+          read.end() == End.LIMIT
+              ? letters.counted(listed, true) + ", perhaps more: see --limit, or the summary"
+              : letters.counted(listed, read.complete()));
     }
-    return Exit.of(done && intact);
+    return Exit.of(letters.isFine(read));
   }
 
-  private void print(List<Received> found) {
-    if (!found.isEmpty()) {
-      Table table = new Table("ID", "KEY", "TOPIC", "DIED", "ATTEMPTS", "REASON");
-      found.forEach(
-          letter ->
-              table.row(
-                  letter.id(),
-                  letter.key().orElse("-"),
-                  shown(letter, DeadLetterHeaders.TOPIC),
-                  shown(letter, DeadLetterHeaders.AT),
-                  shown(letter, DeadLetterHeaders.ATTEMPTS),
-                  shown(letter, DeadLetterHeaders.REASON)));
+  private String opening() {
+    return "{\"deadLetters\":%s,\"group\":%s,\"letters\":["
+        .formatted(output.part(letters.topic()), output.part(letters.group()));
+  }
+
+  private void add(Received letter, ProgressLine line) {
+    if (output.isJson()) {
+      output.verbatim((listed == 0 ? opening() + "\n " : ",") + output.part(json(letter)));
+    } else {
+      List<String> cells =
+          List.of(
+              letter.id(),
+              cell(letter.key().orElse(null)),
+              cell(Letters.header(letter, DeadLetterHeaders.TOPIC)),
+              cell(Letters.header(letter, DeadLetterHeaders.AT)),
+              cell(Letters.header(letter, DeadLetterHeaders.ATTEMPTS)),
+              cell(Letters.header(letter, DeadLetterHeaders.REASON)));
+      table.row(cells.toArray());
+      chars += cells.stream().mapToInt(String::length).sum();
+      if (chars >= TABLE_CHARS) {
+        line.erase();
+        printTable();
+      }
+    }
+    listed++;
+  }
+
+  private void printTable() {
+    if (table.lines() > 1) {
       output.print(table.toString());
     }
-    String more = found.size() < limit ? "" : ", perhaps more: see --limit";
-    output.print(
-        "%d dead letters of %s in %s%s"
-            .formatted(found.size(), letters.group(), letters.topic(), more));
+    table = table();
+    chars = 0;
   }
 
-  private static String shown(Received letter, String header) {
-    String value = Letters.header(letter, header);
-    return value == null || value.isEmpty() ? "-" : value;
+  private static String cell(@Nullable String value) {
+    if (value == null || value.isEmpty()) {
+      return "-";
+    }
+    return value.length() > CELL_CHARS ? UserText.shown(value, CELL_CHARS) : value;
   }
 
   private static Map<String, @Nullable Object> json(Received letter) {

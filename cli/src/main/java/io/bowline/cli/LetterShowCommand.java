@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import io.bowline.message.Received;
+import io.bowline.replay.DeadLetterSummary;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -36,21 +41,26 @@ final class LetterShowCommand extends Subcommand {
 
   @Override
   public Integer call() {
-    Letters.Found found = letters.find(1, letter -> letter.id().equals(id));
-    boolean intact = letters.isIntact(found.report());
-    if (found.letters().isEmpty()) {
-      letters.isDone(found.report());
+    List<Received> found = new ArrayList<>();
+    DeadLetterSummary read =
+        letters.read(all -> all.ids(Set.of(id)).limit(1), letters.progress(), found::add);
+    boolean fine = letters.isFine(read);
+    if (found.isEmpty()) {
       output.remark(
-          "No dead letter of %s in %s has the id %s"
-              .formatted(letters.group(), letters.topic(), id));
+          "No dead letter of %s in %s%s has the id %s"
+              .formatted(
+                  letters.group(),
+                  letters.topic(),
+                  read.complete() ? "" : " that was read",
+                  Output.harmless(id)));
       return Exit.FINDINGS;
     }
-    MessageView view = new MessageView(found.letters().get(0), bytes);
+    MessageView view = new MessageView(found.get(0), bytes);
     if (output.isJson()) {
       output.message(view, true);
     } else {
       output.verbatim(view.page());
     }
-    return Exit.of(intact);
+    return Exit.of(fine);
   }
 }

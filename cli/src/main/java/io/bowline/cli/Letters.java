@@ -3,23 +3,26 @@ package io.bowline.cli;
 
 import io.bowline.Bowline;
 import io.bowline.message.Received;
+import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
+import io.bowline.replay.ReplayReport.End;
 import io.bowline.transport.Loss;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Predicate;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Reads the dead letters of a group. */
+/** The arguments that name the dead letters of a group, and what all their commands share. */
 final class Letters {
   @Mixin private final Access access;
 
@@ -33,7 +36,8 @@ final class Letters {
       names = "--quiet",
       paramLabel = "SPAN",
       defaultValue = "5s",
-      description = "Stops when nothing has arrived for this time, ${DEFAULT-VALUE}.")
+      description =
+          "If the broker cannot count, stops after this silence, ${DEFAULT-VALUE} by default.")
   private Duration quiet = ReplayBuilder.DEFAULT_QUIET;
 
   @Option(
@@ -43,18 +47,19 @@ final class Letters {
       description = "Stops after this time in any case, ${DEFAULT-VALUE} by default.")
   private Duration within = Duration.ofMinutes(5);
 
-  @Option(names = "--join", description = "Creates the group GROUP.replay if it does not exist.")
+  @Option(
+      names = "--join",
+      description = "Continues if the broker does not know GROUP, and may create GROUP.replay.")
   private boolean join;
 
+  private final Terminal terminal;
   private final Output output;
 
   Letters(Terminal terminal, Output output) {
     access = new Access(terminal);
+    this.terminal = terminal;
     this.output = output;
   }
-
-  /** The dead letters that were found. */
-  record Found(List<Received> letters, ReplayReport report) {}
 
   String topic() {
     return topic;
@@ -72,24 +77,27 @@ final class Letters {
     return access.connect();
   }
 
-  /** It also reads a topic without a backlog: only a member learns that letters were deleted. */
-  ReplayBuilder replay(Bowline bowline) {
-    demandReader(bowline);
-    return bowline.replay(topic, group).quiet(quiet);
+  ProgressLine progress() {
+    return new ProgressLine(terminal, output);
   }
 
-  /** Returns at most this many matching dead letters, without changing them. */
-  Found find(int most, Predicate<Received> which) {
-    try (Bowline bowline = connect()) {
-      List<Received> found = new CopyOnWriteArrayList<>();
-      ReplayReport report =
-          replay(bowline)
-              .maxReplays(Integer.MAX_VALUE)
-              .where(letter -> which.test(letter) && (found.size() >= most || found.add(letter)))
-              .limit(most)
-              .dryRun()
-              .run(within);
-      return new Found(List.copyOf(found), report);
+  ReplayBuilder of(Bowline bowline, ProgressLine line) {
+    ReplayBuilder letters = WrongUsage.checked(() -> bowline.replay(topic, group));
+    demandReader(bowline);
+    letters
+        .quiet(quiet)
+        .onProgress(
+            now -> line.show(now.step().name().toLowerCase(Locale.ROOT), now.done(), now.total()));
+    return join ? letters.join() : letters;
+  }
+
+  /** Passes the selected dead letters to a reader, without changing them. */
+  DeadLetterSummary read(
+      UnaryOperator<ReplayBuilder> selection, ProgressLine line, Consumer<Received> reader) {
+    try (line;
+        Bowline bowline = connect()) {
+      ReplayBuilder letters = of(bowline, line);
+      return WrongUsage.checked(() -> selection.apply(letters)).read(within, reader);
     }
   }
 
@@ -106,8 +114,8 @@ final class Letters {
       if (!join && refused.verdict() == Verdict.REFUSED) {
         throw new TransportException(
             Verdict.REFUSED,
-            "Dead letters are read as group %s, which was not found: %s. Create it with bowline ensure --group, or use --join"
-                .formatted(reader, refused.getMessage()),
+            "Dead letters are read as group %s, which was not found: %s. Check the name %s. Create the group with bowline ensure --group, or use --join"
+                .formatted(reader, refused.getMessage(), group),
             refused);
       }
     }
@@ -115,7 +123,17 @@ final class Letters {
 
   /** Whether no dead letter is known to be lost or out of order; otherwise that is printed. */
   boolean isIntact(ReplayReport report) {
-    for (Loss loss : report.losses()) {
+    boolean intact = isIntact(report.losses());
+    if (report.outOfOrder() > 0) {
+      output.remark(
+          "%d dead letters came after newer ones of their keys: check the state of these keys"
+              .formatted(report.outOfOrder()));
+    }
+    return intact && report.outOfOrder() == 0;
+  }
+
+  private boolean isIntact(List<Loss> losses) {
+    for (Loss loss : losses) {
       output.remark(
           "LOST: %s dead letters in lane %d, by %s: %s"
               .formatted(
@@ -124,17 +142,12 @@ final class Letters {
                   loss.cause(),
                   loss.detail()));
     }
-    if (report.outOfOrder() > 0) {
-      output.remark(
-          "%d dead letters came after newer ones of their keys: check the state of these keys"
-              .formatted(report.outOfOrder()));
-    }
-    return report.losses().isEmpty() && report.outOfOrder() == 0;
+    return losses.isEmpty();
   }
 
   /** The losses as JSON. */
-  static List<Map<String, @Nullable Object>> losses(ReplayReport report) {
-    return report.losses().stream()
+  static List<Map<String, @Nullable Object>> losses(List<Loss> losses) {
+    return losses.stream()
         .map(
             loss ->
                 Output.fields(
@@ -145,17 +158,27 @@ final class Letters {
         .toList();
   }
 
-  /** Whether everything was replayed; otherwise the reason is printed. */
-  boolean isDone(ReplayReport report) {
-    switch (report.end()) {
-      case TROUBLE -> output.remark("Stopped early: " + report.trouble());
-      case TIMEOUT ->
-          output.remark("The time ended; allow more with --within, now " + Spans.shown(within));
-      default -> {
-        return true;
-      }
+  /** Whether all that was asked for was read, and nothing is lost; otherwise that is printed. */
+  boolean isFine(DeadLetterSummary read) {
+    boolean intact = isIntact(read.losses());
+    return isDone(read.end(), read.complete(), read.trouble()) && intact;
+  }
+
+  /** Whether a run reached its limit or the certain end; otherwise the reason is printed. */
+  boolean isDone(End end, boolean complete, @Nullable String trouble) {
+    if (end == End.TIMEOUT) {
+      output.remark(
+          "INCOMPLETE: the time ended; allow more with --within, now " + Spans.shown(within));
+    } else if (end != End.LIMIT && !complete) {
+      output.remark("INCOMPLETE" + (trouble == null ? "" : ": " + Output.harmless(trouble)));
     }
-    return false;
+    return complete || end == End.LIMIT;
+  }
+
+  /** The last line of a list or summary. */
+  String counted(long letters, boolean complete) {
+    return "%s%d dead letters of %s in %s"
+        .formatted(complete ? "" : "at least ", letters, group, topic);
   }
 
   /** The numbers by result. */

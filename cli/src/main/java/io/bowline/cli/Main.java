@@ -79,15 +79,19 @@ public final class Main implements Runnable {
   private static CommandLine deadLetters(Terminal terminal) {
     return CommandGroup.of(
         "dead-letters",
-        "Lists the dead letters of a group, shows one, or replays them.",
+        "Summarises, lists and shows the dead letters of a group; replays, corrects or discards"
+            + " them.",
         List.of(
+            new LetterSummaryCommand(terminal),
             new LetterListCommand(terminal),
             new LetterShowCommand(terminal),
-            new LetterReplayCommand(terminal)),
+            new LetterReplayCommand(terminal),
+            new LetterCorrectCommand(terminal),
+            new LetterDiscardCommand(terminal)),
         "",
-        "All three read as group GROUP.replay, and change only what they replay. On RabbitMQ and"
-            + " RocketMQ",
-        "that group must exist: create it together with the dead-letter topic (bowline ensure).",
+        "All read from the position of group GROUP.replay. On RabbitMQ and RocketMQ that group"
+            + " must",
+        "exist: create it together with the dead-letter topic (bowline ensure).",
         "On RabbitMQ each look counts against the delivery limit of the queue.");
   }
 

@@ -78,6 +78,11 @@ final class Output {
     verbatim(written(withoutSecrets(fields), false));
   }
 
+  /** A value as one line of JSON, for a document that is printed in parts. */
+  String part(@Nullable Object value) {
+    return written(withoutSecrets(value), false);
+  }
+
   /** Prints a message as it is, whatever it contains: as the only result, or as one of several. */
   void message(MessageView message, boolean only) {
     verbatim(written(message.json(), only));

@@ -15,14 +15,14 @@ final class MainTest {
   @Test
   void withoutCommandTheUsageIsWrong() {
     wrong("Name a command", new String[0]);
-    wrong("Name an action: list, show or replay", "dead-letters");
+    wrong("Name an action: summary, list, show, replay, correct or discard", "dead-letters");
     wrong("Name an action", "outbox");
   }
 
   @Test
   void aMissingArgumentIsNamed() {
     wrong("'ADDRESS', 'TOPIC', 'GROUP'", "backlog");
-    wrong("--all | --id", "dead-letters", "replay", "memory://m", "dead", "group");
+    wrong("either --all, or some of --id", "dead-letters", "replay", "memory://m", "dead", "group");
     wrong("--all | --token", "outbox", "retry", "jdbc:h2:mem:none", "trades");
   }
 
