@@ -3,6 +3,7 @@ package io.bowline.benchmarks;
 
 import io.bowline.benchmarks.consume.Consuming;
 import io.bowline.benchmarks.effects.Effects;
+import io.bowline.benchmarks.letters.SummaryScenario;
 import io.bowline.benchmarks.measure.Options;
 import io.bowline.benchmarks.measure.Options.Side;
 import io.bowline.benchmarks.outbox.OutboxScenarios;
@@ -59,6 +60,9 @@ public final class Benchmarks {
     }
     if (options.sides().contains(Side.OUTBOX)) {
       OutboxScenarios.run(options, out);
+    }
+    if (options.sides().contains(Side.LETTERS)) {
+      SummaryScenario.run(options, out);
     }
   }
 }

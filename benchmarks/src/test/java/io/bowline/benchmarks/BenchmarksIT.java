@@ -66,6 +66,12 @@ final class BenchmarksIT {
   }
 
   @Test
+  void theSummaryOfDeadLettersIsMeasured() throws Exception {
+    String printed = BenchmarksTest.printed("letters", "kafka");
+    assertEquals(2, BenchmarksTest.lines(printed, "1"), printed);
+  }
+
+  @Test
   void effectsAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("effects", "none");
     List<String> ways = ways(printed);

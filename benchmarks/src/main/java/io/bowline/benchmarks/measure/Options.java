@@ -45,7 +45,9 @@ public record Options(
     /** Mechanisms for exactly-once effects, without a broker. */
     EFFECTS,
     /** A database's outbox, and its delivery to Kafka. */
-    OUTBOX
+    OUTBOX,
+    /** The summary of many dead letters on Kafka. */
+    LETTERS
   }
 
   private static final List<String> ALL = List.of("kafka", "rabbitmq", "rocketmq");
@@ -53,7 +55,7 @@ public record Options(
   /** The usage text. */
   public static final String USAGE =
       """
-      benchmarks/run [send|consume|uneven|effects|outbox] [kafka|rabbitmq|rocketmq|none|all] [--quick]
+      benchmarks/run [send|consume|uneven|effects|outbox|letters] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
       benchmarks/run jmh [what JMH takes]\
       """;
@@ -79,7 +81,7 @@ public record Options(
       switch (option) {
         case "--quick" -> {}
         case "--threads" -> threads = true;
-        case "send", "consume", "uneven", "effects", "outbox" ->
+        case "send", "consume", "uneven", "effects", "outbox", "letters" ->
             sides = Set.of(Side.valueOf(option.toUpperCase(Locale.ROOT)));
         case "all" -> brokers = ALL;
         case "kafka", "rabbitmq", "rocketmq", "none" -> brokers = List.of(option);
