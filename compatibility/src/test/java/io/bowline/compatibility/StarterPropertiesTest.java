@@ -40,6 +40,20 @@ final class StarterPropertiesTest {
     }
   }
 
+  @Test
+  void thePropertiesOfTheRetryStoreAreDescribed() throws IOException {
+    Path file = ReleasedJars.ROOT.resolve(MODULE).resolve("target/classes").resolve(METADATA);
+    String prefix = "bowline.listener.retry-store.";
+    Set<String> described = new TreeSet<>();
+    for (JsonNode property : new JsonMapper().readTree(Files.readString(file)).path("properties")) {
+      String name = property.path("name").asString();
+      if (name.startsWith(prefix) && property.has("description")) {
+        described.add(name.substring(prefix.length()));
+      }
+    }
+    assertEquals(Set.of("after", "max-keys", "max-messages", "mode"), described);
+  }
+
   private static Set<String> properties(Path classes) throws IOException {
     JsonNode metadata = new JsonMapper().readTree(Files.readString(classes.resolve(METADATA)));
     Set<String> lines = new TreeSet<>();

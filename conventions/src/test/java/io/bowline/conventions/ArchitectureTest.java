@@ -69,6 +69,8 @@ final class ArchitectureTest {
           List.of("io.bowline.consumer.."),
           "io.bowline.backlog",
           List.of("io.bowline.consumer.."),
+          "io.bowline.retrystore",
+          List.of("io.bowline.consumer..", "io.bowline.spring"),
           "io.bowline.transport",
           List.of(ROOT),
           "io.bowline.testkit",

@@ -4,6 +4,8 @@ package io.bowline.spring;
 import io.bowline.backlog.BacklogView;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.outbox.OutboxHealth;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.retrystore.engine.StoringConsumer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
@@ -20,7 +22,8 @@ public final class BowlineEndpoint {
 
   /**
    * Each consumer with its health, backlog, missing messages and parked keys; and how many messages
-   * wait in the outbox. Asks neither broker nor database.
+   * wait in the outbox. Of a retry store it shows the last count, and no keys. Asks neither broker
+   * nor database.
    */
   @ReadOperation
   public Map<String, Object> read() {
@@ -40,7 +43,21 @@ public final class BowlineEndpoint {
     backlog.messages().ifPresent(messages -> shown.put("backlog", messages));
     shown.put("backlogQuality", backlog.quality());
     shown.put("gaps", consumer.gaps().stream().map(Object::toString).toList());
-    shown.put("parkedKeys", consumer.parkedKeys());
+    if (consumer instanceof StoringConsumer storing) {
+      shown.put("parkedKeys", storing.parkedInMemory());
+      storing.lastCount().ifPresent(count -> shown.put("retryStore", shown(count)));
+    } else {
+      shown.put("parkedKeys", consumer.parkedKeys());
+    }
+    return shown;
+  }
+
+  private static Map<String, Object> shown(StoredKeys.Summary count) {
+    Map<String, Object> shown = new LinkedHashMap<>();
+    shown.put("keys", count.keys());
+    shown.put("parked", count.parked());
+    shown.put("messages", count.messages());
+    shown.put("oldest", count.oldest().toString());
     return shown;
   }
 

@@ -2,7 +2,9 @@
 package io.bowline.spring;
 
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.retrystore.RetryStore;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Objects;
@@ -19,6 +21,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -74,6 +77,25 @@ public final class BowlineJdbcAutoConfiguration {
         properties,
         new ListenerTransactions(transactions, beans),
         new PoolShares(database, beans));
+  }
+
+  /**
+   * The retry store, in transactions of its own. Lazy, so that a service that does not use it can
+   * have a routing data source.
+   *
+   * @param tables are created before
+   */
+  @Bean
+  @Lazy
+  @ConditionalOnMissingBean
+  RetryStore bowlineRetryStore(
+      DataSource database, BowlineTables tables, DatabaseProperties routing) {
+    routing.requireOne(
+        database,
+        "The retry store",
+        "its own thread chooses no target. Declare a bean JdbcRetryStore.in(target) for one of"
+            + " them");
+    return JdbcRetryStore.in(SpringConnections.target(database));
   }
 
   /** Where there is an outbox. */

@@ -3,6 +3,7 @@ package io.bowline.spring;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.retrystore.RetryStore;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -46,6 +47,7 @@ public final class BowlineListenerAutoConfiguration {
       ConfigurableListableBeanFactory beans,
       Environment environment) {
     ListenerProperties.requireKnown(environment);
+    ListenerRetryStore.requireValid(properties);
     ListenerValues values =
         new ListenerValues(
             beans.getBeanProvider(ValueCodecs.class), beans.getBeanProvider(Validator.class));
@@ -60,6 +62,7 @@ public final class BowlineListenerAutoConfiguration {
         new ListenerConsumers(
             brokers,
             beans.getBeanProvider(ListenerInboxes.class),
+            beans.getBeanProvider(RetryStore.class),
             beans.getBeanProvider(ConsumerCustomizer.class),
             environment));
   }

@@ -11,7 +11,7 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
  * The properties {@code bowline.database.*}.
  *
  * @param routesToReplicas Whether a routing data source sends all that is not read-only to one
- *     database. Otherwise outbox and inboxes refuse it.
+ *     database. Otherwise outbox, inboxes and retry store refuse it.
  */
 @ConfigurationProperties(value = "bowline.database", ignoreUnknownFields = false)
 record DatabaseProperties(@DefaultValue("false") boolean routesToReplicas) {

@@ -5,6 +5,8 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcVersionGuard;
+import io.bowline.retrystore.RetryStore;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -14,6 +16,7 @@ import org.springframework.core.env.Environment;
 record ListenerConsumers(
     Brokers brokers,
     ObjectProvider<ListenerInboxes> inboxes,
+    ObjectProvider<RetryStore> retryStores,
     ObjectProvider<ConsumerCustomizer> customizers,
     Environment environment) {
 
@@ -22,6 +25,30 @@ record ListenerConsumers(
     List<Listener> withInbox = listeners.stream().filter(one -> one.settings().inbox()).toList();
     if (!withInbox.isEmpty()) {
       inboxes(withInbox.get(0)).admit(withInbox);
+    }
+    listeners.stream()
+        .filter(one -> one.settings().retryStore().isUsed())
+        .forEach(this::requireStorable);
+  }
+
+  private void requireStorable(Listener listener) {
+    ListenerSettings settings = listener.settings();
+    ListenerRetryStore use = settings.retryStore();
+    // A customizer may change the back-off; the builder then checks the result.
+    if (customizers.stream().allMatch(TesterWaits.class::isInstance)) {
+      use.requireEffective(settings.longestBackoff(), settings.parksKeys());
+    }
+    for (ListenerMethod method : listener.methods()) {
+      if (method.hasDependency(JdbcVersionGuard.class)) {
+        throw method.refused(
+            "%s gives it a retry store, but its bean has a version guard, which awaits messages that the store would queue behind the waiting one. Use inbox = true instead, move the guard to another bean, or %s"
+                .formatted(use.property(), use.exemption()));
+      }
+    }
+    if (retryStores.getIfAvailable() == null) {
+      throw new IllegalStateException(
+          "%s gives %s a retry store, which needs spring-jdbc and one DataSource, or a bean of type RetryStore, such as an InMemoryRetryStore in tests"
+              .formatted(use.property(), listener));
     }
   }
 
@@ -55,6 +82,9 @@ record ListenerConsumers(
       builder.virtualThreads(virtual && Runtime.version().feature() >= 21); // as Boot does
     }
     listener.settings().applyTo(builder);
+    if (listener.settings().retryStore().isUsed()) {
+      listener.settings().retryStore().applyTo(builder, retryStores.getObject());
+    }
     if (opener != null) {
       builder.concurrency(opener.pool().concurrency(listener.settings()));
     }

@@ -5,6 +5,7 @@ import java.lang.annotation.Annotation;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,7 @@ import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.messaging.handler.annotation.SendTo;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Mono;
 
@@ -64,6 +66,13 @@ final class ListenerMethod {
       }
     }
     return AopUtils.selectInvocableMethod(declared, bean.getClass());
+  }
+
+  /** Whether the class of its bean has a field or a constructor parameter of this type. */
+  boolean hasDependency(Class<?> type) {
+    return ReflectionUtils.findField(beanClass, null, type) != null
+        || Arrays.stream(ClassUtils.getUserClass(beanClass).getDeclaredConstructors())
+            .anyMatch(constructor -> List.of(constructor.getParameterTypes()).contains(type));
   }
 
   private void checkResult() {

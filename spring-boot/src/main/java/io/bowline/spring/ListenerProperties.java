@@ -36,6 +36,16 @@ record ListenerProperties(
     SKIP
   }
 
+  /** Whether a listener uses the retry store. */
+  enum StoreMode {
+    /** Keys with a long back-off, and parked keys, wait there. */
+    ON,
+    /** Stored keys are retried in order, and no further key is stored. */
+    DRAIN,
+    /** The store is not read: stored messages would be overtaken. */
+    OFF
+  }
+
   /**
    * Settings of a listener; null where they are not set.
    *
@@ -45,11 +55,14 @@ record ListenerProperties(
    * @param inbox Whether the method runs in a transaction that also records the message. Default:
    *     false.
    * @param retry How failed messages are tried again.
+   * @param retryStore Lets keys with long back-offs wait in a database, so that their lane
+   *     continues.
    * @param fatal Exceptions that are not retried, with their subclasses.
    * @param retryable Exceptions that are retried although a superclass is fatal.
    * @param circuitBreaker Holds messages back while the handler fails again and again.
    * @param rateLimit Most calls per second in this process. Default: no limit.
-   * @param parkKey Whether later messages of a key follow one to the dead letters. Default: false.
+   * @param parkKey Whether later messages of a key follow one to the dead letters; with a retry
+   *     store they all wait there instead. Default: false.
    * @param unknownTypes What happens to a message whose type no method takes. Default: dead-letter.
    * @param stuckAfter Duration of a call after which health is DOWN. Default: 5m.
    * @param redeliveredFor How long after its effect a message may come again, as by the retention
@@ -62,6 +75,7 @@ record ListenerProperties(
       @Nullable String deadLetters,
       @Nullable Boolean inbox,
       @DefaultValue Retries retry,
+      @DefaultValue StoreUse retryStore,
       @Nullable List<Class<? extends Throwable>> fatal,
       @Nullable List<Class<? extends Throwable>> retryable,
       @DefaultValue Breaker circuitBreaker,
@@ -82,6 +96,21 @@ record ListenerProperties(
    */
   record Retries(
       @Nullable Integer attempts, @Nullable Duration backoff, @Nullable Duration maxBackoff) {}
+
+  /**
+   * The use of the retry store: the bean of type RetryStore, or else tables in the DataSource.
+   *
+   * @param mode Whether the store is used. Deploy drain to all instances before on, and until the
+   *     store is empty before off. Default: on if 'after' is set, otherwise off.
+   * @param after Longest back-off that is spent in memory; longer ones are spent in the store.
+   * @param maxKeys Most stored keys of the topic and group. Default: 100000.
+   * @param maxMessages Most stored messages of the topic and group. Default: 1000000.
+   */
+  record StoreUse(
+      @Nullable StoreMode mode,
+      @Nullable Duration after,
+      @Nullable Integer maxKeys,
+      @Nullable Integer maxMessages) {}
 
   /**
    * A circuit breaker.

@@ -19,6 +19,7 @@ final class ListenerSettings {
   private final Declared declared;
   private final ListenerProperties.@Nullable Settings own;
   private final ListenerProperties.Settings all;
+  private final ListenerRetryStore retryStore;
 
   /**
    * What annotations say, with placeholders filled in.
@@ -66,6 +67,7 @@ final class ListenerSettings {
     this.declared = declared;
     this.own = properties.own(declared.id);
     this.all = properties.listener();
+    this.retryStore = new ListenerRetryStore(declared.id, properties);
   }
 
   Declared declared() {
@@ -102,8 +104,25 @@ final class ListenerSettings {
     return get(one -> one.unknownTypes()).equals(Optional.of(ListenerProperties.UnknownTypes.SKIP));
   }
 
+  ListenerRetryStore retryStore() {
+    return retryStore;
+  }
+
+  boolean parksKeys() {
+    return get(one -> one.parkKey()).orElse(false);
+  }
+
+  private Duration firstBackoff() {
+    return get(one -> one.retry().backoff()).orElse(Retry.DEFAULT_FIRST);
+  }
+
+  Duration longestBackoff() {
+    return get(one -> one.retry().maxBackoff())
+        .orElse(longer(firstBackoff(), Retry.DEFAULT_LONGEST));
+  }
+
   /**
-   * Sets what is set.
+   * Sets what is set, except the retry store.
    *
    * @throws IllegalStateException if a value is out of range
    */
@@ -131,15 +150,12 @@ final class ListenerSettings {
     get(one -> one.deadLetters(), declared.deadLetters.isEmpty() ? null : declared.deadLetters)
         .filter(topic -> !topic.isEmpty())
         .ifPresent(builder::deadLetters);
-    Duration first = get(one -> one.retry().backoff()).orElse(Retry.DEFAULT_FIRST);
-    Duration longest =
-        get(one -> one.retry().maxBackoff()).orElse(longer(first, Retry.DEFAULT_LONGEST));
     builder.retry(
         Retry.attempts(get(one -> one.retry().attempts()).orElse(Retry.DEFAULT_ATTEMPTS))
-            .backoff(first, longest));
+            .backoff(firstBackoff(), longestBackoff()));
     exceptions(one -> one.fatal()).forEach(type -> builder.fatal(type));
     exceptions(one -> one.retryable()).forEach(type -> builder.retryable(type));
-    if (get(one -> one.parkKey()).orElse(false)) {
+    if (parksKeys()) {
       builder.parkKey();
     }
     applyBreaker(builder);

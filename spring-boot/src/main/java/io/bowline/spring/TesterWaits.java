@@ -10,6 +10,9 @@ import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.message.Message;
 import io.bowline.outbox.Pending;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.retrystore.StoredKey;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.retrystore.engine.StoringConsumer;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -17,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
@@ -89,9 +93,9 @@ final class TesterWaits implements ConsumerCustomizer {
   }
 
   /**
-   * In the order in which work moves: a handler appends before its message is acknowledged, and a
-   * row is sent before it is deleted. Only a send leads back to the listeners, so the answer holds
-   * if none has ended meanwhile.
+   * In the order in which work moves: a handler appends before its message is acknowledged, a
+   * message is stored before it is acknowledged, and a row is sent before it is deleted. Only a
+   * send leads back to the listeners, so the answer holds if none has ended meanwhile.
    */
   private List<String> waiting() {
     List<String> waiting = new ArrayList<>();
@@ -104,6 +108,7 @@ final class TesterWaits implements ConsumerCustomizer {
       requireObserved();
       long ended = recording.endedSends();
       parts.consumers().forEach(consumer -> addBacklog(consumer, waiting));
+      parts.consumers().forEach(consumer -> addStored(consumer, waiting));
       beans.getBeanProvider(JdbcOutbox.class).forEach(outbox -> addRows(outbox, waiting));
       recording
           .sending()
@@ -145,7 +150,7 @@ final class TesterWaits implements ConsumerCustomizer {
       // confirmation. Elsewhere the broker knows best, also of other members.
       boolean complete =
           backlog.quality() != Backlog.Quality.AT_LEAST && !backlog.lanes().isEmpty();
-      long left = Math.max(backlog.messages(), complete ? 0 : recording.unfinished(topic, group));
+      long left = Math.max(backlog.messages(), complete ? 0 : unfinished(consumer));
       if (left > 0) {
         List<String> facts = new ArrayList<>(List.of(left + " messages are not acknowledged"));
         facts.addAll(consumer.health().reasons());
@@ -153,6 +158,30 @@ final class TesterWaits implements ConsumerCustomizer {
         waiting.add("Group " + group + " of topic " + topic + ": " + String.join("; ", facts));
       }
     }
+  }
+
+  /** By the recording, without those in the retry store. */
+  private long unfinished(ReliableConsumer consumer) {
+    return recording.unfinished(consumer.topic(), consumer.group())
+        - stored(consumer).map(keys -> keys.summary().messages()).orElse(0L);
+  }
+
+  /** Parked keys are at rest, like dead letters. */
+  private static void addStored(ReliableConsumer consumer, List<String> waiting) {
+    for (StoredKey key : stored(consumer).map(keys -> keys.waiting(3)).orElse(List.of())) {
+      waiting.add(
+          "Group %s of topic %s: %d messages of key %s wait in the retry store%s"
+              .formatted(
+                  consumer.group(),
+                  consumer.topic(),
+                  key.messages(),
+                  key.key().orElse("(none)"),
+                  key.reason().isEmpty() ? "" : "; last failure: " + key.reason()));
+    }
+  }
+
+  private static Optional<StoredKeys> stored(ReliableConsumer consumer) {
+    return consumer instanceof StoringConsumer storing ? storing.storedKeys() : Optional.empty();
   }
 
   private static void addRows(JdbcOutbox outbox, List<String> waiting) {

@@ -14,12 +14,15 @@ import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.retrystore.engine.StoringConsumer;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -34,7 +37,7 @@ import org.slf4j.event.Level;
  * A consumer and its polling thread. If a subscription fails, the consumer leaves and joins the
  * group again, after a back-off, until it is closed: it never stops silently.
  */
-public final class ReceiveEngine implements ReliableConsumer {
+public final class ReceiveEngine implements ReliableConsumer, StoringConsumer {
   private static final Logger log = LoggerFactory.getLogger(ReceiveEngine.class);
   private static final Retry REJOIN =
       Retry.forever().backoff(Duration.ofMillis(500), Duration.ofSeconds(30));
@@ -286,12 +289,27 @@ public final class ReceiveEngine implements ReliableConsumer {
 
   @Override
   public Set<String> parkedKeys() {
-    ParkedKeys parked = shared.worker().parked();
-    Set<String> keys = new HashSet<>(parked == null ? Set.of() : parked.keys());
+    Set<String> keys = new HashSet<>(parkedInMemory());
     if (retries != null) {
       keys.addAll(retries.parkedKeys());
     }
     return Set.copyOf(keys);
+  }
+
+  @Override
+  public Set<String> parkedInMemory() {
+    ParkedKeys parked = shared.worker().parked();
+    return parked == null ? Set.of() : parked.keys();
+  }
+
+  @Override
+  public Optional<StoredKeys> storedKeys() {
+    return Optional.ofNullable(retries).map(store -> store.state().keys());
+  }
+
+  @Override
+  public Optional<StoredKeys.Summary> lastCount() {
+    return Optional.ofNullable(retries).map(store -> store.state().summary());
   }
 
   @Override

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The format of stored messages; not for users. */
+/** The format of stored messages, and a consumer's view of its store; not for users. */
 @NullMarked
 package io.bowline.retrystore.engine;
 

@@ -146,6 +146,11 @@ public final class LongRetries {
     return runner.current();
   }
 
+  /** What this member knows of the store. */
+  public StoreState state() {
+    return parts.state();
+  }
+
   /** The keys that are parked in the store; asks the store. */
   public Set<String> parkedKeys() {
     return parts.state().keys().parked(parts.settings().maxKeys()).stream()
