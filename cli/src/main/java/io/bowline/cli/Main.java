@@ -53,6 +53,7 @@ public final class Main implements Runnable {
             .addSubcommand(new GapsCommand(terminal))
             .addSubcommand(deadLetters(terminal))
             .addSubcommand(outbox(terminal))
+            .addSubcommand(retries(terminal))
             .addSubcommand(new SendCommand(terminal))
             .addSubcommand(new TailCommand(terminal))
             .addSubcommand(new AutoComplete.GenerateCompletion())
@@ -93,6 +94,23 @@ public final class Main implements Runnable {
             + " must",
         "exist: create it together with the dead-letter topic (bowline ensure).",
         "On RabbitMQ each look counts against the delivery limit of the queue.");
+  }
+
+  private static CommandLine retries(Terminal terminal) {
+    return CommandGroup.of(
+        "retries",
+        "Shows what waits in a retry store; retries keys, and skips or edits their messages.",
+        List.of(
+            new RetriesSummaryCommand(terminal),
+            new RetriesListCommand(terminal),
+            new RetriesShowCommand(terminal),
+            new RetriesRetryCommand(terminal),
+            new RetriesSkipCommand(terminal),
+            new RetriesEditCommand(terminal)),
+        "",
+        "Changes affect one group; a running member takes them up within about a second.",
+        "Write --key=KEY as one word: a separate word that begins with @ names a file of"
+            + " arguments.");
   }
 
   private static CommandLine outbox(Terminal terminal) {

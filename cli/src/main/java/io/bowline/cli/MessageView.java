@@ -70,10 +70,15 @@ final class MessageView {
     add(page, "lane", message.origin().lane() + ", position " + message.origin().position());
     message.stamp().ifPresent(stamp -> add(page, "source", stamp.source()));
     message.headers().forEach((name, value) -> add(page, "header " + name, value));
+    return page + body();
+  }
+
+  /** The body under a heading. A lone carriage return is escaped, or it would hide its line. */
+  String body() {
     String how = text.isPresent() ? "text" : "hexadecimal";
     String cut = isCut() ? ", the first " + body.length : "";
-    page.append("body (%s, %d bytes%s)\n%s".formatted(how, message.body().length, cut, shown()));
-    return page.toString();
+    String lines = shown().replaceAll("\r(?!\n)", "\\\\x0d");
+    return "body (%s, %d bytes%s)\n%s".formatted(how, message.body().length, cut, lines);
   }
 
   private static void add(StringBuilder page, String name, String value) {

@@ -6,12 +6,16 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Prints the results of a command as text or JSON. */
 final class Output {
   private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** Control characters that JSON allows in strings, and that a terminal may obey. */
+  private static final Pattern UNESCAPED = Pattern.compile("[\\x7f-\\x9f]");
 
   /** Terminal codes of the colours. */
   enum Colour {
@@ -88,8 +92,13 @@ final class Output {
     verbatim(written(message.json(), only));
   }
 
-  /** Before it is written as JSON, which would escape parts of a secret. */
+  /**
+   * Before it is written as JSON, which would escape parts of a secret. A message stays as it is.
+   */
   private @Nullable Object withoutSecrets(@Nullable Object value) {
+    if (value instanceof MessageView message) {
+      return message.json();
+    }
     if (value instanceof Map<?, ?> fields) {
       Map<Object, @Nullable Object> shown = new LinkedHashMap<>();
       fields.forEach((name, field) -> shown.put(name, withoutSecrets(field)));
@@ -108,9 +117,13 @@ final class Output {
 
   private static String written(@Nullable Object fields, boolean pretty) {
     try {
-      return pretty
-          ? JSON.writerWithDefaultPrettyPrinter().writeValueAsString(fields)
-          : JSON.writeValueAsString(fields);
+      String text =
+          pretty
+              ? JSON.writerWithDefaultPrettyPrinter().writeValueAsString(fields)
+              : JSON.writeValueAsString(fields);
+      return UNESCAPED
+          .matcher(text)
+          .replaceAll(c -> "\\\\u%04X".formatted((int) c.group().charAt(0)));
     } catch (JsonProcessingException impossible) {
       throw new IllegalStateException("The output cannot be written as JSON", impossible);
     }

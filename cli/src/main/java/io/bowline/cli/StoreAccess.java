@@ -6,9 +6,11 @@ import static io.bowline.cli.WrongUsage.checked;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.OutboxKeys;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisGapStore;
+import io.bowline.retrystore.RetryStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -78,6 +80,14 @@ final class StoreAccess {
   /** Opens the keys of an outbox, without using it yet. */
   OutboxKeys outboxKeys(String name) {
     return checked(() -> OutboxKeys.in(database(), name));
+  }
+
+  /** Opens a retry store, without using it yet. */
+  RetryStore retries() {
+    if (address.startsWith("redis")) {
+      throw new WrongUsage("A retry store is in a database: give its jdbc: address");
+    }
+    return JdbcRetryStore.in(database());
   }
 
   private Optional<Password> password() {

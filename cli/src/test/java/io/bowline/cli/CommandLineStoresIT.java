@@ -58,6 +58,20 @@ final class CommandLineStoresIT {
   }
 
   @Test
+  void parkedKeysAreRepairedOnPostgres() {
+    try (StoringGroup group = new StoringGroup(Servers.postgres().address())) {
+      group.isRepairedByCommands();
+    }
+  }
+
+  @Test
+  void parkedKeysAreRepairedOnMariaDb() {
+    try (StoringGroup group = new StoringGroup(Servers.mariaDb().address())) {
+      group.isRepairedByCommands();
+    }
+  }
+
+  @Test
   void aPostgresOutboxRetriesParkedMessages() throws Exception {
     String address = Servers.postgres().address();
     Stores.parkOne(JdbcOutbox.in(database(address), name));
