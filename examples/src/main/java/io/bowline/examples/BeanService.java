@@ -77,7 +77,7 @@ public final class BeanService {
     }
   }
 
-  private static Order parse(Received message) {
+  static Order parse(Received message) {
     try {
       return Order.parse(message.text());
     } catch (RuntimeException malformed) {

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.Bowline;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.retry.Retry;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.retrystore.StoredKey;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.TopicSpec;
+import java.io.PrintStream;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+
+/**
+ * The partner of one user is down. That user's deductions wait in a retry store while the other
+ * users of the same lane go on; they survive a restart, and are then applied once and in order.
+ * Another user's malformed order is parked and corrected. {@code ./demo partner-outage [address
+ * [jdbc:…]]} runs it; without an address Kafka is started, and without a database an H2. The exit
+ * status is 0 only if every order was deducted once, and each user's in order.
+ */
+public final class PartnerOutage {
+  private static final int USERS = 5;
+  private static final int ORDERS = 10;
+  private static final String WAITING = TradeService.user(0);
+  private static final Order MALFORMED = new Order(TradeService.user(1), 4, 100);
+
+  private final PrintStream out = System.out;
+  private final String topic = "beans." + Long.toString(System.nanoTime(), 36);
+  private final BeanTables tables = new BeanTables(topic);
+  private final String address;
+  private final DataSource database;
+
+  /** The numbers of each user's orders, as they were handled. */
+  private final Map<String, List<Integer>> handled = new ConcurrentHashMap<>();
+
+  private volatile boolean partnerIsDown = true;
+
+  PartnerOutage(String address, DataSource database) {
+    this.address = address;
+    this.database = database;
+  }
+
+  /** Runs the example. */
+  public static void main(String[] args) throws Exception {
+    if (args.length > 2
+        || (args.length > 0 && (!args[0].contains("://") || args[0].startsWith("jdbc:")))
+        || (args.length > 1 && !args[1].startsWith("jdbc:"))) {
+      System.err.println("Usage: demo partner-outage [kafka://… [jdbc:postgresql://…]]");
+      System.exit(2);
+    }
+    String address = args.length > 0 ? args[0] : Servers.kafka().address();
+    boolean right;
+    try (BeanDatabase place = BeanDatabase.at(args.length > 1 ? args[1] : null);
+        HikariDataSource database = BeanDatabase.pool(place.url(), 8)) {
+      right = new PartnerOutage(address, database).play();
+    }
+    System.exit(right ? 0 : 1);
+  }
+
+  /** Whether every order was deducted once, and each user's in order. */
+  boolean play() throws SQLException {
+    tables.prepare(database, USERS);
+    StoredKeys keys = JdbcRetryStore.in(database).keys(topic, BeanService.GROUP);
+    try (Bowline bowline = Patience.connect(address);
+        JdbcInbox inbox = JdbcInbox.in(database, BeanService.GROUP).open()) {
+      bowline
+          .admin()
+          .ensure(
+              TopicSpec.of(topic).lanes(1).groups(BeanService.GROUP).deadLetters(topic + ".dead"));
+      order(bowline);
+
+      int held = ORDERS + (ORDERS - MALFORMED.number() + 1);
+      try (ReliableConsumer beans = start(bowline, inbox)) {
+        Patience.until(
+            "all orders are deducted or stored",
+            () -> count() == USERS * ORDERS - held && keys.summary().messages() >= held,
+            beans::health);
+        out.printf("%d orders are deducted, and %d wait in the store%n", count(), held);
+      }
+
+      try (ReliableConsumer restarted = start(bowline, inbox)) {
+        StoredKey parked = keys.parked(1).get(0);
+        String user = parked.key().orElseThrow();
+        out.printf("After a restart %s is still parked: %s%n", user, parked.reason());
+        keys.edit(
+            user, parked.messageId(), MALFORMED.text().getBytes(UTF_8)); // bowline retries edit
+
+        out.printf("The partner of %s is back%n", WAITING);
+        partnerIsDown = false;
+        keys.retry(WAITING); // bowline retries retry; otherwise it continues after its back-off
+        Patience.until("the store is empty", () -> keys.summary().keys() == 0, restarted::health);
+      }
+    }
+    return report();
+  }
+
+  private void order(Bowline bowline) {
+    try (ReliableProducer trades = bowline.producer("trade-service").open()) {
+      for (int i = 0; i < USERS * ORDERS; i++) {
+        Order order = new Order(TradeService.user(i % USERS), i / USERS + 1, 100);
+        String text = order.equals(MALFORMED) ? "a hundred beans" : order.text();
+        trades.send(Message.to(topic).key(order.user()).text(text)).join();
+      }
+    }
+  }
+
+  /** Starts the bean service, which remembers nothing of an earlier one. */
+  private ReliableConsumer start(Bowline bowline, JdbcInbox inbox) {
+    RetryStore store = JdbcRetryStore.in(database);
+    return bowline
+        .consumer(topic, BeanService.GROUP)
+        .concurrency(4)
+        .retry(Retry.attempts(20).backoff(Duration.ofMinutes(10), Duration.ofHours(1)))
+        .retryStore(store, Duration.ofSeconds(5))
+        .deadLetters(topic + ".dead")
+        .parkKey()
+        .start(inbox.handler(this::deduct));
+  }
+
+  private void deduct(Received message, Connection connection) throws SQLException {
+    Order order = BeanService.parse(message);
+    if (partnerIsDown && order.user().equals(WAITING)) {
+      throw new IllegalStateException("The partner of " + order.user() + " does not answer");
+    }
+    tables.deduct(order, connection);
+    handled.computeIfAbsent(order.user(), any -> new CopyOnWriteArrayList<>()).add(order.number());
+  }
+
+  private int count() {
+    return handled.values().stream().mapToInt(List::size).sum();
+  }
+
+  private boolean report() throws SQLException {
+    List<Integer> numbers = IntStream.rangeClosed(1, ORDERS).boxed().toList();
+    int deducted = tables.deducted(database).size();
+    boolean inOrder = handled.values().stream().allMatch(numbers::equals);
+    boolean right = deducted == USERS * ORDERS && inOrder && tables.wrongBalances(database) == 0;
+    out.printf(
+        "RESULT ordered=%d deducted=%d in order=%b right=%b%n",
+        USERS * ORDERS, deducted, inOrder, right);
+    return right;
+  }
+}
