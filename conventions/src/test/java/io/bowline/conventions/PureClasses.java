@@ -3,6 +3,7 @@ package io.bowline.conventions;
 
 import com.github.javaparser.ast.body.TypeDeclaration;
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
@@ -38,7 +39,7 @@ final class PureClasses {
   private static final Pattern SAYS_PURE = Pattern.compile("\\b[Pp]ure\\b");
   private static final Pattern MACHINERY =
       Pattern.compile(
-          "java\\.lang\\.(Thread|System|Runtime|Process)\\b.*|java\\.time\\.(Clock|InstantSource)"
+          "java\\.lang\\.(Thread|Runtime|Process)\\b.*|java\\.time\\.(Clock|InstantSource)"
               + "|java\\.util\\.Timer.*"
               + "|java\\.util\\.concurrent\\.\\w*(Execut|Future|Completion|ForkJoin|Queue|Latch)\\w*"
               + "|java\\.(io|net|nio\\.file|nio\\.channels)\\..*|org\\.slf4j\\..*");
@@ -73,6 +74,8 @@ final class PureClasses {
         .that(among(names))
         .should()
         .dependOnClassesThat(machinery())
+        .orShould()
+        .accessTargetWhere(system())
         .because("a decision takes time and chance as arguments, and leaves the rest to others");
   }
 
@@ -84,5 +87,13 @@ final class PureClasses {
   private static DescribedPredicate<JavaClass> machinery() {
     return DescribedPredicate.describe(
         "are threads, clocks, logs or I/O", type -> MACHINERY.matcher(type.getName()).matches());
+  }
+
+  private static DescribedPredicate<JavaAccess<?>> system() {
+    return DescribedPredicate.describe(
+        "System does more than copy an array",
+        access ->
+            access.getTargetOwner().isEquivalentTo(System.class)
+                && !access.getName().equals("arraycopy"));
   }
 }
