@@ -54,6 +54,9 @@ public final class Benchmarks {
       if (options.sides().contains(Side.UNEVEN) && !broker.equals("none")) {
         new Uneven(options, out).run(broker);
       }
+      if (options.sides().contains(Side.RETRIES) && List.of("kafka", "rabbitmq").contains(broker)) {
+        new Uneven(options, out).runRetries(broker);
+      }
     }
     if (options.sides().contains(Side.EFFECTS)) {
       Effects.run(options, out);

@@ -72,6 +72,12 @@ final class BenchmarksIT {
   }
 
   @Test
+  void theRetryStoreIsMeasuredOnKafka() throws Exception {
+    String printed = BenchmarksTest.printed("retries", "kafka");
+    assertEquals(List.of("without the store", "with the store", "with the store"), ways(printed));
+  }
+
+  @Test
   void effectsAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("effects", "none");
     List<String> ways = ways(printed);

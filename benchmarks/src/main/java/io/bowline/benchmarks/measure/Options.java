@@ -42,6 +42,8 @@ public record Options(
     CONSUME,
     /** Runs of one key, hot keys, a failing key, a slow link. */
     UNEVEN,
+    /** Consumers with a retry store. */
+    RETRIES,
     /** Mechanisms for exactly-once effects, without a broker. */
     EFFECTS,
     /** A database's outbox, and its delivery to Kafka. */
@@ -55,7 +57,7 @@ public record Options(
   /** The usage text. */
   public static final String USAGE =
       """
-      benchmarks/run [send|consume|uneven|effects|outbox|letters] [kafka|rabbitmq|rocketmq|none|all] [--quick]
+      benchmarks/run [send|consume|uneven|retries|effects|outbox|letters] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
       benchmarks/run jmh [what JMH takes]\
       """;
@@ -81,7 +83,7 @@ public record Options(
       switch (option) {
         case "--quick" -> {}
         case "--threads" -> threads = true;
-        case "send", "consume", "uneven", "effects", "outbox", "letters" ->
+        case "send", "consume", "uneven", "retries", "effects", "outbox", "letters" ->
             sides = Set.of(Side.valueOf(option.toUpperCase(Locale.ROOT)));
         case "all" -> brokers = ALL;
         case "kafka", "rabbitmq", "rocketmq", "none" -> brokers = List.of(option);

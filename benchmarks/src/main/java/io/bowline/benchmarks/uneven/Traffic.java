@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 record Traffic(String name, List<String> keys, int size) {
   static final int LANES = 16;
 
-  private static final String FAILING = "failing";
+  static final String FAILING = "failing";
   private static final int FAILING_LANE = Lanes.of(FAILING, LANES);
   private static final int KEYS = 10_000;
   private static final int RUN = 250;
@@ -73,6 +73,22 @@ record Traffic(String name, List<String> keys, int size) {
             .filter(key -> failing || !key.equals(FAILING))
             .toList();
     return new Traffic(failing ? "failing" : "even", keys, size);
+  }
+
+  /**
+   * This many messages of the failing key, and after every tenth one of another key of its lane.
+   */
+  static Traffic failingLane(int messages, int size) {
+    List<String> neighbours =
+        IntStream.range(0, KEYS)
+            .mapToObj(i -> "key-" + i)
+            .filter(key -> Kind.of(key) == Kind.SAME_LANE)
+            .toList();
+    List<String> keys =
+        IntStream.range(0, messages + messages / 10)
+            .mapToObj(i -> i % 11 == 10 ? neighbours.get(i / 11 % neighbours.size()) : FAILING)
+            .toList();
+    return new Traffic("failing-lane", keys, size);
   }
 
   /** This traffic behind this many messages of the failing key. */

@@ -2,6 +2,7 @@
 package io.bowline.benchmarks.uneven;
 
 import io.bowline.benchmarks.measure.Options;
+import io.bowline.benchmarks.servers.Database;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;
 import io.bowline.testkit.servers.Servers;
@@ -12,8 +13,7 @@ public record Uneven(Options options, PrintStream out) {
   /** Measures on a broker. */
   public void run(String broker) throws Exception {
     if (!broker.equals("rocketmq")) {
-      try (UnevenFixture fixture =
-          broker.equals("kafka") ? new KafkaUnevenFixture() : new RabbitUnevenFixture()) {
+      try (UnevenFixture fixture = fixture(broker)) {
         for (int size : options.sizes()) {
           new UnevenReading(options, out, fixture, size).run();
         }
@@ -22,6 +22,21 @@ public record Uneven(Options options, PrintStream out) {
     if (options.wants(SlowSending.SCENARIO, "Bowline")) {
       sendSlowly(broker);
     }
+  }
+
+  /** Measures the retry store on Kafka or RabbitMQ, with a database that waits for its disk. */
+  public void runRetries(String broker) throws Exception {
+    try (Database postgres = Database.forOutbox(4);
+        UnevenFixture fixture = fixture(broker)) {
+      RetryStoreReading reading = new RetryStoreReading(options, out, fixture, postgres.source());
+      for (int size : options.sizes()) {
+        reading.run(size, broker.equals("kafka") ? 250_000 : 20_000);
+      }
+    }
+  }
+
+  private static UnevenFixture fixture(String broker) throws Exception {
+    return broker.equals("kafka") ? new KafkaUnevenFixture() : new RabbitUnevenFixture();
   }
 
   private void sendSlowly(String broker) {
