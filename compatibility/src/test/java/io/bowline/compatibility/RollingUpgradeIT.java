@@ -7,23 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
-import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.testkit.servers.LocalPostgres;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,14 +49,15 @@ final class RollingUpgradeIT {
   private final BrokerServer broker = Servers.kafka();
   private final BrokerServer server = LocalPostgres.startNew();
   private final Connection database = DriverManager.getConnection(server.address());
-  private final List<Process> started = new ArrayList<>();
+  private final ServiceProcesses services =
+      new ServiceProcesses(UpgradedService.class, broker, server);
   private final Deque<Process> running = new ArrayDeque<>();
 
   RollingUpgradeIT() throws SQLException {}
 
   @AfterEach
   void close() throws SQLException {
-    started.forEach(Process::destroyForcibly);
+    services.close();
     database.close();
     server.close();
   }
@@ -75,22 +70,22 @@ final class RollingUpgradeIT {
     String before = released.classPath();
     String today = System.getProperty("java.class.path");
     for (String classPath : List.of(before, before, today, today)) {
-      String name = "service-" + started.size();
-      running.add(start(classPath, topic, name));
+      String name = "service-" + services.count();
+      running.add(services.start(classPath, topic, name));
       String handled = "select count(*) from effects where service = '" + name + "'";
       Patience.until(name + " takes part", () -> ask(handled) > PROGRESS);
       if (running.size() > 2) {
-        leave(running.remove());
+        ServiceProcesses.leave(running.remove());
       }
     }
     for (Process service : running) {
       service.getOutputStream().write('\n');
       service.getOutputStream().flush();
     }
-    Patience.until("all have written", () -> ask("select count(*) from done") == started.size());
+    Patience.until("all have written", () -> ask("select count(*) from done") == services.count());
     Patience.until("all took effect", () -> ask("select count(*) from (" + LOST + ") lost") == 0);
     for (Process service : running) {
-      leave(service);
+      ServiceProcesses.leave(service);
     }
     check();
   }
@@ -106,26 +101,6 @@ final class RollingUpgradeIT {
       }
       statement.executeUpdate("create table counter as select 0 as counted");
     }
-  }
-
-  private Process start(String classPath, String topic, String name) throws IOException {
-    Path folder = Files.createDirectories(Path.of("target", "upgrade", topic));
-    List<String> arguments = List.of(broker.address(), server.address(), topic, name);
-    JavaCommand java =
-        JavaCommand.of(classPath, UpgradedService.class.getName(), arguments).maxHeap("256m");
-    Process service =
-        new ProcessBuilder(java.toList(folder.resolve(name + ".args")))
-            .redirectErrorStream(true)
-            .redirectOutput(folder.resolve(name + ".log").toFile())
-            .start();
-    started.add(service);
-    return service;
-  }
-
-  private static void leave(Process service) throws Exception {
-    service.getOutputStream().close();
-    assertTrue(service.waitFor(Patience.limit().toSeconds(), TimeUnit.SECONDS), "it does not end");
-    assertEquals(0, service.exitValue(), "see target/upgrade");
   }
 
   private long ask(String question) {
