@@ -73,10 +73,12 @@ final class StoreThread {
   private void run(Work work) {
     int failures = 0;
     while (!isOver(work, failures)) {
+      if (failures > 0) {
+        backOff(failures);
+      }
       try {
         if (failures > 0) {
           work.whileAway.run();
-          parts.machine().await(stopped, OUTAGE.delayAfter(failures, parts.machine().random()));
         }
         long next = work.round.getAsLong();
         failures = 0;
@@ -89,6 +91,15 @@ final class StoreThread {
         failures++;
         parts.state().isAway(failure);
       }
+    }
+  }
+
+  /** Comes before all that may fail again, so that no failure makes the thread spin. */
+  private void backOff(int failures) {
+    try {
+      parts.machine().await(stopped, OUTAGE.delayAfter(failures, parts.machine().random()));
+    } catch (InterruptedException ignored) {
+      // It is ended by close() alone.
     }
   }
 
