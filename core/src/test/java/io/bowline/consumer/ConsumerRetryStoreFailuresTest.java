@@ -145,6 +145,28 @@ class ConsumerRetryStoreFailuresTest {
   }
 
   @Test
+  void aRedeliveryEndsOnTheNewestMessageAlthoughItsStoredCopyWasHandledDuringAPause() {
+    fixture.fail("a1");
+    Member member = fixture.start();
+    member.deliver("a1", "a2");
+    member.awaitAccepted(2);
+    CountDownLatch running = new CountDownLatch(1);
+    fixture.held.put("a2", running);
+    fixture.recover();
+    Await.until("a2 runs", () -> fixture.calls("a2") == 1);
+    member.consumer().pause();
+    long updates = store.calls("update");
+    Await.until("its lease is stopped", () -> store.calls("update") > updates + 1);
+    running.countDown();
+    fixture.awaitEmpty();
+    member.consumer().resume();
+    member.broker().redeliver("a", "a1", 0);
+    member.broker().redeliver("a", "a2", 1);
+    member.awaitAccepted(4);
+    assertEquals(List.of("a1", "a2", "a1", "a2"), fixture.handled());
+  }
+
+  @Test
   void aMessageThatTheStoreNeverAcceptsIsHandledInItsTurnAndHarmsNoOtherKey() {
     store.before =
         (method, arguments) -> {

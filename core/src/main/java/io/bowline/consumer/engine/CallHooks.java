@@ -64,7 +64,8 @@ record CallHooks(
    */
   @Nullable Throwable remembered(InFlightMessage inFlight, @Nullable Throwable failure) {
     Throwable left = claims == null ? failure : claims.ended(inFlight, failure);
-    if (left == null && !inFlight.lane.isOpen()) {
+    // A broker's copy of a stored message follows copies of its predecessors, which run again.
+    if (left == null && !inFlight.lane.isOpen() && !inFlight.isFromStore()) {
       earlier.handled(inFlight.delivery); // it may be redelivered immediately
       inFlight.followers.forEach(follower -> earlier.handled(follower.delivery));
     }
