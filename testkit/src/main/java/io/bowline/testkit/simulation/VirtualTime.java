@@ -4,7 +4,9 @@ package io.bowline.testkit.simulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
@@ -23,6 +25,10 @@ final class VirtualTime {
   private final PriorityQueue<Event> events =
       new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::number));
   private final List<Fiber> waiting = new ArrayList<>();
+
+  /** The events that have become due on each frozen machine. */
+  private final Map<SimulatedMachine, List<Event>> frozen = new HashMap<>();
+
   private @Nullable Fiber running;
   private long now;
   private long numbers;
@@ -111,6 +117,28 @@ final class VirtualTime {
     }
   }
 
+  /** Stops the threads and timers of a machine, while its clock goes on. */
+  void freeze(SimulatedMachine machine) {
+    frozen.putIfAbsent(machine, new ArrayList<>());
+  }
+
+  /** Continues a machine if it is frozen. */
+  void thaw(SimulatedMachine machine) {
+    List<Event> due = frozen.remove(machine);
+    if (due != null) {
+      due.forEach(event -> after(machine, soon(), event.task));
+    }
+  }
+
+  boolean isFrozen(SimulatedMachine machine) {
+    return frozen.containsKey(machine);
+  }
+
+  /** Whether a thread of this machine waits. */
+  boolean hasThreads(SimulatedMachine machine) {
+    return waiting.stream().anyMatch(fiber -> fiber.machine == machine);
+  }
+
   /**
    * Continues until the condition is true, at most this long; returns whether it is. Not called on
    * a fiber.
@@ -125,7 +153,10 @@ final class VirtualTime {
       }
       events.remove();
       now = next.at;
-      if (next.machine.alive) {
+      List<Event> held = frozen.get(next.machine);
+      if (held != null) {
+        held.add(next);
+      } else if (next.machine.alive) {
         next.task.run();
         wakeRunnable();
       }
