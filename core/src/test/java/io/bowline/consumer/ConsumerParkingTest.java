@@ -17,6 +17,7 @@ import io.bowline.transport.Verdict;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,28 @@ class ConsumerParkingTest {
     assertEquals(KeyParked.class.getName(), headers.get("bowline-dead-exception"));
     assertEquals("0", headers.get("bowline-dead-attempts"));
     assertTrue(String.valueOf(headers.get("bowline-dead-reason")).contains("orders/0/0"));
+  }
+
+  @Test
+  void aFollowerOfALostLaneKeepsNoThreadBusyDuringAPause() throws InterruptedException {
+    CompletableFuture<Thread> handler = new CompletableFuture<>();
+    ConsumerBuilder builder = fixture.builder.deadLetters("dead").parkKey().concurrency(1);
+    try (ReliableConsumer consumer =
+        builder.start(
+            message -> {
+              handler.complete(Thread.currentThread());
+              throw new Unprocessable("no such bean");
+            })) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      List.of("a1", "a2").forEach(text -> member.deliver("a", text));
+      Sent copy = fixture.broker.nextSend();
+      Await.until("both arrived", () -> member.handedOut() == 2);
+      consumer.pause();
+      member.inPoll(() -> member.listener().lost(Set.of(0))).join();
+      copy.confirm();
+      awaitAccepted(member, "a1");
+      Await.until("the thread is idle", () -> handler.join().getState() != Thread.State.RUNNABLE);
+    }
   }
 
   @Test

@@ -222,7 +222,7 @@ public final class FailureHandler {
     String first = first(inFlight);
     if (first == null || !inFlight.followers.isEmpty()) { // unparked meanwhile, or part of a batch
       steps.takeApart(queue);
-    } else if (gate.isPaused()) {
+    } else if (gate.isPaused() && inFlight.lane.isOpen()) { // a revoked front would not pause
       steps.pause(queue, inFlight, PAUSE_CHECK_INTERVAL);
     } else if (inFlight.begin()) {
       inFlight.failedLast = true; // it counts among the dead letters
