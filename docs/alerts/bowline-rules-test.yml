@@ -241,6 +241,19 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineOutboxFilling", alertstate="firing", outbox="trades", severity="page"}'
             value: 1
+  - name: BowlineOutboxOverdue
+    interval: 1m
+    input_series:
+      - series: 'bowline_outbox_overdue_seconds{instance="a",outbox="trades"}'
+        values: '0x5 30+60x20'
+      - series: 'bowline_outbox_overdue_seconds{instance="a",outbox="midnight"}'
+        values: '0x13 30 90 0x10'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineOutboxOverdue", alertstate="firing", outbox="trades", severity="page"}'
+            value: 1
   - name: BowlineOutboxParked
     interval: 1m
     input_series:

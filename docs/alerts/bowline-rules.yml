@@ -86,6 +86,16 @@ groups:
           summary: "Outbox {{ $labels.outbox }} is half full"
           description: "At 1,000,000 messages (maxPending) appends fail, and business transactions with them."
           runbook: docs/operations.md#bowlineoutboxfilling
+      - alert: BowlineOutboxOverdue
+        expr: |-
+          max by (outbox) (bowline_outbox_overdue_seconds) > 60
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: "A scheduled message in outbox {{ $labels.outbox }} is overdue by more than a minute"
+          description: "Due messages are not released. They are safe in the database."
+          runbook: docs/operations.md#bowlineoutboxoverdue
       - alert: BowlineOutboxParked
         expr: |-
           max by (outbox) (bowline_outbox_keys_parked_keys) > 0

@@ -4,7 +4,11 @@ package io.bowline.compatibility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPostgres;
@@ -15,6 +19,8 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -88,6 +94,33 @@ final class RollingUpgradeIT {
       ServiceProcesses.leave(service);
     }
     check();
+  }
+
+  @ParameterizedTest(name = "of {0}")
+  @MethodSource("io.bowline.compatibility.ReleasedJars#given")
+  void aReleasedRelaySendsAScheduledMessageOnlyAfterItsRelease(ReleasedJars released)
+      throws Exception {
+    String topic = "scheduled-beside-" + released;
+    prepare(topic);
+    try (HikariDataSource pool = new HikariDataSource()) {
+      pool.setJdbcUrl(server.address());
+      JdbcSchema.of(pool).create();
+      JdbcOutbox outbox = JdbcOutbox.in(pool, topic).scheduling();
+      Message message = Message.to(topic).key("scheduled");
+      Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
+      outbox.inTransaction(c -> outbox.schedule(c, message.text("1"), tomorrow));
+      outbox.inTransaction(c -> outbox.schedule(c, message.text("2"), Instant.EPOCH));
+      Process service = start(released.classPath(), topic, "service-0");
+      Patience.until("it relays", () -> ask("select count(*) from effects") > PROGRESS);
+      String sent = "select sum(number) from effects where message_key = 'scheduled'";
+      assertEquals(0, ask(sent));
+
+      Patience.until("today's classes release one", () -> outbox.releaseDue() == 1);
+      Patience.until("it is sent", () -> ask(sent) > 0);
+      leave(service);
+      assertEquals(2, ask(sent));
+      assertEquals(1, outbox.countScheduled(9));
+    }
   }
 
   private void prepare(String topic) throws SQLException {

@@ -92,8 +92,8 @@ public final class OutboxRelayBuilder {
   }
 
   /**
-   * The age of the oldest message from which {@link OutboxRelay#health} is DEGRADED: 1 min by
-   * default.
+   * The age of the oldest message, and the delay of a scheduled one, from which {@link
+   * OutboxRelay#health} is DEGRADED: 1 min by default.
    */
   public OutboxRelayBuilder warnAfter(Duration age) {
     this.warnAfter = Objects.requireNonNull(age);

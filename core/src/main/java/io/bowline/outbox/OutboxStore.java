@@ -142,6 +142,31 @@ public interface OutboxStore {
   Pending pending();
 
   /**
+   * How long the first scheduled message has been due, or scheduled if that is shorter. Zero if,
+   * and only if, none is due, and by default. Relays call this twice a second, so its cost must not
+   * depend on the number of scheduled messages.
+   */
+  default Duration overdue() {
+    return Duration.ZERO;
+  }
+
+  /**
+   * Appends some scheduled messages that are due by the clock of the store, and removes them from
+   * the schedule in the same transaction; those of a key by due time, then in the order in which
+   * they were scheduled. Any number of relays may call this at once, without a lease.
+   *
+   * @return how many; a relay calls again at once unless it is 0, which is the default
+   */
+  default int releaseDue() {
+    return 0;
+  }
+
+  /** How many messages are scheduled and not released, counted up to this limit; 0 by default. */
+  default long countScheduled(long most) {
+    return 0;
+  }
+
+  /**
    * Whether rows with a key have {@linkplain KeySequences numbers}, assigned when they were
    * appended.
    */

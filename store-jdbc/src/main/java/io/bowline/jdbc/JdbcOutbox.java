@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.engine.Names;
+import io.bowline.engine.ScheduledSends;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.jdbc.engine.outbox.AppendObservations;
@@ -12,24 +13,29 @@ import io.bowline.jdbc.engine.outbox.OutboxParking.Part;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.outbox.OutboxSettings;
 import io.bowline.jdbc.engine.outbox.OutboxTransaction;
+import io.bowline.jdbc.engine.outbox.ScheduledRows;
 import io.bowline.jdbc.engine.sql.CallersTransaction;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.ShortName;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
+import io.bowline.outbox.Scheduled;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -75,10 +81,14 @@ public final class JdbcOutbox extends RelayOperations {
   /** For appends, which may have no permission on the other tables. */
   private final Transactions appends;
 
+  /** For scheduling, which may have no permission on the other tables either. */
+  private final Transactions schedules;
+
   private JdbcOutbox(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
     super(database, name, listeners, settings);
     this.appends = new Transactions(database, settings.appendedTo());
+    this.schedules = new Transactions(database, settings.scheduledIn());
   }
 
   private JdbcOutbox with(OutboxSettings changed) {
@@ -102,7 +112,7 @@ public final class JdbcOutbox extends RelayOperations {
         pool,
         name,
         ConcurrentHashMap.newKeySet(),
-        new OutboxSettings(bound, null, null, null, wait, Telemetry.NONE, Map.of()));
+        new OutboxSettings(bound, null, null, null, wait, Telemetry.NONE, Map.of(), false));
   }
 
   /**
@@ -124,7 +134,8 @@ public final class JdbcOutbox extends RelayOperations {
    *
    * <p>A key that is used again starts at 1. So if a {@link JdbcVersionGuard} reads the topic,
    * choose a time after which its keys are never used again, as those of finished orders: the guard
-   * dead-letters messages with numbers that it has seen.
+   * dead-letters messages with numbers that it has seen. A {@linkplain #schedule scheduled} message
+   * uses its key when it is released.
    *
    * @param idle by the database's clock
    * @throws IllegalArgumentException unless it is above 0
@@ -132,6 +143,27 @@ public final class JdbcOutbox extends RelayOperations {
    */
   public JdbcOutbox forgetKeys(String topic, Duration idle) {
     return with(settings.forgetting(Names.required("topic", topic), idle));
+  }
+
+  /**
+   * Allows {@linkplain #schedule scheduled sends}, and has relays of this object release them when
+   * they are due. Off by default. It needs the table {@code bowline_outbox_scheduled}, of the
+   * script {@code bowline/scheduled-….sql}. A relay without this setting releases nothing, and is
+   * DEGRADED if it sees an overdue message.
+   */
+  public JdbcOutbox scheduling() {
+    return with(settings.withScheduling());
+  }
+
+  private Transactions schedules() {
+    if (!settings.scheduling()) {
+      throw new IllegalStateException(
+          "Outbox "
+              + name
+              + " has no scheduled sends: call scheduling() on it, here and for its relays. In"
+              + " Spring Boot set bowline.outbox.scheduling=true");
+    }
+    return schedules;
   }
 
   /**
@@ -237,18 +269,12 @@ public final class JdbcOutbox extends RelayOperations {
     if (messages.isEmpty()) {
       return List.of();
     }
-    OutboxTransaction.required(connection, name);
     List<Message> named = messages.stream().map(JdbcOutbox::named).toList();
-    Dialect dialect = appends.dialect(connection);
     Supplier<String> what = () -> "Appending " + OutboxAppend.shown(named) + " to outbox " + name;
-    try {
-      AppendObservations.around(
-          settings.telemetry(),
-          named,
-          traced -> settings.lockWait().run(connection, dialect, what, t -> append(t, traced)));
-    } catch (SQLException failure) {
-      throw OutboxTransaction.explained(failure, dialect, what);
-    }
+    AppendObservations.around(
+        settings.telemetry(),
+        named,
+        traced -> join(connection, appends, what, t -> append(t, traced)));
     wake(); // not committed yet, but the relay queries often for a while
     return named.stream().map(message -> message.id().orElseThrow()).toList();
   }
@@ -259,6 +285,127 @@ public final class JdbcOutbox extends RelayOperations {
     return true;
   }
 
+  /** Runs statements in the transaction of the caller. */
+  private <T> T join(
+      Connection connection, Transactions tables, Supplier<String> what, Transactions.Work<T> work)
+      throws SQLException {
+    OutboxTransaction.required(connection, what);
+    Dialect dialect = tables.dialect(connection);
+    try {
+      return settings.lockWait().run(connection, dialect, what, work);
+    } catch (SQLException failure) {
+      throw OutboxTransaction.explained(failure, dialect, what);
+    }
+  }
+
+  /**
+   * Schedules a message in the open transaction of this connection, which the caller commits. When
+   * it is due, a relay releases it: the message is appended, and only then gets its place among the
+   * messages of its key, and its key number. Messages of a key are released by due time, then in
+   * the order in which they were scheduled. Until then they do not count for {@link #maxPending}.
+   *
+   * @param due by the database's clock, rounded up to a millisecond. The message is never sent
+   *     earlier, and about a second later while relays keep up; at once if the time is in the past
+   * @return the id of the message, a new one if it has none. Do not use the id of a sent message
+   *     again, since an inbox skips it
+   * @throws SQLException as {@link #append(Connection, Message)}
+   * @throws IllegalArgumentException if a message with this id is scheduled, the time is in the
+   *     year 3000 or later, or body and headers have more than 4 MiB
+   * @throws IllegalStateException if the connection is in auto-commit mode, or {@link #scheduling}
+   *     or its table is missing
+   */
+  public String schedule(Connection connection, Message message, Instant due) throws SQLException {
+    long millis = ScheduledSends.dueMillis(due);
+    ScheduledSends.checkSize(message.topic(), message.headers(), message.body());
+    List<Message> named = List.of(named(message));
+    Supplier<String> what = () -> "Scheduling " + OutboxAppend.shown(named) + " in outbox " + name;
+    return AppendObservations.around(
+        settings.telemetry(),
+        named,
+        traced ->
+            join(
+                connection,
+                schedules(),
+                what,
+                t ->
+                    new ScheduledRows(t, name).schedule(traced.get(0), millis, settings.source())));
+  }
+
+  /**
+   * Changes the due time of a message in the open transaction of this connection. Time and errors
+   * are as for {@link #schedule}. The message is not released before the transaction ends.
+   *
+   * @return false, and nothing is changed, if the message is released, cancelled or unknown
+   */
+  public boolean reschedule(Connection connection, String id, Instant due) throws SQLException {
+    long millis = ScheduledSends.dueMillis(due);
+    return join(
+        connection,
+        schedules(),
+        about("Rescheduling", id),
+        t -> new ScheduledRows(t, name).reschedule(id, millis));
+  }
+
+  /**
+   * Cancels a scheduled message in the open transaction of this connection; errors are as for
+   * {@link #schedule}. On MariaDB and MySQL use READ COMMITTED: above it, cancelling an unknown id
+   * keeps other transactions from scheduling, and two that do both may deadlock.
+   *
+   * @return true if the message is never sent, provided that the transaction commits; false if it
+   *     is released, cancelled or unknown
+   */
+  public boolean cancel(Connection connection, String id) throws SQLException {
+    return join(
+        connection,
+        schedules(),
+        about("Cancelling", id),
+        t -> new ScheduledRows(t, name).cancel(id));
+  }
+
+  /**
+   * The due time of a message, as the transaction of this connection sees it. Locks nothing.
+   *
+   * @return empty if the message is released, cancelled or unknown
+   * @throws IllegalStateException if {@link #scheduling} or its table is missing
+   */
+  public Optional<Instant> dueAt(Connection connection, String id) throws SQLException {
+    Names.required("message id", id);
+    Transaction transaction = new Transaction(connection, schedules().dialect(connection));
+    return new ScheduledRows(transaction, name).dueAt(id);
+  }
+
+  private Supplier<String> about(String operation, String id) {
+    Names.required("message id", id);
+    return () -> operation + " message " + RowKey.shown(id) + " of outbox " + name;
+  }
+
+  /**
+   * The scheduled messages that are due first, at most this many.
+   *
+   * @throws IllegalArgumentException if the number is negative
+   * @throws IllegalStateException if {@link #scheduling} or its table is missing
+   */
+  public List<Scheduled> scheduled(int most) {
+    if (most < 0) {
+      throw new IllegalArgumentException(
+          "The number of messages to list must not be negative, but it was " + most);
+    }
+    return schedules()
+        .run(
+            "Listing scheduled messages of outbox " + name,
+            t -> new ScheduledRows(t, name).first(most));
+  }
+
+  @Override
+  public long countScheduled(long most) {
+    return schedule.count(most);
+  }
+
+  @Override
+  public Duration overdue() {
+    return schedule.overdue();
+  }
+
   /**
    * Checks that a commit of this connection would commit a message that was appended on it. Call it
    * just before the commit of a transaction of your own in which an SQL exception may have been
@@ -266,13 +413,14 @@ public final class JdbcOutbox extends RelayOperations {
    * of the transaction. {@link #inTransaction} and handlers of an inbox do not need it. It costs
    * one query, and none on PostgreSQL.
    *
-   * @param message the first one that was appended in the transaction
-   * @param id what {@link #append(Connection, Message)} returned for it
+   * @param message the first one that was appended in the transaction, or scheduled and not
+   *     cancelled
+   * @param id what {@link #append(Connection, Message)} or {@link #schedule} returned for it
    * @throws SQLException if the transaction was aborted or rolled back: roll back
    */
   public void verify(Connection connection, Message message, String id) throws SQLException {
     OutboxTransaction.verify(
-        connection, appends.dialect(connection), settings.lockWait(), name, message.id(id));
+        connection, appends.dialect(connection), settings, name, message.id(id));
   }
 
   private static Message named(Message message) {

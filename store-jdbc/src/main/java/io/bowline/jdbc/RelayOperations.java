@@ -5,6 +5,7 @@ import io.bowline.jdbc.engine.outbox.IdleKeys;
 import io.bowline.jdbc.engine.outbox.OutboxLanes;
 import io.bowline.jdbc.engine.outbox.OutboxParking;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
+import io.bowline.jdbc.engine.outbox.OutboxSchedule;
 import io.bowline.jdbc.engine.outbox.OutboxSettings;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.sql.Transactions;
@@ -31,6 +32,7 @@ abstract class RelayOperations implements SeekableOutboxStore {
   final Set<Runnable> listeners;
   final OutboxSettings settings;
   final Transactions transactions;
+  final OutboxSchedule schedule;
 
   RelayOperations(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
@@ -39,6 +41,7 @@ abstract class RelayOperations implements SeekableOutboxStore {
     this.listeners = listeners;
     this.settings = settings;
     this.transactions = new Transactions(database, settings.tables());
+    this.schedule = new OutboxSchedule(transactions, name, settings);
   }
 
   final OutboxLedger ledger() {
@@ -215,5 +218,13 @@ abstract class RelayOperations implements SeekableOutboxStore {
     return transactions.run(
         "Parking row " + row.id() + " of outbox " + name,
         t -> new OutboxParking(t, name).park(lease, row, reason));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public int releaseDue() {
+    return schedule.releaseDue();
   }
 }

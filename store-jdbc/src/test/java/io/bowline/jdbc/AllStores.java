@@ -203,7 +203,8 @@ final class AllStores {
   }
 
   private void outbox() throws Exception {
-    JdbcOutbox outbox = JdbcOutbox.in(database, name).keySequences(name).keepSent(MINUTE);
+    JdbcOutbox outbox =
+        JdbcOutbox.in(database, name).keySequences(name).keepSent(MINUTE).scheduling();
     for (String id : List.of("1", "2", "3")) {
       Message message = Message.to("beans").key("user-7").id(id).text(id);
       outbox.inTransaction(connection -> outbox.append(connection, message));
@@ -222,6 +223,9 @@ final class AllStores {
     assertEquals(List.of("2", "3"), ids(outbox.read(lane, 9, 1_000)));
     assertEquals(List.of("1"), outbox.sent().resend(List.of("1")).resent());
     assertEquals(3, outbox.pending().rows());
+    Message due = Message.to("beans").key("user-9");
+    outbox.inTransaction(connection -> outbox.schedule(connection, due, Instant.EPOCH));
+    assertEquals(1, outbox.releaseDue());
     outbox.leave("relay");
   }
 

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -82,6 +83,19 @@ final class GrantsIT {
         throw new AssertionError(store + " with " + grants.get(store), failure);
       }
     }
+  }
+
+  @Test
+  void schedulingNeedsNoRightToTheOutboxItself() throws Exception {
+    String name = "grants-" + UUID.randomUUID();
+    JdbcOutbox outbox =
+        JdbcOutbox.in(account(grants().getOrDefault("JdbcOutbox, to schedule", List.of())), name)
+            .keySequences(name)
+            .scheduling();
+    Message message = Message.to("beans").key("k").id("1");
+    outbox.inTransaction(connection -> outbox.schedule(connection, message, Instant.EPOCH));
+    assertEquals(true, outbox.inTransaction(c -> outbox.reschedule(c, "1", Instant.EPOCH)));
+    assertEquals(true, outbox.inTransaction(connection -> outbox.cancel(connection, "1")));
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.bowline.testkit.OutboxStoreConformance;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -38,15 +39,36 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
 
   @Override
   protected JdbcOutbox open(String name) {
-    return JdbcOutbox.in(database, name).keySequences(name);
+    return JdbcOutbox.in(database, name).keySequences(name).scheduling();
   }
 
   @Override
   protected void append(String name, List<Message> messages) {
+    committed(name, connection -> open(name).append(connection, messages));
+  }
+
+  @Override
+  protected void schedule(String name, Message message, Instant due) {
+    committed(name, connection -> open(name).schedule(connection, message, due));
+  }
+
+  @Override
+  protected boolean reschedule(String name, String id, Instant due) {
+    return committed(name, connection -> open(name).reschedule(connection, id, due));
+  }
+
+  @Override
+  protected boolean cancel(String name, String id) {
+    return committed(name, connection -> open(name).cancel(connection, id));
+  }
+
+  private <T> T committed(String name, OutboxWork<T> work) {
     try {
-      open(name).inTransaction(connection -> open(name).append(connection, messages));
+      return open(name).inTransaction(work);
+    } catch (RuntimeException failure) {
+      throw failure;
     } catch (Exception failure) {
-      throw new AssertionError("Appending to " + name, failure);
+      throw new AssertionError("Writing to " + name, failure);
     }
   }
 

@@ -4,7 +4,9 @@ package io.bowline.testkit;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.message.Message;
@@ -16,6 +18,7 @@ import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.testkit.engine.store.Concurrently;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -25,6 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -40,12 +44,19 @@ import org.junit.jupiter.api.Test;
  *   protected void append(String name, List<Message> messages) { … commit … }
  * }
  * }</pre>
+ *
+ * <p>For a store with scheduled sends, also override {@link #schedule}, {@link #reschedule} and
+ * {@link #cancel}; otherwise their tests are skipped.
  */
 public abstract class OutboxStoreConformance {
   private static final Duration LONG = Duration.ofMinutes(10);
   private static final Duration SHORT = Duration.ofMillis(500);
   private static final int MANY = 10_000;
   private static final long ALL_BYTES = Long.MAX_VALUE;
+
+  private static final Instant PAST = Instant.parse("2001-01-01T00:00:00Z");
+  private static final Instant FUTURE = Instant.parse("2901-01-01T00:00:00Z");
+  private static final String NO_SCHEDULE = "it has no scheduled sends";
 
   private final String name = "outbox-" + UUID.randomUUID();
 
@@ -57,6 +68,25 @@ public abstract class OutboxStoreConformance {
 
   /** Appends messages with ids in one transaction, and commits it. */
   protected abstract void append(String name, List<Message> messages);
+
+  /**
+   * Schedules a message with an id in a transaction, and commits it.
+   *
+   * @throws IllegalArgumentException if a message with this id is scheduled
+   */
+  protected void schedule(String name, Message message, Instant due) {
+    abort(NO_SCHEDULE);
+  }
+
+  /** Changes the due time of a message and commits that; false if it is not scheduled. */
+  protected boolean reschedule(String name, String id, Instant due) {
+    return abort(NO_SCHEDULE);
+  }
+
+  /** Cancels a message and commits that; false if it is not scheduled. */
+  protected boolean cancel(String name, String id) {
+    return abort(NO_SCHEDULE);
+  }
 
   /** A short wait in the tests of this kit, whose broken stores never fulfil the condition. */
   Duration patience() {
@@ -461,6 +491,124 @@ public abstract class OutboxStoreConformance {
     assertEquals(List.of("2"), idsOf(other, leases));
     assertEquals(1, other.pending().rows());
     assertEquals(1, open().pending().rows());
+  }
+
+  /** Releases due messages as a relay does, until none is left. */
+  private void releaseAll(OutboxStore store) {
+    Patience.until(
+        patience(),
+        "no message is due",
+        () -> store.releaseDue() == 0 && store.overdue().isZero(),
+        store::overdue);
+  }
+
+  @Test
+  final void aScheduledMessageIsNotReleasedEarlyAndDelaysNothing() {
+    schedule(name, keyed("k", "later"), FUTURE);
+    append(keyed("k", "now"));
+    OutboxStore store = open();
+    assertEquals(Duration.ZERO, store.overdue());
+    assertEquals(0, store.releaseDue());
+    assertEquals(List.of("now"), idsOf(store, takeAll(store, relay(), LONG)));
+    assertEquals(1, store.pending().rows());
+  }
+
+  @Test
+  final void aScheduledMessageIsReleasedOnceAsItWas() {
+    Message sent = keyed("\u00e4\u0000", "x".repeat(300)).header("first", "\u4e2d").body(bytes());
+    schedule(name, sent, PAST);
+    OutboxStore store = open();
+    assertEquals(1, store.releaseDue());
+    assertEquals(0, open().releaseDue());
+    List<OutboxRow> rows = read(store, full(store, takeAll(store, relay(), LONG)));
+    assertEquals(List.of(sent.id().orElseThrow()), ids(rows));
+    Message released = rows.get(0).message();
+    assertEquals(sent.topic(), released.topic());
+    assertEquals(sent.key(), released.key());
+    assertEquals(sent.headers(), released.headers());
+    assertArrayEquals(sent.body(), released.body());
+  }
+
+  @Test
+  final void aKeyIsReleasedByDueTimeThenByInsertionAndNumberedThen() {
+    schedule(name, keyed("k", "c"), PAST.plusSeconds(1));
+    schedule(name, keyed("k", "cancelled"), PAST);
+    schedule(name, keyed("k", "b"), PAST.plusSeconds(1));
+    schedule(name, keyed("k", "d"), PAST);
+    append(keyed("k", "before"));
+    assertTrue(cancel(name, "cancelled"));
+    OutboxStore store = open();
+    releaseAll(store);
+    append(keyed("k", "after"));
+    List<OutboxRow> rows = read(store, full(store, takeAll(store, relay(), LONG)));
+    assertEquals(List.of("before", "d", "c", "b", "after"), ids(rows));
+    if (store.numbered()) {
+      assertEquals(List.of(1L, 2L, 3L, 4L, 5L), rows.stream().map(OutboxRow::number).toList());
+    }
+  }
+
+  @Test
+  final void onlyAScheduledMessageCanBeCancelled() {
+    schedule(name, message("cancelled"), PAST);
+    schedule(name, message("released"), PAST);
+    assertTrue(cancel(name, "cancelled"));
+    assertFalse(cancel(name, "cancelled"));
+    assertFalse(cancel(name, "RELEASED"));
+    assertFalse(cancel("outbox-" + UUID.randomUUID(), "released"));
+    OutboxStore store = open();
+    releaseAll(store);
+    assertFalse(cancel(name, "released"));
+    assertEquals(List.of("released"), idsOf(store, takeAll(store, relay(), LONG)));
+  }
+
+  @Test
+  final void aRescheduledMessageIsReleasedAtItsNewTimeOnly() {
+    schedule(name, message("sooner"), FUTURE);
+    schedule(name, message("later"), PAST);
+    assertTrue(reschedule(name, "sooner", PAST));
+    assertTrue(reschedule(name, "later", FUTURE));
+    assertTrue(reschedule(name, "later", FUTURE), "the time may be the same");
+    OutboxStore store = open();
+    releaseAll(store);
+    assertFalse(reschedule(name, "sooner", FUTURE));
+    assertEquals(List.of("sooner"), idsOf(store, takeAll(store, relay(), LONG)));
+  }
+
+  @Test
+  final void theIdOfAScheduledMessageIsRefused() {
+    schedule(name, message("1"), FUTURE);
+    assertThrows(IllegalArgumentException.class, () -> schedule(name, message("1"), PAST));
+    assertEquals(0, open().releaseDue());
+    schedule("outbox-" + UUID.randomUUID(), message("1"), FUTURE);
+  }
+
+  @Test
+  final void scheduledMessagesAreCountedUpToALimit() {
+    List.of("1", "2", "3").forEach(id -> schedule(name, message(id), FUTURE));
+    assertEquals(3, open().countScheduled(MANY));
+    assertEquals(2, open().countScheduled(2));
+    assertEquals(0, open("outbox-" + UUID.randomUUID()).countScheduled(MANY));
+  }
+
+  @Test
+  final void aTimeInThePastIsOverdueSinceItsScheduling() {
+    schedule(name, message("1"), PAST);
+    Duration overdue = open().overdue();
+    assertTrue(
+        overdue.compareTo(Duration.ZERO) > 0 && overdue.compareTo(Duration.ofDays(1)) < 0,
+        "it is overdue by " + overdue);
+    OutboxStore other = open("outbox-" + UUID.randomUUID());
+    assertEquals(Duration.ZERO, other.overdue());
+    assertEquals(0, other.releaseDue());
+  }
+
+  @Test
+  final void relaysThatReleaseAtOnceReleaseEachMessageOnceAndInOrder() throws Exception {
+    List<String> all = IntStream.range(0, 20).mapToObj(String::valueOf).toList();
+    all.forEach(id -> schedule(name, keyed("k", id), PAST));
+    Concurrently.run(4, relay -> releaseAll(open()));
+    OutboxStore store = open();
+    assertEquals(all, ids(read(store, full(store, takeAll(store, relay(), LONG)))));
   }
 
   @Test

@@ -7,11 +7,13 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
+import io.bowline.outbox.Scheduled;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import io.bowline.testkit.memory.InMemoryOutboxStore;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -107,6 +109,21 @@ final class BrokenOutboxes {
     }
 
     @Override
+    public Duration overdue() {
+      return behind.overdue();
+    }
+
+    @Override
+    public int releaseDue() {
+      return behind.releaseDue();
+    }
+
+    @Override
+    public long countScheduled(long most) {
+      return behind.countScheduled(most);
+    }
+
+    @Override
     public boolean numbered() {
       return behind.numbered();
     }
@@ -143,6 +160,21 @@ final class BrokenOutboxes {
     @Override
     protected void append(String name, List<Message> messages) {
       behind(name).append(messages);
+    }
+
+    @Override
+    protected void schedule(String name, Message message, Instant due) {
+      behind(name).schedule(message, due);
+    }
+
+    @Override
+    protected boolean reschedule(String name, String id, Instant due) {
+      return behind(name).reschedule(id, due);
+    }
+
+    @Override
+    protected boolean cancel(String name, String id) {
+      return behind(name).cancel(id);
     }
   }
 
@@ -300,6 +332,126 @@ final class BrokenOutboxes {
                 public Pending pending() {
                   Pending all = super.pending();
                   return relayed ? all : new Pending(all.rows(), Duration.ZERO, all.parked());
+                }
+              });
+    }
+  }
+
+  /** Ignores due times. */
+  @CaughtBy({
+    "aScheduledMessageIsNotReleasedEarlyAndDelaysNothing",
+    "aKeyIsReleasedByDueTimeThenByInsertionAndNumberedThen"
+  })
+  static final class ReleasesAtOnce extends Shared {
+    ReleasesAtOnce() {
+      super(Healthy::new);
+    }
+
+    @Override
+    protected void schedule(String name, Message message, Instant due) {
+      super.schedule(name, message, Instant.EPOCH);
+    }
+  }
+
+  /** Reports a cancellation that came after the release as done. */
+  @CaughtBy("onlyAScheduledMessageCanBeCancelled")
+  static final class AlwaysCancels extends Shared {
+    AlwaysCancels() {
+      super(Healthy::new);
+    }
+
+    @Override
+    protected boolean cancel(String name, String id) {
+      super.cancel(name, id);
+      return true;
+    }
+  }
+
+  /** Keeps the first due time. */
+  @CaughtBy("aRescheduledMessageIsReleasedAtItsNewTimeOnly")
+  static final class KeepsTheDueTime extends Shared {
+    KeepsTheDueTime() {
+      super(Healthy::new);
+    }
+
+    @Override
+    protected boolean reschedule(String name, String id, Instant due) {
+      return true;
+    }
+  }
+
+  /** Overwrites a scheduled message that has the same id. */
+  @CaughtBy("theIdOfAScheduledMessageIsRefused")
+  static final class OverwritesScheduledMessages extends Shared {
+    OverwritesScheduledMessages() {
+      super(Healthy::new);
+    }
+
+    @Override
+    protected void schedule(String name, Message message, Instant due) {
+      cancel(name, message.id().orElseThrow());
+      super.schedule(name, message, due);
+    }
+  }
+
+  /** Stores scheduled messages without their headers. */
+  @CaughtBy("aScheduledMessageIsReleasedOnceAsItWas")
+  static final class SchedulesWithoutHeaders extends Shared {
+    SchedulesWithoutHeaders() {
+      super(Healthy::new);
+    }
+
+    @Override
+    protected void schedule(String name, Message message, Instant due) {
+      super.schedule(name, message.withoutHeaders(all -> true), due);
+    }
+  }
+
+  /** Appends a due message twice, as two relays without a lock do. */
+  @CaughtBy("relaysThatReleaseAtOnceReleaseEachMessageOnceAndInOrder")
+  static final class ReleasesTwice extends Shared {
+    ReleasesTwice() {
+      super(
+          memory ->
+              new Healthy(memory) {
+                @Override
+                public int releaseDue() {
+                  List<Scheduled> due = memory.overdue().isZero() ? List.of() : memory.scheduled(1);
+                  due.forEach(
+                      one ->
+                          memory.append(
+                              List.of(Message.to(one.topic()).key(one.key()).id(one.messageId()))));
+                  return super.releaseDue();
+                }
+              });
+    }
+  }
+
+  /** Counts the delay from the due time, however long before the scheduling that was. */
+  @CaughtBy("aTimeInThePastIsOverdueSinceItsScheduling")
+  static final class OverdueSinceTheDueTime extends Shared {
+    OverdueSinceTheDueTime() {
+      super(
+          memory ->
+              new Healthy(memory) {
+                @Override
+                public Duration overdue() {
+                  return super.overdue().isZero() ? Duration.ZERO : Duration.ofDays(9_000);
+                }
+              });
+    }
+  }
+
+  /** Counts all scheduled messages, whatever the limit. */
+  @CaughtBy("scheduledMessagesAreCountedUpToALimit")
+  static final class CountsWithoutLimit extends Shared {
+    CountsWithoutLimit() {
+      super(
+          memory ->
+              new Healthy(memory) {
+                @Override
+                public long countScheduled(long most) {
+                  return super.countScheduled(Long.MAX_VALUE);
                 }
               });
     }

@@ -44,8 +44,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads of a relay: one renews leases and shares lanes, one reads new messages, some process
- * lanes, and others wait for the producer on behalf of one destination each.
+ * The threads of a relay: one renews leases and shares lanes, one reads new messages, one releases
+ * scheduled ones, some process lanes, and others wait for the producer on behalf of one destination
+ * each.
  */
 public final class RelayEngine {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
@@ -83,11 +84,13 @@ public final class RelayEngine {
   private final SteadyClock clock = new SteadyClock(Clock.systemUTC());
   private final ExecutorService turns;
   private final ScheduledExecutorService keeper;
+  private final ScheduledExecutorService releaser;
   private final ExecutorService reader;
   private final ExecutorService senders;
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
   private final OutboxMeters meters;
   private final RelayWork work;
+  private final DueReleases due;
   private final List<RelayLane> lanes = new ArrayList<>();
   private final OncePerMinute warnings = new OncePerMinute();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -103,6 +106,8 @@ public final class RelayEngine {
     this.warnAfter = settings.warnAfter();
     this.turns = Executors.newFixedThreadPool(settings.threads(), named("lane"));
     this.keeper = Machine.REAL.timer(named("leases"), true);
+    this.releaser = Machine.REAL.timer(named("scheduled"), true);
+    this.due = new DueReleases(store, clock::nanos);
     this.reader = Executors.newSingleThreadExecutor(named("asker"));
     this.meters = new OutboxMeters(settings.registry(), store.name());
     this.senders =
@@ -150,10 +155,14 @@ public final class RelayEngine {
     meters.shows("rows", "messages", () -> pending.rows());
     meters.shows("oldest", "seconds", () -> pending.oldest().toMillis() / 1_000.0);
     meters.shows("keys.parked", "keys", () -> pending.parked());
+    meters.shows("scheduled", "messages", due::count);
+    meters.shows("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
     listening = store.listen(this::wake);
     long every = lease.dividedBy(BEATS).toNanos();
     var unused = keeper.scheduleWithFixedDelay(this::beat, 0, every, TimeUnit.NANOSECONDS);
     reader.execute(this::readLoop);
+    long pause = DueReleases.PAUSE.toNanos();
+    unused = releaser.scheduleWithFixedDelay(this::releaseDue, 0, pause, TimeUnit.NANOSECONDS);
     log.info("Relay {} of outbox {} started", relay, store.name());
   }
 
@@ -260,6 +269,12 @@ public final class RelayEngine {
     }
   }
 
+  private void releaseDue() {
+    while (!closing && due.turn()) {
+      wake();
+    }
+  }
+
   public void retryNow() {
     if (closed.get()) {
       return;
@@ -312,7 +327,8 @@ public final class RelayEngine {
       return new OutboxHealth(OutboxHealth.Status.CLOSED, List.of("It was closed"), pending);
     }
     List<Stall> stalls = lanes.stream().flatMap(lane -> lane.stalls().stream()).toList();
-    List<String> stalled = Stall.reasons(stalls, warnAfter, clock.nanos());
+    List<String> stalled = new ArrayList<>(Stall.reasons(stalls, warnAfter, clock.nanos()));
+    stalled.addAll(due.reasons(warnAfter));
     return health(pending, warnAfter, beats, work.recentFailure(), stalled);
   }
 
@@ -365,6 +381,7 @@ public final class RelayEngine {
     boolean all = left(timeout);
     long end = begun + timeout.toNanos();
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
+    releaser.shutdown();
     keeper.shutdown();
     awaitEnd(keeper, end); // so that no running renewal takes a lane after all were returned
     producer.close(Duration.ofNanos(Math.max(0, end - clock.nanos())));
@@ -374,6 +391,7 @@ public final class RelayEngine {
     leave();
     awaitEnd(turns, end);
     awaitEnd(reader, end);
+    awaitEnd(releaser, end);
     meters.close();
     log.info("Relay {} of outbox {} closed", relay, store.name());
     return all;

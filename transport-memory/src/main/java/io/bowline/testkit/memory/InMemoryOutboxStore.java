@@ -1,43 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.memory;
 
+import io.bowline.engine.Names;
+import io.bowline.engine.ScheduledSends;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
+import io.bowline.outbox.Scheduled;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
- * An outbox in memory, for tests. Appended messages are committed at once. Several relays of this
- * JVM can share it. Thread-safe.
+ * An outbox in memory, for tests. Appended and scheduled messages are committed at once. Several
+ * relays of this JVM can share it. Thread-safe.
  */
 public final class InMemoryOutboxStore implements SeekableOutboxStore {
-  /** The maximum number of waiting messages: 100,000. */
+  /** The maximum number of waiting messages, and that of scheduled ones: 100,000. */
   public static final int MOST = 100_000;
 
   private static final int LANES = 8;
 
+  /** Releases fill the outbox up to this many messages, and leave the rest to appends. */
+  private static final int MOST_RELEASED = 10_000;
+
   private final String name;
+  private final Clock clock;
   private final Object lock = new Object();
   private final TreeMap<Long, Waiting> rows = new TreeMap<>();
   private final Map<String, Long> relays = new HashMap<>();
   private final Map<Integer, Lent> lanes = new HashMap<>();
   private final Map<String, Parked> parked = new LinkedHashMap<>();
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
+
+  /** By id, in the order of scheduling. */
+  private final Map<String, Planned> scheduled = new LinkedHashMap<>();
+
   private long lastId;
+
+  /** A scheduled message, with times in milliseconds since 1970. */
+  private record Planned(Message message, long due, long since) {
+    Scheduled shown() {
+      return new Scheduled(
+          message.id().orElseThrow(),
+          message.topic(),
+          message.key().orElse(""),
+          Instant.ofEpochMilli(due));
+    }
+  }
 
   private record Waiting(OutboxRow row, long since, int lane, String line) {
     Waiting(OutboxRow row, long since) {
@@ -61,7 +87,16 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
 
   /** Creates an empty outbox. */
   public InMemoryOutboxStore(String name) {
+    this(name, Clock.systemUTC());
+  }
+
+  /**
+   * Creates an empty outbox whose scheduled messages are due by this clock, which a test may set.
+   * Leases and the ages of appended messages follow the real time.
+   */
+  public InMemoryOutboxStore(String name, Clock clock) {
     this.name = name;
+    this.clock = Objects.requireNonNull(clock);
     for (int lane = 0; lane < LANES; lane++) {
       lanes.put(lane, new Lent(new LaneLease(lane, "", 0), System.nanoTime()));
     }
@@ -77,12 +112,110 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       if (rows.size() + messages.size() > MOST) {
         throw new IllegalStateException("%,d messages wait in memory".formatted(MOST));
       }
-      for (Message message : messages) {
-        lastId++;
-        rows.put(lastId, new Waiting(new OutboxRow(lastId, 0, message), System.nanoTime()));
-      }
+      messages.forEach(this::add);
     }
     wake();
+  }
+
+  private void add(Message message) {
+    lastId++;
+    rows.put(lastId, new Waiting(new OutboxRow(lastId, 0, message), System.nanoTime()));
+  }
+
+  /**
+   * Schedules a message that has an id. A relay appends it when it is due.
+   *
+   * @throws IllegalArgumentException if it has no id or that of a scheduled message, the time is in
+   *     the year 3000 or later, or body and headers have more than 4 MiB
+   * @throws IllegalStateException if {@link #MOST} messages are scheduled
+   */
+  public void schedule(Message message, Instant due) {
+    String id = Names.required("message id", message.id().orElse(""));
+    ScheduledSends.checkSize(message.topic(), message.headers(), message.body());
+    Planned planned = new Planned(message, ScheduledSends.dueMillis(due), clock.millis());
+    synchronized (lock) {
+      if (scheduled.size() == MOST) {
+        throw new IllegalStateException("%,d messages are scheduled in memory".formatted(MOST));
+      }
+      if (scheduled.putIfAbsent(id, planned) != null) {
+        throw ScheduledSends.idInUse(name, id);
+      }
+    }
+  }
+
+  /**
+   * Changes the due time of a scheduled message.
+   *
+   * @return false if it is released, cancelled or unknown
+   * @throws IllegalArgumentException if the time is in the year 3000 or later
+   */
+  public boolean reschedule(String id, Instant due) {
+    Names.required("message id", id);
+    long millis = ScheduledSends.dueMillis(due);
+    long now = clock.millis();
+    synchronized (lock) {
+      return scheduled.computeIfPresent(id, (same, old) -> new Planned(old.message, millis, now))
+          != null;
+    }
+  }
+
+  /**
+   * Cancels a scheduled message, so that it is never sent.
+   *
+   * @return false if it is released, cancelled or unknown
+   */
+  public boolean cancel(String id) {
+    Names.required("message id", id);
+    synchronized (lock) {
+      return scheduled.remove(id) != null;
+    }
+  }
+
+  /** The scheduled messages that are due first, at most this many. */
+  public List<Scheduled> scheduled(int most) {
+    synchronized (lock) {
+      return dueBy(Long.MAX_VALUE).limit(most).map(Planned::shown).toList();
+    }
+  }
+
+  /** In the order of release. */
+  private Stream<Planned> dueBy(long time) {
+    return scheduled.values().stream()
+        .filter(one -> one.due <= time)
+        .sorted(Comparator.comparingLong(Planned::due));
+  }
+
+  @Override
+  public Duration overdue() {
+    long now = clock.millis();
+    synchronized (lock) {
+      return dueBy(now)
+          .findFirst()
+          .map(first -> Duration.ofMillis(Math.max(1, now - Math.max(first.due, first.since))))
+          .orElse(Duration.ZERO);
+    }
+  }
+
+  @Override
+  public int releaseDue() {
+    long now = clock.millis();
+    synchronized (lock) {
+      long waiting = rows.values().stream().filter(row -> !parked.containsKey(row.line())).count();
+      long room = Math.min(MOST_RELEASED - waiting, MOST - rows.size());
+      List<Planned> due = dueBy(now).limit(Math.max(0, room)).toList();
+      for (Planned one : due) {
+        add(one.message);
+        scheduled.remove(one.message.id().orElseThrow());
+      }
+      return due.size();
+    }
+  }
+
+  @Override
+  public long countScheduled(long most) {
+    synchronized (lock) {
+      return Math.min(most, scheduled.size());
+    }
   }
 
   /** Deletes messages without sending them. */

@@ -7,7 +7,6 @@ import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
-import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.sequence.SequenceKey;
 import java.sql.PreparedStatement;
@@ -85,11 +84,7 @@ public final class OutboxAppend {
   boolean exists(Message message) throws SQLException {
     String id = RowKey.shown(message.id().orElseThrow());
     String find = transaction.dialect().limit(FIND, "1");
-    return transaction.first(find, row -> true, outbox, lane(message), id).isPresent();
-  }
-
-  private static int lane(Message message) {
-    return Lanes.of(message.key().or(message::id).orElseThrow(), OutboxTables.LANES);
+    return transaction.first(find, row -> true, outbox, OutboxTables.lane(message), id).isPresent();
   }
 
   private List<Long> numbers(List<Message> messages, @Nullable String source) throws SQLException {
@@ -123,7 +118,7 @@ public final class OutboxAppend {
   private void set(PreparedStatement row, Message message, long number) throws SQLException {
     String id = message.id().orElseThrow();
     row.setString(1, outbox);
-    row.setInt(2, lane(message));
+    row.setInt(2, OutboxTables.lane(message));
     row.setBytes(3, OutboxTables.line(message));
     row.setLong(4, number);
     row.setString(5, RowKey.shown(message.topic()));

@@ -62,6 +62,11 @@ public final class OutboxBound {
     return new OutboxBound(outbox, most, refuse, nanos);
   }
 
+  /** The most messages that may wait. */
+  long most() {
+    return most;
+  }
+
   /** Counts waiting messages, up to a limit. */
   @FunctionalInterface
   public interface Counting {

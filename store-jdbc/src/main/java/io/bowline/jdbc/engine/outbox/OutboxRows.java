@@ -427,7 +427,11 @@ public final class OutboxRows {
 
   /** How many messages wait, counted up to a limit. */
   public long count(long most) throws SQLException {
-    String count = "select count(*) from (" + transaction.dialect().limit(ROWS) + ") x";
-    return transaction.number(count, outbox, most);
+    return transaction.count(ROWS, outbox, most);
+  }
+
+  /** How many messages wait whose keys are not parked, counted up to a limit. */
+  long countUnparked(long most) throws SQLException {
+    return transaction.count(ROWS + " and lane >= 0", outbox, most);
   }
 }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param kept how long sent messages are kept; null if they are deleted
  * @param manager runs transactions; null if the outbox does
  * @param forgotten by topic, the idle time after which the sequence of a key is deleted
+ * @param scheduling whether messages may be scheduled, and relays release them
  */
 public record OutboxSettings(
     OutboxBound bound,
@@ -28,16 +29,18 @@ public record OutboxSettings(
     @Nullable ManagedTransactions manager,
     LockWait lockWait,
     Telemetry telemetry,
-    Map<String, Duration> forgotten) {
+    Map<String, Duration> forgotten,
+    boolean scheduling) {
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
   private static final Duration LONGEST = Duration.ofDays(3_650);
 
   public OutboxSettings bounded(OutboxBound other) {
-    return new OutboxSettings(other, source, kept, manager, lockWait, telemetry, forgotten);
+    return new OutboxSettings(
+        other, source, kept, manager, lockWait, telemetry, forgotten, scheduling);
   }
 
   public OutboxSettings numbered(String by) {
-    return new OutboxSettings(bound, by, kept, manager, lockWait, telemetry, forgotten);
+    return new OutboxSettings(bound, by, kept, manager, lockWait, telemetry, forgotten, scheduling);
   }
 
   public OutboxSettings keeping(Duration atLeast) {
@@ -48,19 +51,21 @@ public record OutboxSettings(
               + ": leave it out to keep nothing");
     }
     Duration known = atLeast.compareTo(LONGEST) < 0 ? atLeast : LONGEST;
-    return new OutboxSettings(bound, source, known, manager, lockWait, telemetry, forgotten);
+    return new OutboxSettings(
+        bound, source, known, manager, lockWait, telemetry, forgotten, scheduling);
   }
 
   public OutboxSettings managed(ManagedTransactions by) {
-    return new OutboxSettings(bound, source, kept, by, lockWait, telemetry, forgotten);
+    return new OutboxSettings(bound, source, kept, by, lockWait, telemetry, forgotten, scheduling);
   }
 
   public OutboxSettings waiting(LockWait other) {
-    return new OutboxSettings(bound, source, kept, manager, other, telemetry, forgotten);
+    return new OutboxSettings(
+        bound, source, kept, manager, other, telemetry, forgotten, scheduling);
   }
 
   public OutboxSettings observed(Telemetry by) {
-    return new OutboxSettings(bound, source, kept, manager, lockWait, by, forgotten);
+    return new OutboxSettings(bound, source, kept, manager, lockWait, by, forgotten, scheduling);
   }
 
   public OutboxSettings forgetting(String topic, Duration idle) {
@@ -75,7 +80,12 @@ public record OutboxSettings(
     }
     Map<String, Duration> all = new HashMap<>(forgotten);
     all.put(topic, idle);
-    return new OutboxSettings(bound, source, kept, manager, lockWait, telemetry, Map.copyOf(all));
+    return new OutboxSettings(
+        bound, source, kept, manager, lockWait, telemetry, Map.copyOf(all), scheduling);
+  }
+
+  public OutboxSettings withScheduling() {
+    return new OutboxSettings(bound, source, kept, manager, lockWait, telemetry, forgotten, true);
   }
 
   /** The tables that an append needs. */
@@ -85,12 +95,22 @@ public record OutboxSettings(
         : new Table[] {OutboxTables.ROWS, KeySequenceRows.TABLE};
   }
 
+  /** The tables that scheduling a message needs. */
+  public Table[] scheduledIn() {
+    return source == null
+        ? new Table[] {OutboxTables.SCHEDULED}
+        : new Table[] {OutboxTables.SCHEDULED, KeySequenceRows.TABLE};
+  }
+
   /** The tables that relays need. */
   public Table[] tables() {
     List<Table> needed = new ArrayList<>(List.of(appendedTo()));
     needed.addAll(List.of(OutboxTables.LANE, OutboxTables.RELAY, OutboxTables.PARKED));
     if (kept != null) {
       needed.add(OutboxTables.SENT);
+    }
+    if (scheduling) {
+      needed.add(OutboxTables.SCHEDULED);
     }
     return needed.toArray(Table[]::new);
   }

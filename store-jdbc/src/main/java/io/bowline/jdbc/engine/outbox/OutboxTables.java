@@ -2,7 +2,9 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Script;
 import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 
 /** The tables of outboxes, and the lanes of their messages. */
@@ -34,7 +36,19 @@ public final class OutboxTables {
           "id, outbox, lane, line_key, key_number, topic, key_name, message_id, message,"
               + " appended_at, sent_at");
 
+  static final Table SCHEDULED =
+      new Table(
+          "bowline_outbox_scheduled",
+          "message_key, id, outbox, lane, line_key, topic, key_name, message_id, message_size,"
+              + " message, due_at, scheduled_at",
+          Script.SCHEDULED);
+
   private OutboxTables() {}
+
+  /** The lane of a message that has an id. */
+  static int lane(Message message) {
+    return Lanes.of(message.key().or(message::id).orElseThrow(), LANES);
+  }
 
   /** The lane for messages of parked keys. */
   public static int aside(int lane) {

@@ -40,13 +40,13 @@ public final class OutboxTransaction {
   /**
    * Checks that a transaction is open.
    *
+   * @param what the operation, for the error
    * @throws IllegalStateException if the connection is in auto-commit mode
    */
-  public static void required(Connection connection, String outbox) throws SQLException {
+  public static void required(Connection connection, Supplier<String> what) throws SQLException {
     if (connection.getAutoCommit()) {
       throw new IllegalStateException(
-          "Appending to outbox "
-              + outbox
+          what.get()
               + " on a connection that commits each statement by itself: open the transaction of"
               + " the business change first, by setAutoCommit(false)");
     }
@@ -166,19 +166,29 @@ public final class OutboxTransaction {
   }
 
   /**
-   * Checks that a commit of the caller's transaction would commit a message that was appended in
-   * it. On PostgreSQL a failure leaves the transaction aborted, so the row need not be read.
+   * Checks that a commit of the caller's transaction would commit a message that was appended or
+   * scheduled in it. On PostgreSQL a failure leaves the transaction aborted, so the row need not be
+   * read.
    */
   public static void verify(
-      Connection connection, Dialect dialect, LockWait wait, String outbox, Message message)
+      Connection connection,
+      Dialect dialect,
+      OutboxSettings settings,
+      String outbox,
+      Message message)
       throws SQLException {
-    OutboxAppend append =
-        new OutboxAppend(new Transaction(connection, dialect, wait.seconds()), outbox);
+    Transaction transaction = new Transaction(connection, dialect, settings.lockWait().seconds());
     TransactionCheck check =
         TransactionCheck.byRow(
             connection,
             dialect,
-            () -> append.exists(message) || mayBeDeliberate(connection, dialect, outbox, message));
+            () ->
+                new OutboxAppend(transaction, outbox).exists(message)
+                    || (settings.scheduling()
+                        && new ScheduledRows(transaction, outbox)
+                            .dueAt(message.id().orElseThrow())
+                            .isPresent())
+                    || mayBeDeliberate(connection, dialect, outbox, message));
     if (!dialect.failureEndsTransaction()) {
       check.unobserved();
     }
@@ -206,8 +216,8 @@ public final class OutboxTransaction {
     return dialect.lost(failure)
         ? new SQLTransactionRollbackException(
             what.get()
-                + " lost against another transaction, which appended to the same key: roll back,"
-                + " and repeat the whole transaction. At READ COMMITTED it waits instead. The"
+                + " lost against another transaction, which used the same key or message: roll"
+                + " back, and repeat the whole transaction. At READ COMMITTED it waits instead. The"
                 + " database says: "
                 + failure.getMessage(),
             failure.getSQLState(),

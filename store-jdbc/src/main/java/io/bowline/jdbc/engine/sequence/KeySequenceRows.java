@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sequence;
 
+import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Table;
@@ -12,11 +13,15 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 
 /** The counters of keys in table {@code bowline_key_sequence}. */
 public final class KeySequenceRows {
@@ -65,6 +70,46 @@ public final class KeySequenceRows {
       assign(transaction, source, some);
     }
     return asked.stream().map(assignment -> assignment.next++).toList();
+  }
+
+  /** Locks the row of a key until the transaction ends, and creates it if it is missing. */
+  public static void lock(Transaction transaction, String source, SequenceKey key)
+      throws SQLException {
+    assign(transaction, source, List.of(new Assignment(source, key)));
+  }
+
+  /** Creates the row of a key if it is missing; one that exists is not locked. */
+  public static void create(Transaction transaction, String source, SequenceKey key)
+      throws SQLException {
+    Assignment none = new Assignment(source, key);
+    if (transaction.first(LAST.formatted("?"), row -> true, none.row).isPresent()) {
+      return;
+    }
+    try {
+      assign(transaction, source, List.of(none));
+    } catch (SQLException failure) {
+      Dialect dialect = transaction.dialect();
+      if (dialect.failureEndsTransaction() || !dialect.isDuplicate(failure)) {
+        throw failure;
+      }
+    }
+  }
+
+  /**
+   * Locks the rows of keys until the transaction ends, without waiting.
+   *
+   * @return the keys whose rows exist, and were not locked by another transaction
+   */
+  public static Set<SequenceKey> lockFree(
+      Transaction transaction, String source, Collection<SequenceKey> keys) throws SQLException {
+    Map<ByteBuffer, SequenceKey> byRow = new HashMap<>();
+    keys.forEach(key -> byRow.put(ByteBuffer.wrap(new Assignment(source, key).row), key));
+    return new HashSet<>(
+        IdList.list(
+            transaction,
+            LAST + " for update skip locked",
+            row -> Objects.requireNonNull(byRow.get(ByteBuffer.wrap(row.getBytes(1)))),
+            byRow.keySet().stream().map(ByteBuffer::array).toList()));
   }
 
   private static void assign(Transaction transaction, String source, List<Assignment> sorted)

@@ -42,6 +42,12 @@ public abstract class Dialect {
     statement.execute(sql);
   }
 
+  /**
+   * A query for whether the table that its parameter names exists, and is not hidden from the
+   * account. Unlike a failing query it writes no error into the logs of server and driver.
+   */
+  public abstract String tableIsReadable();
+
   // Statements
 
   /** An expression for the current time: milliseconds since 1970, in any time zone. */

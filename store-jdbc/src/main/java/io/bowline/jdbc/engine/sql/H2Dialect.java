@@ -58,6 +58,12 @@ final class H2Dialect extends Dialect {
   }
 
   @Override
+  public String tableIsReadable() {
+    return "select count(*) > 0 from information_schema.tables where table_schema = current_schema"
+        + " and lower(table_name) = ?";
+  }
+
+  @Override
   public String millis() {
     return "cast(extract(epoch from current_timestamp) * 1000 as bigint)";
   }

@@ -47,6 +47,13 @@ final class MysqlDialect extends Dialect {
     return Set.of("mariadb", "mysql");
   }
 
+  /** The server hides tables on which the account has no right. */
+  @Override
+  public String tableIsReadable() {
+    return "select count(*) > 0 from information_schema.tables where table_schema = database()"
+        + " and table_name = ?";
+  }
+
   @Override
   public String millis() {
     return "timestampdiff(microsecond, '1970-01-01', utc_timestamp(3)) div 1000";

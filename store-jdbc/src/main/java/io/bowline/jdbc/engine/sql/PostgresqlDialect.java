@@ -109,6 +109,11 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
+  public String tableIsReadable() {
+    return "select has_table_privilege(to_regclass(?), 'select')";
+  }
+
+  @Override
   public String millis() {
     return "cast(extract(epoch from clock_timestamp()) * 1000 as bigint)";
   }

@@ -11,7 +11,9 @@ public enum Script {
   /** The tables of the first release. */
   SCHEMA,
   /** The tables of the retry store. */
-  RETRY;
+  RETRY,
+  /** The table of scheduled sends. */
+  SCHEDULED;
 
   /** The name of the resource for a database. */
   public String file(Dialect dialect) {

@@ -43,4 +43,10 @@ public record Table(String name, String columns, Script script) {
           failure);
     }
   }
+
+  /** Whether the table exists, and is not hidden from the account. */
+  public boolean isReadable(Transaction transaction) throws SQLException {
+    String question = transaction.dialect().tableIsReadable();
+    return transaction.first(question, row -> row.getBoolean(1), name).orElse(false);
+  }
 }

@@ -96,6 +96,11 @@ public final class Transaction {
     return list(dialect.limit(query), reader, values);
   }
 
+  /** The number of rows of a query, counted up to the last value. */
+  public long count(String query, Object... values) throws SQLException {
+    return number("select count(*) from (" + dialect.limit(query) + ") x", values);
+  }
+
   /** The first row of a query. */
   public <T> Optional<T> first(String query, RowReader<T> reader, Object... values)
       throws SQLException {

@@ -87,6 +87,25 @@ final class OutboxPlanIT {
   }
 
   @Test
+  void dueMessagesAreFoundByTheirIndexWithoutSorting() throws SQLException {
+    run(
+        "insert into bowline_outbox_scheduled (message_key, outbox, lane, line_key, topic,"
+            + " key_name, message_id, message_size, message, due_at, scheduled_at) select line_key,"
+            + " outbox, lane, line_key, topic, key_name, message_id, 1, message, id, 0 from"
+            + " bowline_outbox"
+            + " where outbox = '%s'".formatted(name));
+    run("analyze " + (kind == TestDatabases.MARIADB ? "table " : "") + "bowline_outbox_scheduled");
+    String outbox = "'" + name + "'";
+    for (String plan :
+        List.of(
+            plan(ScheduledRows.FIRST.formatted("0") + " limit 1", outbox),
+            plan(DueRows.DUE + " limit 500", outbox, "999999999999", "-1", "-1", "0"))) {
+      assertTrue(plan.contains("bowline_outbox_scheduled_due"), () -> kind + ":\n" + plan);
+      assertFalse(plan.contains("sort"), () -> kind + ":\n" + plan);
+    }
+  }
+
+  @Test
   void aLaneIsReadAndLookedIntoByItsIndex() throws SQLException {
     String read = OutboxRows.READ + " limit 100";
     assertByIndex(plan(read, "'" + name + "'", "'" + name + "'", "7"));

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.outbox.EmptyOutbox;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class DueReleasesTest {
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+
+  private long now;
+  private long scheduled;
+  private int counts;
+  private boolean fails;
+  private Duration overdue = Duration.ZERO;
+
+  private final DueReleases releases =
+      new DueReleases(
+          new EmptyOutbox() {
+            @Override
+            public Duration overdue() {
+              return overdue;
+            }
+
+            @Override
+            public int releaseDue() {
+              if (fails) {
+                throw new IllegalStateException("a test");
+              }
+              return 1;
+            }
+
+            @Override
+            public long countScheduled(long most) {
+              counts++;
+              return Math.min(most, scheduled);
+            }
+          },
+          () -> now);
+
+  private int countsInTenMinutes() {
+    counts = 0;
+    for (int second = 0; second < 600; second++) {
+      assertFalse(releases.turn());
+      now += Duration.ofSeconds(1).toNanos();
+    }
+    return counts;
+  }
+
+  @Test
+  void manyScheduledMessagesAreCountedRarely() {
+    scheduled = 99_999;
+    assertEquals(60, countsInTenMinutes());
+    scheduled = 5_000_000;
+    assertEquals(6, countsInTenMinutes());
+    assertEquals(1_000_000, releases.count());
+  }
+
+  @Test
+  void aFailedReleaseIsReportedUntilOneSucceeds() {
+    overdue = MINUTE;
+    fails = true;
+    assertFalse(releases.turn());
+    assertTrue(releases.reasons(MINUTE).get(0).contains("IllegalStateException"));
+    fails = false;
+    assertTrue(releases.turn());
+    assertEquals(List.of(), releases.reasons(MINUTE));
+    assertEquals(1, releases.reasons(MINUTE.minusMillis(1)).size());
+  }
+}

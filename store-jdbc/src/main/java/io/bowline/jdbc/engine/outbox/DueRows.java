@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.sequence.KeySequenceRows;
+import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Message;
+import io.bowline.sequence.SequenceKey;
+import java.nio.ByteBuffer;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves due messages into their outbox, in one transaction of a relay. The lock of a row decides
+ * between its cancellation, its release and another relay. Nothing that holds a lock waits for
+ * another, so no transaction of a user can deadlock with a release.
+ */
+final class DueRows {
+  /** Strictly before now, since a database may round its time up. */
+  static final String DUE =
+      "select message_key, id, due_at, line_key, message_size from bowline_outbox_scheduled"
+          + " where outbox = ? and due_at < ? and due_at >= ? and (due_at > ? or id > ?)"
+          + ScheduledRows.IN_ORDER;
+
+  private static final String LOCK =
+      "select id, due_at, message from bowline_outbox_scheduled where message_key in (%s)"
+          + " for update skip locked";
+  private static final String COPY =
+      "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name, message_id,"
+          + " message, appended_at) select outbox, lane, line_key, 0, topic, key_name, message_id,"
+          + " message, %s from bowline_outbox_scheduled where message_key = ?";
+
+  private final Transaction transaction;
+  private final String outbox;
+  private final @Nullable String source;
+
+  /**
+   * @param source the source of the key numbers; null for none
+   */
+  DueRows(Transaction transaction, String outbox, @Nullable String source) {
+    this.transaction = transaction;
+    this.outbox = outbox;
+    this.source = source;
+  }
+
+  /** The place of a row in the order of release. */
+  record Position(long due, long id) {
+    static final Position START = new Position(Long.MIN_VALUE, 0);
+  }
+
+  /**
+   * A row that was due when it was read.
+   *
+   * @param row its primary key
+   * @param line identifies the key of its message
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Due(byte[] row, Position position, ByteBuffer line, int size) {
+    static Due of(ResultSet row) throws SQLException {
+      return new Due(
+          row.getBytes(1),
+          new Position(row.getLong(3), row.getLong(2)),
+          ByteBuffer.wrap(row.getBytes(4)),
+          row.getInt(5));
+    }
+  }
+
+  /**
+   * The result of a release.
+   *
+   * @param busy the rows that stayed because the counters of their keys were locked or missing
+   */
+  record Released(int count, Map<SequenceKey, List<Due>> busy) {}
+
+  /**
+   * A row that this transaction has locked.
+   *
+   * @param message null if it cannot be decoded
+   */
+  private record Locked(Due due, @Nullable Message message) {}
+
+  /** The next due rows, without their messages. */
+  List<Due> after(Position last, int most) throws SQLException {
+    return transaction.limit(
+        DUE, Due::of, outbox, transaction.now(), last.due, last.due, last.id, most);
+  }
+
+  /** Releases those of these rows that no other transaction uses. */
+  Released release(List<Due> due) throws SQLException {
+    transaction.commitToDisk(); // after a crash, a sent message must not be cancellable again
+    return move(locked(due));
+  }
+
+  /** Waits for the counter of a key, and then releases these rows of the key. */
+  Released release(String ofSource, SequenceKey key, List<Due> due) throws SQLException {
+    transaction.commitToDisk();
+    KeySequenceRows.lock(transaction, ofSource, key);
+    return move(locked(due));
+  }
+
+  /**
+   * Locks rows that are free and unchanged. Of each key it returns those before the first that is
+   * not, so that none overtakes another; an unreadable row only alone.
+   */
+  private List<Locked> locked(List<Due> due) throws SQLException {
+    Map<Position, byte[]> free = new HashMap<>();
+    IdList.list(
+            transaction,
+            LOCK,
+            row -> Map.entry(new Position(row.getLong(2), row.getLong(1)), row.getBytes(3)),
+            due.stream().map(Due::row).toList())
+        .forEach(row -> free.put(row.getKey(), row.getValue()));
+    List<Locked> locked = new ArrayList<>();
+    Set<ByteBuffer> begun = new HashSet<>();
+    Set<ByteBuffer> ended = new HashSet<>();
+    for (Due one : due) {
+      byte[] encoded = ended.contains(one.line) ? null : free.get(one.position);
+      Message message = encoded == null ? null : decoded(encoded);
+      boolean first = begun.add(one.line);
+      if (message != null || (encoded != null && first)) {
+        locked.add(new Locked(one, message));
+      }
+      if (message == null) {
+        ended.add(one.line);
+      }
+    }
+    return locked;
+  }
+
+  private static @Nullable Message decoded(byte[] encoded) {
+    try {
+      return OutboxCodec.decode(encoded);
+    } catch (IllegalStateException | IllegalArgumentException unreadable) {
+      return null; // it is copied as it is, and the relay that reads it parks its key
+    }
+  }
+
+  private Released move(List<Locked> locked) throws SQLException {
+    Map<SequenceKey, List<Due>> busy = withoutCounter(locked);
+    Set<Position> staying = new HashSet<>();
+    busy.values().forEach(rows -> rows.forEach(one -> staying.add(one.position)));
+    List<Locked> moved =
+        locked.stream().filter(one -> !staying.contains(one.due.position)).toList();
+    List<Message> messages = new ArrayList<>();
+    for (Locked one : moved) {
+      if (one.message == null) {
+        transaction.update(COPY.formatted(transaction.dialect().millis()), one.due.row);
+      } else {
+        messages.add(one.message);
+      }
+    }
+    new OutboxAppend(transaction, outbox).append(messages, source);
+    // One by one: for a list, MariaDB may scan the table and wait for the rows of others.
+    transaction.batch(ScheduledRows.DELETE, moved, one -> List.of(one.due.row));
+    return new Released(moved.size(), busy);
+  }
+
+  /** Locks the free counters of keys, and returns the rows of the other keys. */
+  private Map<SequenceKey, List<Due>> withoutCounter(List<Locked> locked) throws SQLException {
+    Map<SequenceKey, List<Due>> byKey = new HashMap<>();
+    if (source == null) {
+      return byKey;
+    }
+    for (Locked one : locked) {
+      if (one.message != null && one.message.key().isPresent()) {
+        SequenceKey key = new SequenceKey(one.message.topic(), one.message.key().orElseThrow());
+        byKey.computeIfAbsent(key, first -> new ArrayList<>()).add(one.due);
+      }
+    }
+    byKey.keySet().removeAll(KeySequenceRows.lockFree(transaction, source, byKey.keySet()));
+    return byKey;
+  }
+}

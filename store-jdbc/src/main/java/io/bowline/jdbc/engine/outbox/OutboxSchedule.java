@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.outbox.DueRows.Due;
+import io.bowline.jdbc.engine.outbox.DueRows.Position;
+import io.bowline.jdbc.engine.outbox.DueRows.Released;
+import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.sequence.SequenceKey;
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The scheduled messages of an outbox as relays use them. Thread-safe. */
+public final class OutboxSchedule {
+  private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
+
+  /** The most rows that one transaction releases. */
+  private static final int AT_ONCE = 500;
+
+  /** The most bytes that one transaction releases, but at least one message: 1 MiB. */
+  private static final long BYTES_AT_ONCE = 1L << 20;
+
+  /** The most queries by which one call looks for due rows behind locked ones. */
+  private static final int MOST_PAGES = 20;
+
+  /** Releases fill an outbox up to this many rows, or half of its limit, and leave the rest. */
+  private static final long MOST_WAITING = 10_000;
+
+  /** How long a call waits for the counters of keys. */
+  private static final Duration COUNTER_WAIT = Duration.ofSeconds(1);
+
+  /** How often an outbox without scheduling is searched for due messages. */
+  private static final Duration SEARCHED_EVERY = Duration.ofMinutes(1);
+
+  private final Transactions transactions;
+  private final String outbox;
+  private final OutboxSettings settings;
+  private final String releasing;
+  private volatile long searchAt = System.nanoTime();
+
+  public OutboxSchedule(Transactions transactions, String outbox, OutboxSettings settings) {
+    this.transactions = transactions;
+    this.outbox = outbox;
+    this.settings = settings;
+    this.releasing = "Releasing scheduled messages of outbox " + outbox;
+  }
+
+  public Duration overdue() {
+    String what = "Looking for due messages of outbox " + outbox;
+    return settings.scheduling()
+        ? transactions.run(what, t -> new ScheduledRows(t, outbox).overdue())
+        : overdueWithoutScheduling(what);
+  }
+
+  /**
+   * Another program may schedule messages that no relay is set to release, which must show in
+   * health. Neither the table nor a right to it is required.
+   */
+  private Duration overdueWithoutScheduling(String what) {
+    long now = System.nanoTime();
+    if (now - searchAt < 0) {
+      return Duration.ZERO;
+    }
+    Duration overdue = Duration.ZERO;
+    try {
+      overdue =
+          transactions.run(
+              what,
+              t ->
+                  OutboxTables.SCHEDULED.isReadable(t)
+                      ? new ScheduledRows(t, outbox).overdue()
+                      : Duration.ZERO);
+    } catch (JdbcStoreException | IllegalStateException failure) {
+      log.debug("{} failed", what, failure);
+    }
+    searchAt = overdue.isZero() ? now + SEARCHED_EVERY.toNanos() : now;
+    return overdue;
+  }
+
+  public long count(long most) {
+    return settings.scheduling()
+        ? transactions.run(
+            "Counting scheduled messages of outbox " + outbox,
+            t -> new ScheduledRows(t, outbox).count(most))
+        : 0;
+  }
+
+  /**
+   * Releases the first due rows that are free, and returns their number. Rows that other
+   * transactions use, and later ones of their keys, are passed over.
+   */
+  public int releaseDue() {
+    int room = settings.scheduling() ? transactions.run(releasing, this::room) : 0;
+    Set<ByteBuffer> passed = new HashSet<>();
+    Map<SequenceKey, List<Due>> busy = new HashMap<>();
+    Position position = Position.START;
+    for (int page = 0; page < MOST_PAGES && room > 0; page++) {
+      Position after = position;
+      List<Due> due = transactions.run(releasing, t -> rows(t).after(after, AT_ONCE));
+      if (due.isEmpty()) {
+        break;
+      }
+      List<Due> some =
+          fitting(due.stream().filter(one -> !passed.contains(one.line())).toList(), room);
+      if (some.isEmpty()) {
+        position = due.get(due.size() - 1).position();
+        continue;
+      }
+      Released released = transactions.run(releasing, t -> rows(t).release(some));
+      if (released.count() > 0) {
+        return released.count();
+      }
+      some.forEach(one -> passed.add(one.line()));
+      busy.putAll(released.busy());
+      position = some.get(some.size() - 1).position();
+    }
+    return releaseBusy(busy, room);
+  }
+
+  private DueRows rows(Transaction transaction) {
+    return new DueRows(transaction, outbox, settings.source());
+  }
+
+  /** How many rows may be released now. */
+  private int room(Transaction transaction) throws SQLException {
+    long most = Math.max(1, Math.min(MOST_WAITING, settings.bound().most() / 2));
+    return (int) Math.min(AT_ONCE, most - new OutboxRows(transaction, outbox).countUnparked(most));
+  }
+
+  private static List<Due> fitting(List<Due> due, int room) {
+    long bytes = 0;
+    for (int i = 0; i < due.size(); i++) {
+      bytes += due.get(i).size();
+      if (i == room || (i > 0 && bytes > BYTES_AT_ONCE)) {
+        return due.subList(0, i);
+      }
+    }
+    return due;
+  }
+
+  /**
+   * The counter of a key with many appends is never free, so its release must queue with them. Each
+   * key has its own transaction, which holds no lock while it waits. The order is random, so that a
+   * key that stays locked does not always use up the time.
+   */
+  private int releaseBusy(Map<SequenceKey, List<Due>> busy, int room) {
+    String source = settings.source();
+    List<Map.Entry<SequenceKey, List<Due>>> keys = new ArrayList<>(busy.entrySet());
+    Collections.shuffle(keys);
+    long end = System.nanoTime() + COUNTER_WAIT.toNanos();
+    int count = 0;
+    for (Map.Entry<SequenceKey, List<Due>> key : keys) {
+      if (source == null || count == room || System.nanoTime() - end >= 0) {
+        break;
+      }
+      count += releaseAfterWait(source, key.getKey(), fitting(key.getValue(), room - count));
+    }
+    return count;
+  }
+
+  private int releaseAfterWait(String source, SequenceKey key, List<Due> due) {
+    long begun = System.nanoTime();
+    try {
+      return transactions
+          .run(releasing, COUNTER_WAIT, t -> rows(t).release(source, key, due))
+          .count();
+    } catch (JdbcStoreException failure) {
+      Transactions.Kind kind = transactions.kind();
+      if (kind == null
+          || !(failure.getCause() instanceof SQLException cause)
+          || !LockWait.isTimeout(kind.dialect(), cause, begun, (int) COUNTER_WAIT.toSeconds())) {
+        throw failure;
+      }
+      log.debug("A key of topic {} in outbox {} is still locked", key.topic(), outbox, failure);
+      return 0;
+    }
+  }
+}
