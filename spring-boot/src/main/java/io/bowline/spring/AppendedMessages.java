@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import io.bowline.engine.ScheduledSends;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
-import java.util.Collections;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
-import java.util.Set;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.UncategorizedSQLException;
@@ -18,40 +21,46 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The appends of one transaction of Spring to one outbox. Fails the commit if they would not be
- * part of it, and notifies the relay after it. The first message stands for all: whatever rolls
- * back the transaction after a later one removes it too. For the thread of the transaction.
+ * The appends and changes of scheduled messages in one transaction of Spring and one outbox. Fails
+ * the commit if they would not be part of it, and notifies the relay after it. The first appended
+ * message stands for all: whatever rolls back the transaction after a later one removes it too. For
+ * the thread of the transaction.
  */
 final class AppendedMessages implements TransactionSynchronization {
   private static final SQLExceptionTranslator TRANSLATOR = new SQLExceptionSubclassTranslator();
 
+  /** More than one, since a message that is scheduled and then cancelled proves nothing. */
+  private static final int MOST_VERIFIED = 4;
+
   private final JdbcOutbox outbox;
   private final Connection connection;
-  private final Event<Appended> first = new Event<>();
-  private final Event<SQLException> failure = new Event<>();
+  private final Undoable<Appended> first = new Undoable<>();
+  private final Undoable<SQLException> failure = new Undoable<>();
+
+  /** By id, the due times of the first changed messages; empty for a cancelled one. */
+  private final Undoable<Map<String, Optional<Instant>>> dueTimes = new Undoable<>();
 
   private record Appended(Message message, String id) {}
 
-  /** The first event of a kind that no rollback to a savepoint of Spring has undone. */
-  private static final class Event<T> {
-    private final Set<Object> laterSavepoints = Collections.newSetFromMap(new IdentityHashMap<>());
+  /** A value that a rollback to a savepoint of Spring resets to what it was then. */
+  private static final class Undoable<T> {
+    private final IdentityHashMap<Object, T> atSavepoints = new IdentityHashMap<>();
     private @Nullable T value;
 
-    void occurred(T one) {
+    void setIfAbsent(T one) {
       if (value == null) {
         value = one;
-        laterSavepoints.clear();
       }
     }
 
     void savepoint(Object savepoint) {
-      laterSavepoints.add(savepoint);
+      if (value != null) {
+        atSavepoints.put(savepoint, value);
+      }
     }
 
     void rolledBackTo(Object savepoint) {
-      if (!laterSavepoints.contains(savepoint)) {
-        value = null;
-      }
+      value = atSavepoints.get(savepoint);
     }
   }
 
@@ -73,23 +82,45 @@ final class AppendedMessages implements TransactionSynchronization {
   }
 
   void add(Message message, String id) {
-    first.occurred(new Appended(message, id));
+    first.setIfAbsent(new Appended(message, id));
+  }
+
+  void scheduled(String id, Instant due) {
+    expect(id, Optional.of(Instant.ofEpochMilli(ScheduledSends.dueMillis(due))));
+  }
+
+  void cancelled(String id) {
+    expect(id, Optional.empty());
+  }
+
+  private void expect(String id, Optional<Instant> due) {
+    Map<String, Optional<Instant>> expected = new HashMap<>(expectedDueTimes());
+    if (expected.size() < MOST_VERIFIED || expected.containsKey(id)) {
+      expected.put(id, due);
+      dueTimes.value = expected;
+    }
+  }
+
+  private Map<String, Optional<Instant>> expectedDueTimes() {
+    return dueTimes.value == null ? Map.of() : dueTimes.value;
   }
 
   void failed(SQLException thrown) {
-    failure.occurred(thrown);
+    failure.setIfAbsent(thrown);
   }
 
   @Override
   public void savepoint(Object savepoint) {
     first.savepoint(savepoint);
     failure.savepoint(savepoint);
+    dueTimes.savepoint(savepoint);
   }
 
   @Override
   public void savepointRollback(Object savepoint) {
     first.rolledBackTo(savepoint);
     failure.rolledBackTo(savepoint);
+    dueTimes.rolledBackTo(savepoint);
   }
 
   @Override
@@ -97,17 +128,33 @@ final class AppendedMessages implements TransactionSynchronization {
     try {
       if (failure.value != null) {
         throw new SQLTransactionRollbackException(
-            "An append failed, but the exception was caught, so the change would be committed"
-                + " without its message. Let the exception propagate, or append with propagation"
-                + " NESTED, which rolls back to a savepoint",
+            "An append or a change of a scheduled message failed, but the exception was caught, so"
+                + " the change would be committed without its message. Let the exception propagate,"
+                + " or append with propagation NESTED, which rolls back to a savepoint",
             "40000",
             failure.value);
       }
-      if (first.value != null && !SpringTransactions.isInInbox()) {
-        outbox.verify(connection, first.value.message, first.value.id);
+      if (!SpringTransactions.isInInbox()) {
+        verify();
       }
     } catch (SQLException refused) {
       throw translated("Committing messages of outbox " + outbox.name(), refused);
+    }
+  }
+
+  private void verify() throws SQLException {
+    if (first.value != null) {
+      outbox.verify(connection, first.value.message, first.value.id);
+    }
+    for (Map.Entry<String, Optional<Instant>> expected : expectedDueTimes().entrySet()) {
+      if (!outbox.dueAt(connection, expected.getKey()).equals(expected.getValue())) {
+        throw new SQLTransactionRollbackException(
+            "A message was scheduled, rescheduled or cancelled in this transaction, but that was"
+                + " undone, as by a deadlock whose exception was caught. Let such exceptions"
+                + " propagate, use propagation NESTED for savepoints, and change scheduled messages"
+                + " only through TransactionalOutbox",
+            "40000");
+      }
     }
   }
 

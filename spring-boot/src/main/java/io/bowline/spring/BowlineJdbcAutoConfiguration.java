@@ -125,7 +125,9 @@ public final class BowlineJdbcAutoConfiguration {
               .transactions(SpringTransactions.joining(transactions, database))
               .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
       requireOneDatabase(routing, database, outbox);
-      return sequences.applyTo(outbox, settings.source(environment));
+      return sequences.applyTo(
+          settings.outbox().scheduling() ? outbox.scheduling() : outbox,
+          settings.source(environment));
     }
 
     @Bean

@@ -80,15 +80,20 @@ public record BowlineProperties(
    *     Without it there is no outbox.
    * @param lockTimeout Longest wait of an append for open transactions that appended to the same
    *     key.
+   * @param scheduling Whether messages can be scheduled for a later time, and the relay sends them
+   *     then. Needs the table bowline_outbox_scheduled.
    */
-  public record Outbox(@Nullable String name, @DefaultValue("20s") Duration lockTimeout) {
+  public record Outbox(
+      @Nullable String name,
+      @DefaultValue("20s") Duration lockTimeout,
+      @DefaultValue("false") boolean scheduling) {
     /** Takes the properties. */
     @ConstructorBinding
     public Outbox {}
 
-    /** An outbox with the default lock timeout. */
+    /** An outbox with default settings. */
     public Outbox(@Nullable String name) {
-      this(name, Duration.ofSeconds(20));
+      this(name, Duration.ofSeconds(20), false);
     }
   }
 

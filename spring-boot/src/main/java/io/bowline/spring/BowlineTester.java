@@ -48,9 +48,9 @@ public final class BowlineTester {
   }
 
   /**
-   * Waits until the outbox is empty, no send is in flight, and the listeners that are not stopped
-   * have handled, dead-lettered or parked every message, including those that they sent to each
-   * other, and those that wait in their retry store.
+   * Waits until the outbox is empty, no scheduled message is due, no send is in flight, and the
+   * listeners that are not stopped have handled, dead-lettered or parked every message, including
+   * those that they sent to each other, and those that wait in their retry store.
    *
    * @throws AssertionError if that takes longer; it says what still waits
    * @throws IllegalStateException if the calling thread has appended in a transaction that is still

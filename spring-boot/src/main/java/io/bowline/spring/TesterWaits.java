@@ -185,6 +185,9 @@ final class TesterWaits implements ConsumerCustomizer {
   }
 
   private static void addRows(JdbcOutbox outbox, List<String> waiting) {
+    if (!outbox.overdue().isZero()) {
+      waiting.add("Outbox " + outbox.name() + ": a scheduled message is due and not released");
+    }
     Pending pending = outbox.pending();
     if (pending.rows() > 0) {
       outbox.wake();

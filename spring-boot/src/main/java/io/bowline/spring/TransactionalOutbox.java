@@ -6,6 +6,7 @@ import io.bowline.message.Message;
 import java.sql.Connection;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
@@ -27,8 +28,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * }
  * }</pre>
  *
- * <p>If an append fails, or the database aborts the transaction after one, the commit fails too,
- * even if the exception was caught. Works with {@code JdbcTemplate} and JPA. Thread-safe.
+ * <p>If a call fails, or the database aborts the transaction after one, the commit fails too, even
+ * if the exception was caught. Works with {@code JdbcTemplate} and JPA. Thread-safe.
  */
 public final class TransactionalOutbox {
   private final JdbcOutbox outbox;
@@ -96,14 +97,16 @@ public final class TransactionalOutbox {
    * @throws IllegalArgumentException if the value cannot be written
    */
   public String append(Message message, Object value) {
-    Message written;
+    return append(written(message, value));
+  }
+
+  private Message written(Message message, Object value) {
     try {
-      written = values.with(message, value);
+      return values.with(message, value);
     } catch (IllegalArgumentException unwritable) {
       failCommit(unwritable);
       throw unwritable;
     }
-    return append(written);
   }
 
   /** A change must not be committed without its message because an exception was caught. */
@@ -126,12 +129,106 @@ public final class TransactionalOutbox {
    * @param key messages of one key stay in order; null for none
    */
   public String append(String topic, @Nullable String key, Object value) {
+    return append(to(topic, key), value);
+  }
+
+  private static Message to(String topic, @Nullable String key) {
     Message message = Message.to(topic);
-    return append(key == null ? message : message.key(key), value);
+    return key == null ? message : message.key(key);
   }
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
   public List<String> append(List<Message> messages) {
+    return inCurrentTransaction(
+        "Appending to",
+        (connection, appended) -> {
+          List<String> ids = outbox.append(connection, messages);
+          if (!ids.isEmpty()) {
+            appended.add(messages.get(0), ids.get(0));
+          }
+          return ids;
+        });
+  }
+
+  /**
+   * Schedules a message; after the commit it is sent when it is due, as {@link JdbcOutbox#schedule}
+   * describes. Needs {@code bowline.outbox.scheduling=true}.
+   *
+   * @param due by the database's clock; a time in the past means at once
+   * @return its id, a new one if it has none
+   * @throws IllegalArgumentException if a message with this id is scheduled, the time is in the
+   *     year 3000 or later, or body and headers have more than 4 MiB
+   * @throws IllegalStateException without scheduling, and as for {@link #append(Message)}
+   * @throws DataAccessException if the database fails
+   */
+  public String schedule(Message message, Instant due) {
+    return inCurrentTransaction(
+        "Scheduling in",
+        (connection, appended) -> {
+          String id = outbox.schedule(connection, message, due);
+          appended.scheduled(id, due);
+          return id;
+        });
+  }
+
+  /**
+   * Schedules a message with this value as its body; see {@link #schedule(Message, Instant)} and
+   * {@link #append(Message, Object)}.
+   */
+  public String schedule(Message message, Object value, Instant due) {
+    return schedule(written(message, value), due);
+  }
+
+  /**
+   * Schedules a value for this topic; see {@link #schedule(Message, Object, Instant)}.
+   *
+   * @param key null for none
+   */
+  public String schedule(String topic, @Nullable String key, Object value, Instant due) {
+    return schedule(to(topic, key), value, due);
+  }
+
+  /**
+   * Changes the due time of a message. Time and errors are as for {@link #schedule(Message,
+   * Instant)}.
+   *
+   * @return false, and nothing is changed, if the message is released, cancelled or unknown
+   */
+  public boolean reschedule(String id, Instant due) {
+    return inCurrentTransaction(
+        "Rescheduling in",
+        (connection, appended) -> {
+          boolean found = outbox.reschedule(connection, id, due);
+          if (found) {
+            appended.scheduled(id, due);
+          }
+          return found;
+        });
+  }
+
+  /**
+   * Cancels a scheduled message. Errors are as for {@link #schedule(Message, Instant)}.
+   *
+   * @return true if the message is never sent, provided that the transaction commits; false if it
+   *     is released, cancelled or unknown
+   */
+  public boolean cancel(String id) {
+    return inCurrentTransaction(
+        "Cancelling in",
+        (connection, appended) -> {
+          boolean found = outbox.cancel(connection, id);
+          if (found) {
+            appended.cancelled(id);
+          }
+          return found;
+        });
+  }
+
+  private interface Change<T> {
+    T make(Connection connection, AppendedMessages appended) throws SQLException;
+  }
+
+  private <T> T inCurrentTransaction(String operation, Change<T> change) {
     if (TransactionEnds.hasEnded()) {
       throw refused(TransactionEnds.ADVICE);
     }
@@ -146,14 +243,13 @@ public final class TransactionalOutbox {
     Connection connection = SpringConnections.current(database);
     AppendedMessages appended = AppendedMessages.current(outbox, connection);
     try {
-      List<String> ids = outbox.append(connection, messages);
-      if (!ids.isEmpty()) {
-        appended.add(messages.get(0), ids.get(0));
-      }
-      return ids;
+      return change.make(connection, appended);
+    } catch (IllegalArgumentException invalid) {
+      appended.failed(new SQLDataException("Its arguments were refused", invalid));
+      throw invalid;
     } catch (SQLException failure) {
       appended.failed(failure);
-      throw AppendedMessages.translated("Appending to outbox " + outbox.name(), failure);
+      throw AppendedMessages.translated(operation + " outbox " + outbox.name(), failure);
     } finally {
       DataSourceUtils.releaseConnection(connection, database);
     }
@@ -161,6 +257,6 @@ public final class TransactionalOutbox {
 
   private IllegalStateException refused(String why) {
     return new IllegalStateException(
-        "Nothing was appended to outbox " + outbox.name() + ", since " + why);
+        "Nothing was written to outbox " + outbox.name() + ", since " + why);
   }
 }

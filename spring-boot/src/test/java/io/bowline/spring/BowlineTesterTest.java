@@ -9,6 +9,7 @@ import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
@@ -60,6 +61,24 @@ final class BowlineTesterTest {
               assertEquals("anna", tester.sent(Shop.TOPIC).get(0).key().orElseThrow());
               tester.clear();
               assertEquals(List.of(), tester.sent(Shop.TOPIC));
+            });
+  }
+
+  @Test
+  void itWaitsForScheduledMessagesThatAreDueOnly() {
+    shop.property("bowline.outbox.scheduling", "true")
+        .run(
+            context -> {
+              BowlineTester tester = context.getBean(BowlineTester.class);
+              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+              Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
+              inTransaction(
+                  context, status -> outbox.schedule(Shop.TOPIC, "anna", new Placed(1), tomorrow));
+              inTransaction(
+                  context,
+                  status -> outbox.schedule(Shop.TOPIC, "anna", new Placed(2), Instant.EPOCH));
+              tester.awaitIdle(Patience.limit());
+              assertEquals(List.of(new Placed(2)), tester.sent(Shop.TOPIC, Placed.class));
             });
   }
 
