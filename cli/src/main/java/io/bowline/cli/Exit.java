@@ -6,6 +6,7 @@ import io.bowline.redis.RedisStoreException;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
 
 /** The exit statuses, for scripts. They are stable. */
 final class Exit {
@@ -32,13 +33,14 @@ final class Exit {
         failure instanceof Unreachable
             || failure instanceof RedisStoreException
             || (failure instanceof TransportException broker && broker.verdict() != Verdict.REFUSED)
-            || (failure instanceof JdbcStoreException && isOfConnection(failure));
+            || (failure instanceof JdbcStoreException && isOfConnection(failure.getCause()))
+            || (failure instanceof SQLException && isOfConnection(failure));
     return away ? UNREACHABLE : FINDINGS;
   }
 
   /** Classes of SQL states: 08 is a connection failure, 28 a refused login. */
-  private static boolean isOfConnection(Throwable failure) {
-    String state = failure.getCause() instanceof SQLException sql ? sql.getSQLState() : null;
+  private static boolean isOfConnection(@Nullable Throwable failure) {
+    String state = failure instanceof SQLException sql ? sql.getSQLState() : null;
     return state == null || state.startsWith("08") || state.startsWith("28");
   }
 }

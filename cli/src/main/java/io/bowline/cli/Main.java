@@ -116,11 +116,14 @@ public final class Main implements Runnable {
   private static CommandLine outbox(Terminal terminal) {
     return CommandGroup.of(
         "outbox",
-        "Lists what waits in an outbox, parks keys, and retries them.",
+        "Lists what waits in an outbox, parks and retries keys, and changes scheduled messages.",
         List.of(
             new OutboxListCommand(terminal),
             new OutboxRetryCommand(terminal),
-            new OutboxParkCommand(terminal)));
+            new OutboxParkCommand(terminal),
+            new ScheduledListCommand(terminal),
+            new ScheduledChangeCommand.Reschedule(terminal),
+            new ScheduledChangeCommand.Cancel(terminal)));
   }
 
   /** The parser replaces an argument {@code @file} by the words in that file. */

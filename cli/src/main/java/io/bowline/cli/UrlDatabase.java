@@ -37,7 +37,12 @@ final class UrlDatabase implements DataSource {
     }
     user.ifPresent(name -> login.setProperty("user", name));
     password.ifPresent(secret -> login.setProperty("password", secret.text()));
-    DriverManager.setLoginTimeout((int) Math.max(1, timeout.toSeconds()));
+    int seconds = (int) Math.max(1, timeout.toSeconds());
+    DriverManager.setLoginTimeout(seconds);
+    if (url.startsWith("jdbc:postgresql:")) {
+      // Its driver ignores the general setting, and would wait for a silent server for ever.
+      login.setProperty("loginTimeout", String.valueOf(seconds));
+    }
   }
 
   @Override
