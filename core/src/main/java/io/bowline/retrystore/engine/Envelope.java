@@ -18,7 +18,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything of a delivery except its body, as bytes; the format is in {@code CONTRIBUTING.md}.
+ * Everything of a delivery except its body, as bytes; the format is in {@code docs/wire-format.md}.
  * What is read back has the same id, and makes the same dead letter. Thread-safe.
  */
 public final class Envelope {
