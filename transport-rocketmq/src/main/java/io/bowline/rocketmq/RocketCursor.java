@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BiFunction;
+import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.remoting.protocol.ResponseCode;
 import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
@@ -50,10 +52,22 @@ final class RocketCursor implements BacklogCursor {
   }
 
   /**
-   * Looks up the positions. Empty if the group is missing, or keeps no order: then its positions
-   * pass messages that are not acknowledged.
+   * Looks up the positions. Empty without the permission, or if the group is missing or keeps no
+   * order: then its positions pass messages that are not acknowledged.
    */
   Optional<BacklogCursor> open(
+      DefaultMQAdminExt admin, Collection<BrokerData> brokers, String group) throws Exception {
+    try {
+      return positioned(admin, brokers, group);
+    } catch (MQBrokerException e) {
+      if (e.getResponseCode() == ResponseCode.NO_PERMISSION) {
+        return Optional.empty(); // a member needs only Sub
+      }
+      throw e;
+    }
+  }
+
+  private Optional<BacklogCursor> positioned(
       DefaultMQAdminExt admin, Collection<BrokerData> brokers, String group) throws Exception {
     for (BrokerData broker : brokers) {
       SubscriptionGroupConfig config =
