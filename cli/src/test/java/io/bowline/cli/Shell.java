@@ -18,6 +18,7 @@ import java.util.Map;
 /** Runs commands in this JVM, and keeps what they say. */
 final class Shell {
   private String input = "";
+  private boolean live;
   private Map<String, String> environment = Map.of();
 
   /** What a command said, and how it ended. */
@@ -50,6 +51,12 @@ final class Shell {
     return this;
   }
 
+  /** Lets the output count as a terminal. */
+  Shell onTerminal() {
+    live = true;
+    return this;
+  }
+
   Shell environment(String name, String value) {
     environment = Map.of(name, value);
     return this;
@@ -63,7 +70,7 @@ final class Shell {
             new PrintWriter(out),
             new PrintWriter(err),
             new ByteArrayInputStream(input.getBytes(UTF_8)),
-            false,
+            live,
             environment);
     int status = Main.run(terminal, args);
     return new Result(status, out.toString(), err.toString());

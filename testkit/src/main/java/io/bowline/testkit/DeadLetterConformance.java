@@ -22,7 +22,6 @@ import io.bowline.testkit.engine.broker.Environment;
 import io.bowline.testkit.engine.broker.Numbered;
 import io.bowline.testkit.engine.broker.Samples;
 import io.bowline.testkit.engine.child.IgnoringListener;
-import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Connected;
@@ -41,7 +40,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -190,6 +188,7 @@ public abstract class DeadLetterConformance extends Conformance {
     env().send("shop", List.of(deadLetter(setup, key, 1)));
     env().send("shop", List.of(deadLetter(setup, other, 0)));
     env().send("shop", List.of(deadLetter(setup, key, 2)));
+    awaitCounted(setup, 3);
     assertEquals(End.LIMIT, run(replay(setup).key(other).limit(1)).end());
     // A dry run shows the order in the broker, which a replay would correct by reading ahead.
     List<String> left = new ArrayList<>();
@@ -250,6 +249,7 @@ public abstract class DeadLetterConformance extends Conformance {
       letters.add(deadLetter(setup, Samples.key("k" + i % KEYS, lane, LANES), i));
     }
     env().send("shop", letters);
+    awaitCounted(setup, UNEVEN);
     ReplayReport early = run(endingEarly.apply(replay(setup)));
     var unused = Thread.interrupted();
     assertEquals(expected, early.end(), early::toString);
@@ -294,9 +294,7 @@ public abstract class DeadLetterConformance extends Conformance {
             Stream.of(deadLetter(setup, "k", 1), deadLetter(setup, "k", 2))
                 .map(copy -> copy.header(DeadLetterHeaders.REPLAY_RUN, "crashed"))
                 .toList());
-    BrokerAdmin admin = setup.broker.transport().admin();
-    Supplier<Backlog> backlog = () -> admin.backlog(setup.dead, ReplayBuilder.reader(setup.group));
-    env().await("4 dead letters", () -> backlog.get().messages() >= 4, backlog);
+    awaitCounted(setup, 4);
     ReplayReport report = run(replay(setup).all().limit(4));
     assertEquals(List.of("1", "2", "3", "4"), handled(setup, 4), report::toString);
   }
@@ -323,8 +321,13 @@ public abstract class DeadLetterConformance extends Conformance {
                             .header(
                                 DeadLetterHeaders.REASON, (i % 3 == 0 ? "price " : "user ") + i))
                 .toList());
-    env().await(count + " dead letters", () -> backlog(setup) >= count, () -> backlog(setup));
+    awaitCounted(setup, count);
     return setup;
+  }
+
+  /** A broker may count a message a moment after it confirmed it. */
+  private void awaitCounted(Setup setup, int records) {
+    env().await(records + " records", () -> backlog(setup) >= records, () -> backlog(setup));
   }
 
   private static long backlog(Setup setup) {
@@ -353,7 +356,10 @@ public abstract class DeadLetterConformance extends Conformance {
   @Test
   final void aSummaryEndsWithoutSilenceAndChangesNothing() {
     Setup setup = stored(KEYS * OF_A_KEY);
+    BrokerAdmin admin = setup.broker.transport().admin();
+    boolean known = admin.knowsGroup(setup.dead, ReplayBuilder.reader(setup.group));
     DeadLetterSummary summary = summary(setup);
+    assertEquals(known, admin.knowsGroup(setup.dead, ReplayBuilder.reader(setup.group)));
     assertEquals(
         List.of("20 user #", "10 price #"),
         summary.causes().stream().map(cause -> cause.letters() + " " + cause.reason()).toList());
@@ -405,8 +411,8 @@ public abstract class DeadLetterConformance extends Conformance {
     assertEquals(1, run(replay(setup).ids(Set.of("500"))).replayed());
     assertEquals(1, replay(setup).ids(Set.of("7")).discard(fixture().patience()).discarded());
     if (inPlace) {
+      awaitCounted(setup, MANY + 2);
       assertEquals(MANY - 2, summary(setup).letters());
-      assertTrue(backlog(setup) >= MANY, "the position has passed a letter");
       assertTrue(backlog(setup) < MANY + KEYS, "letters were written again");
     }
     Set<String> rest = new HashSet<>();

@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.Loss;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +112,28 @@ class KafkaLossIT {
       assertEquals(List.of("0 RETENTION 1"), looking.missed());
     }
     assertEquals(List.of("0 RETENTION 1"), receives("c").missed());
+  }
+
+  /** The last offset is the marker of a transaction, for which no record arrives. */
+  @Test
+  void aCursorReportsALossAndEndsWithoutMovingTheGroup() {
+    create(1);
+    kafka.store(topic, 0, "a", "b");
+    kafka.storeInTransaction(topic, "c");
+    PlainKafka.await(() -> kafka.end(topic, 0) == 4);
+    commit(new OffsetAndMetadata(0));
+    expire(1);
+    List<String> positions = new ArrayList<>();
+    try (BacklogCursor cursor = transport.admin().browse(topic, group).orElseThrow()) {
+      PlainKafka.await(
+          () -> {
+            cursor.next(Duration.ofMillis(100)).forEach(read -> positions.add(read.position()));
+            return cursor.isAtEnd();
+          });
+      assertEquals(List.of(1L), cursor.losses().stream().map(Loss::messages).toList());
+    }
+    assertEquals(List.of("1", "2"), positions);
+    assertTrue(isCommitted(0));
   }
 
   @Test
