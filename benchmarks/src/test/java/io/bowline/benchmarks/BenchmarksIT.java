@@ -118,7 +118,15 @@ final class BenchmarksIT {
         printed);
     assertEquals(
         List.of("Bowline", "Bowline", "Bowline, key sequences", "Bowline, key sequences"),
-        ways.subList(13, ways.size()),
+        ways.subList(13, 17),
+        printed);
+    assertEquals(
+        List.of(
+            "without scheduling",
+            "with scheduled messages",
+            "single messages",
+            "%,d at once".formatted(1_250)),
+        ways.subList(17, ways.size()),
         printed);
   }
 

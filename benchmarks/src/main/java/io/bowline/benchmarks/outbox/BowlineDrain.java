@@ -23,16 +23,22 @@ final class BowlineDrain implements Drain {
   private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   private @Nullable OutboxRelay relay;
 
-  private BowlineDrain(OutboxFixture fixture, String topic, boolean numbered) throws Exception {
+  private BowlineDrain(OutboxFixture fixture, String topic, JdbcOutbox outbox) throws Exception {
     this.fixture = fixture;
     this.topic = topic;
-    JdbcOutbox plain = JdbcOutbox.in(fixture.database.source(), topic);
-    this.outbox = numbered ? plain.keySequences(topic) : plain;
+    this.outbox = outbox;
     fixture.database.execute("truncate bowline_outbox, bowline_key_sequence");
   }
 
   static Opener numbered(boolean numbered) {
-    return (fixture, topic) -> new BowlineDrain(fixture, topic, numbered);
+    return (fixture, topic) -> {
+      JdbcOutbox plain = JdbcOutbox.in(fixture.database.source(), topic);
+      return new BowlineDrain(fixture, topic, numbered ? plain.keySequences(topic) : plain);
+    };
+  }
+
+  static Opener of(JdbcOutbox outbox) {
+    return (fixture, topic) -> new BowlineDrain(fixture, topic, outbox);
   }
 
   @Override

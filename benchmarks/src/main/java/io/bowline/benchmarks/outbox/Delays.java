@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
 
 /** The times at which each message of a round was due, committed and received. Thread-safe. */
 final class Delays {
@@ -57,6 +58,11 @@ final class Delays {
     if (arrived.compareAndSet(message, 0, System.nanoTime())) {
       missing.countDown();
     }
+  }
+
+  /** How many messages arrived before they were due. */
+  long early() {
+    return IntStream.range(0, messages()).filter(i -> arrived.get(i) - due.get(i) < 0).count();
   }
 
   CountDownLatch missing() {

@@ -15,7 +15,7 @@ final class DrainScenario implements Scenario {
   private static final String NAIVE = "naive poller, no order";
 
   /** The number of waiting messages for each second of a turn; it does not affect the result. */
-  private static final int FAST = 25_000;
+  static final int FAST = 25_000;
 
   private static final int SLOW = 2_500;
 
@@ -38,14 +38,13 @@ final class DrainScenario implements Scenario {
   }
 
   private Scenario.Turner turner(Drain.Opener opener, int perSecond) {
-    return time -> turn(opener, messages(time, perSecond));
+    return time -> turn(fixture, opener, time, perSecond);
   }
 
-  private static int messages(Duration time, int perSecond) {
-    return (int) Math.max(100, time.toMillis() * perSecond / 1_000);
-  }
-
-  private Turn turn(Drain.Opener opener, int messages) throws Exception {
+  /** Fills an outbox, and measures its drain. */
+  static Turn turn(OutboxFixture fixture, Drain.Opener opener, Duration time, int perSecond)
+      throws Exception {
+    int messages = (int) Math.max(100, time.toMillis() * perSecond / 1_000);
     String topic = fixture.kafka.freshTopic(OutboxFixture.LANES);
     try (Drain drain = opener.open(fixture, topic)) {
       drain.fill(messages);

@@ -14,7 +14,9 @@ public final class OutboxScenarios {
 
   private OutboxScenarios() {}
 
-  /** Measures the cost of appending, the throughput of one relay, and its delay. */
+  /**
+   * Measures the cost of appending, the throughput of one relay, its delay, and scheduled sends.
+   */
   public static void run(Options options, PrintStream out) throws Exception {
     out.printf("%n## The outbox%n");
     ScenarioRunner appends = new ScenarioRunner(options, out, "transactions/s");
@@ -22,5 +24,8 @@ public final class OutboxScenarios {
     appends.play(() -> new AppendScenario(FEW_READS));
     new ScenarioRunner(options, out, "messages/s").play(DrainScenario::new);
     new LatencyScenario(options, out).run();
+    new ScenarioRunner(options, out, "messages/s")
+        .play(() -> new ScheduledDrainScenario(options.time()));
+    new DueScenario(options, out).run();
   }
 }
