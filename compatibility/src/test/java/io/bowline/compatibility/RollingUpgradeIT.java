@@ -110,14 +110,14 @@ final class RollingUpgradeIT {
       Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
       outbox.inTransaction(c -> outbox.schedule(c, message.text("1"), tomorrow));
       outbox.inTransaction(c -> outbox.schedule(c, message.text("2"), Instant.EPOCH));
-      Process service = start(released.classPath(), topic, "service-0");
+      Process service = services.start(released.classPath(), topic, "service-0");
       Patience.until("it relays", () -> ask("select count(*) from effects") > PROGRESS);
       String sent = "select sum(number) from effects where message_key = 'scheduled'";
       assertEquals(0, ask(sent));
 
       Patience.until("today's classes release one", () -> outbox.releaseDue() == 1);
       Patience.until("it is sent", () -> ask(sent) > 0);
-      leave(service);
+      ServiceProcesses.leave(service);
       assertEquals(2, ask(sent));
       assertEquals(1, outbox.countScheduled(9));
     }
