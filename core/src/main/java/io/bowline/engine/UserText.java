@@ -2,7 +2,7 @@
 package io.bowline.engine;
 
 import java.util.Locale;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Makes text from users and messages safe for a line of a log or an error. Pure. */
 public final class UserText {
@@ -14,15 +14,23 @@ public final class UserText {
    * @param maxLength how many code points are kept
    */
   public static String shown(String text, int maxLength) {
-    String start =
-        text.codePoints()
-            .limit(maxLength)
-            .mapToObj(
-                point ->
-                    Character.isISOControl(point)
-                        ? String.format(Locale.ROOT, "\\u%04x", point)
-                        : Character.toString(point))
-            .collect(Collectors.joining());
-    return text.codePointCount(0, text.length()) > maxLength ? start + "…" : start;
+    return text.codePointCount(0, text.length()) > maxLength
+        ? escaped(text.substring(0, text.offsetByCodePoints(0, maxLength))) + "…"
+        : escaped(text);
+  }
+
+  /** Writes control characters as Unicode escapes, and null as {@code null}. */
+  public static String escaped(@Nullable Object value) {
+    String text = String.valueOf(value);
+    StringBuilder shown = new StringBuilder(text.length());
+    for (int i = 0; i < text.length(); i++) {
+      char next = text.charAt(i);
+      if (Character.isISOControl(next)) {
+        shown.append(String.format(Locale.ROOT, "\\u%04x", (int) next));
+      } else {
+        shown.append(next);
+      }
+    }
+    return shown.toString();
   }
 }

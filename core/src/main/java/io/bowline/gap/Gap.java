@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
+import io.bowline.engine.UserText;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -58,7 +59,7 @@ public record Gap(
   public record KeyNumbers(String key, long from, long to) {
     @Override
     public String toString() {
-      return key + ":" + range(from, to);
+      return UserText.escaped(key) + ":" + range(from, to);
     }
   }
 
@@ -160,7 +161,7 @@ public record Gap(
         + ", group="
         + chain.group
         + ", source="
-        + chain.source
+        + UserText.escaped(chain.source)
         + ", epoch="
         + Long.toHexString(chain.epoch)
         + ", lane="

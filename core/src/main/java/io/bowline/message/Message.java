@@ -4,6 +4,7 @@ package io.bowline.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.Names;
+import io.bowline.engine.UserText;
 import io.bowline.message.engine.CarriedHeaders;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -148,7 +149,7 @@ public final class Message {
     if (!name.chars().allMatch(c -> c > ' ' && c < 127)) {
       throw new IllegalArgumentException(
           "Header name '"
-              + name
+              + UserText.escaped(name)
               + "': only printable ASCII without spaces is carried by every"
               + " broker");
     }
@@ -230,7 +231,7 @@ public final class Message {
     return "Message[topic="
         + address.topic
         + ", key="
-        + address.key
+        + UserText.escaped(address.key)
         + ", headers="
         + headers.keySet()
         + ", body="

@@ -3,6 +3,7 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.UserText;
 import io.bowline.message.engine.DerivedId;
 import io.bowline.message.engine.Digest;
 import java.util.Collections;
@@ -335,7 +336,7 @@ public final class Received {
   @Override
   public String toString() {
     return "Received[id="
-        + id()
+        + UserText.escaped(id())
         + ", topic="
         + topic()
         + ", lane="
@@ -343,7 +344,7 @@ public final class Received {
         + ", position="
         + origin().position
         + ", key="
-        + key
+        + UserText.escaped(key)
         + ", attempt="
         + attempt
         + "]";

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message;
 
+import io.bowline.engine.UserText;
+
 /**
  * Thrown by a {@link Codec} for a body that it can never read. A consumer dead-letters the message
  * at once.
@@ -18,7 +20,7 @@ public final class Undecodable extends RuntimeException {
   public Undecodable(Received message, String problem) {
     super(
         "Message "
-            + message.id()
+            + UserText.escaped(message.id())
             + " of "
             + message.topic()
             + " lane "

@@ -3,6 +3,7 @@ package io.bowline.transport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.UserText;
 import io.bowline.message.RawMessage;
 import java.util.Map;
 import java.util.Optional;
@@ -60,13 +61,13 @@ public record Outgoing(
   @Override
   public String toString() {
     return "Outgoing[id="
-        + messageId
+        + UserText.escaped(messageId)
         + ", topic="
         + topic
         + ", lane="
         + lane
         + ", key="
-        + key
+        + UserText.escaped(key)
         + ", headers="
         + headers.keySet()
         + ", body="

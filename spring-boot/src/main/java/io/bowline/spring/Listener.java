@@ -3,6 +3,7 @@ package io.bowline.spring;
 
 import io.bowline.consumer.TypeRoutes;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import io.bowline.message.Received;
 import java.sql.Connection;
 import java.util.ArrayList;
@@ -160,7 +161,7 @@ final class Listener {
                 + " (unknown-types=skip). If one should, add that name to its types. Logged at most"
                 + " once a minute",
             group,
-            message.id(),
+            UserText.escaped(message.id()),
             message.topic(),
             message.type().map(type -> LogFormatUtils.formatValue(type, true)).orElse("(none)"));
       }

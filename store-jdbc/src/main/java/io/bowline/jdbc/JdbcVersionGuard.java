@@ -8,6 +8,7 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.Durations;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import io.bowline.jdbc.engine.inbox.InboxRun;
 import io.bowline.jdbc.engine.inbox.ServedGroups;
 import io.bowline.jdbc.engine.sql.RowKey;
@@ -150,7 +151,7 @@ public final class JdbcVersionGuard {
     }
     claim.committed();
     purge.ifDue();
-    ended(claim, RowKey.shown(message.id()));
+    ended(claim, UserText.escaped(RowKey.shown(message.id())));
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.engine.UserText;
 import io.bowline.kafka.KafkaVerdicts.Moment;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -294,6 +295,11 @@ final class KafkaSend implements Callback {
   }
 
   static String tried(String messageId, String topic, int lane) {
-    return "Sending message " + messageId + " to topic " + topic + " lane " + lane;
+    return "Sending message "
+        + UserText.escaped(messageId)
+        + " to topic "
+        + topic
+        + " lane "
+        + lane;
   }
 }

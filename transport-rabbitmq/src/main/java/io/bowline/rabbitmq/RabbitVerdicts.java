@@ -3,6 +3,7 @@ package io.bowline.rabbitmq;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.UserText;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -212,7 +213,7 @@ final class RabbitVerdicts {
   static TransportException failed(VerdictRule row, Outgoing message, String seen, String advice) {
     String text =
         "Message "
-            + message.messageId()
+            + UserText.escaped(message.messageId())
             + " to "
             + message.topic()
             + ", lane "

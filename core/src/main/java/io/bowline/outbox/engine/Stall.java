@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.UserText;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.TransportException;
@@ -71,7 +72,11 @@ record Stall(
     String what =
         messageId == null
             ? "Messages to " + destination
-            : "Message " + messageId + " to " + destination + " and later ones of its key";
+            : "Message "
+                + UserText.escaped(messageId)
+                + " to "
+                + destination
+                + " and later ones of its key";
     return what
         + " have waited for "
         + TimeUnit.NANOSECONDS.toSeconds(now - since)

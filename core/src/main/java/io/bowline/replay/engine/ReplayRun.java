@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay.engine;
 
+import io.bowline.engine.UserText;
 import io.bowline.machine.Machine;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
@@ -312,7 +313,7 @@ final class ReplayRun implements LaneListener {
           "Dead letter {} of {} for {} in lane {} follows a newer one of its key: an earlier replay"
               + " wrote it back and did not complete, or ran while the key failed. Check the state"
               + " of that key. The report counts further such letters",
-          letter.received().id(),
+          UserText.escaped(letter.received().id()),
           selection.topic(),
           selection.group(),
           letter.delivery().lane());

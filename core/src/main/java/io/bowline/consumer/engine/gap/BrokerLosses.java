@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.gap;
 
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
@@ -195,7 +196,7 @@ final class BrokerLosses {
     if (!open) {
       return Dismissal.NOT_OPEN;
     }
-    log.info("Gap dismissed: {}. Reason: {}", gap, reason);
+    log.info("Gap dismissed: {}. Reason: {}", gap, UserText.escaped(reason));
     reporter.publish(closed);
     return Dismissal.DISMISSED;
   }

@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.gap;
 
 import io.bowline.consumer.engine.handling.HandlerThreads;
+import io.bowline.engine.UserText;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapListener;
@@ -67,7 +68,7 @@ final class GapReporter {
 
   /** Reports a producer that stopped without being closed. */
   void report(Silence silence) {
-    log.warn("A producer stopped without being closed: {}", silence);
+    log.warn("A producer stopped without being closed: {}", UserText.escaped(silence));
     GapListener to = listener;
     if (to != null) {
       callSoon(() -> to.onSilence(silence), silence);

@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.gap;
 
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import io.bowline.message.Watermark;
 import io.bowline.report.SentLog;
 import io.bowline.report.SentMark;
@@ -58,7 +59,7 @@ public final class WatermarkLog {
           log.warn(
               "The log of what {} sent to {} cannot be written; the next watermark repeats the"
                   + " value. Messages are not affected. Logged at most once a minute",
-              marks.get(0).chain().source(),
+              UserText.escaped(marks.get(0).chain().source()),
               marks.get(0).chain().topic(),
               failure);
         }

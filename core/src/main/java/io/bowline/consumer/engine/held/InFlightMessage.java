@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.held;
 
+import io.bowline.engine.UserText;
 import io.bowline.message.Received;
 import io.bowline.transport.Delivery;
 import java.util.ArrayList;
@@ -282,7 +283,7 @@ public final class InFlightMessage {
   /** The message with its place, for logs. */
   public String about() {
     return "Message "
-        + message.id()
+        + UserText.escaped(message.id())
         + " of "
         + message.topic()
         + " lane "

@@ -250,7 +250,7 @@ final class StoreRunner {
               log.warn(
                   "Message {} of group {} cannot be read from the retry store, and its key waits."
                       + " Logged at most once a minute",
-                  row.content().id(),
+                  UserText.escaped(row.content().id()),
                   parts.group(),
                   unreadable));
     }

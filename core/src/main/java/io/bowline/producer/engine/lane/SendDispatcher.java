@@ -2,6 +2,7 @@
 package io.bowline.producer.engine.lane;
 
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import io.bowline.message.Watermark;
 import io.bowline.producer.engine.flow.ProducerFlow;
 import io.bowline.producer.engine.send.ProducerSettings;
@@ -129,7 +130,11 @@ final class SendDispatcher {
 
   void retrying(LaneSend send, TransportException failure) {
     outcomes.retrying(send);
-    log.debug("Message {} is sent again after try {}", send.id, send.attempts.count(), failure);
+    log.debug(
+        "Message {} is sent again after try {}",
+        UserText.escaped(send.id),
+        send.attempts.count(),
+        failure);
   }
 
   /** Runs this when a paused lane may be probed next; logs the pause once a probe has failed. */
@@ -159,7 +164,7 @@ final class SendDispatcher {
           "{} to topic {}, number {} of its key, was confirmed after later ones of the key:"
               + " consumers may see it behind them. Order.STRICT keeps them apart, unless the topic"
               + " was created again",
-          id.isEmpty() ? "A message" : "Message " + id,
+          id.isEmpty() ? "A message" : "Message " + UserText.escaped(id),
           topic,
           keyNumber);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.send;
 
+import io.bowline.engine.UserText;
 import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.SendException;
@@ -143,10 +144,10 @@ public class PendingSend {
         id,
         attempts.count(),
         "Sending "
-            + (id.isEmpty() ? "a message without id" : "message " + id)
+            + (id.isEmpty() ? "a message without id" : "message " + UserText.escaped(id))
             + " to topic "
             + message.topic()
-            + (key == null ? "" : " with key " + key)
+            + (key == null ? "" : " with key " + UserText.escaped(key))
             + " ended "
             + outcome
             + " after "

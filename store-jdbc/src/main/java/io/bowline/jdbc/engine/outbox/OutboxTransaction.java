@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.OutboxWork;
@@ -203,7 +204,7 @@ public final class OutboxTransaction {
           "Message {} for topic {} was appended to outbox {} and rolled back, but its transaction"
               + " is committed. That is correct after a rollback to a savepoint. After a caught"
               + " deadlock it is not: let that exception propagate. Logged at most once a minute",
-          message.id().orElseThrow(),
+          UserText.escaped(message.id().orElseThrow()),
           message.topic(),
           outbox);
     }

@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.sql;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.UserText;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -68,7 +69,10 @@ public final class RowKey {
   /** The first few of these names, each once, for errors. */
   public static String listed(List<String> names) {
     List<String> distinct = names.stream().distinct().toList();
-    String first = String.join(", ", distinct.stream().limit(LISTED).map(RowKey::shown).toList());
+    String first =
+        String.join(
+            ", ",
+            distinct.stream().limit(LISTED).map(name -> UserText.shown(name, SHOWN)).toList());
     return distinct.size() > LISTED
         ? first + " and " + (distinct.size() - LISTED) + " more"
         : first;

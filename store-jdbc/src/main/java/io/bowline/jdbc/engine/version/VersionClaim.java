@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.version;
 
+import io.bowline.engine.UserText;
 import io.bowline.jdbc.engine.inbox.InboxRun;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -152,8 +153,8 @@ public final class VersionClaim implements InboxRun.Claim {
     return "number %d of key %s of source %s, epoch %s, of topic %s"
         .formatted(
             number.sequence(),
-            RowKey.shown(key.key()),
-            key.source(),
+            UserText.escaped(RowKey.shown(key.key())),
+            UserText.escaped(key.source()),
             Long.toHexString(key.epoch()),
             key.topic());
   }
