@@ -106,6 +106,17 @@ public interface BrokerAdmin {
   }
 
   /**
+   * The {@link #backlog} with its age, also if that must be read from the first unacknowledged
+   * message of each lane, as on Kafka. For tools, since it may cost a connection. The age is empty
+   * if it cannot be read.
+   *
+   * @throws TransportException as {@link #backlog}
+   */
+  default Backlog backlogWithAge(String topic, String group) {
+    return backlog(topic, group);
+  }
+
+  /**
    * The groups that read a topic, sorted, also those without a running member. Changes nothing.
    *
    * @throws TransportException REFUSED if this connection cannot list them; UNKNOWN if the broker

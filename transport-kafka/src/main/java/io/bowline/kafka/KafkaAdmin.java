@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -77,11 +78,33 @@ final class KafkaAdmin implements BrokerAdmin {
     return question.count(described(topic));
   }
 
+  /** Goes by the timestamps of the messages, which their producers set by default. */
+  @Override
+  public Backlog backlogWithAge(String topic, String group) {
+    Backlog backlog = backlog(topic, group);
+    if (backlog.messages() == 0 || !backlog.heldBack().isEmpty()) {
+      return backlog;
+    }
+    try (KafkaCursor cursor = cursor(topic, group)) {
+      OptionalLong first = cursor.firstTimestamp();
+      return first.isEmpty()
+          ? backlog
+          : backlog.age(
+              Duration.ofMillis(Math.max(0, System.currentTimeMillis() - first.getAsLong())));
+    } catch (TransportException unreadable) { // counting needs fewer permissions than reading
+      return backlog;
+    }
+  }
+
   @Override
   public Optional<BacklogCursor> browse(String topic, String group) {
+    return Optional.of(cursor(topic, group));
+  }
+
+  private KafkaCursor cursor(String topic, String group) {
     KafkaCursor.Unread unread =
         new GroupBacklog(admin, topic, group, patience).ranges(described(topic));
-    return Optional.of(new KafkaCursor(readers.get(), unread, patience));
+    return new KafkaCursor(readers.get(), unread, patience);
   }
 
   /** The groups with a commit for the topic, as far as the user may describe them. */

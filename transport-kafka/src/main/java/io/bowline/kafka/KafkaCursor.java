@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -19,6 +21,8 @@ import org.apache.kafka.common.TopicPartition;
 
 /** Reads ranges of offsets with a consumer that has no group. Confined to one thread. */
 final class KafkaCursor implements BacklogCursor {
+  private static final Duration POLL = Duration.ofMillis(100);
+
   /**
    * The unread offsets of a partition.
    *
@@ -83,6 +87,26 @@ final class KafkaCursor implements BacklogCursor {
       }
     }
     return deliveries;
+  }
+
+  /**
+   * Reads the first records of each partition, and no further.
+   *
+   * @return their lowest timestamp; empty if they have none, or a partition did not answer in time
+   */
+  OptionalLong firstTimestamp() {
+    long end = System.nanoTime() + patience.toNanos();
+    LongStream.Builder timestamps = LongStream.builder();
+    while (!isAtEnd() && end - System.nanoTime() > 0) {
+      for (Delivery delivery : next(POLL)) {
+        delivery.logTimestamp().ifPresent(timestamps::add);
+        TopicPartition partition = new TopicPartition(unread.topic, delivery.lane());
+        if (ends.remove(partition) != null) {
+          consumer.pause(Set.of(partition));
+        }
+      }
+    }
+    return isAtEnd() ? timestamps.build().filter(time -> time > 0).min() : OptionalLong.empty();
   }
 
   @Override
