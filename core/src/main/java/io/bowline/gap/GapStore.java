@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
+import io.bowline.engine.ChangeLog;
+import io.bowline.engine.Names;
+import io.bowline.gap.engine.StoredGaps;
 import io.bowline.gap.engine.StoredLosses;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 
@@ -62,6 +66,36 @@ public interface GapStore {
    */
   default boolean saveLoss(Gap loss) {
     return StoredLosses.save(this, loss);
+  }
+
+  /**
+   * Reads what a group misses, as its members have saved it: reported gaps and {@link #losses}
+   * before suspected gaps, the oldest first. Implementations need not override this.
+   *
+   * @throws RuntimeException if that is not possible now
+   */
+  default List<Gap> gaps(String topic, String group) {
+    return StoredGaps.open(this, topic, group);
+  }
+
+  /**
+   * Dismisses a reported gap from any process, without disturbing the members of its group. They
+   * close it within about 10 s, or after their start. The logger {@code io.bowline.changes} records
+   * it. Implementations need not override this.
+   *
+   * @param gap one of {@link #gaps}
+   * @param who the operator, for the log
+   * @return false, and nothing is saved, if it is not open, or only suspected
+   * @throws RuntimeException if that is not possible now
+   */
+  default boolean dismiss(Gap gap, String who, String reason) {
+    Names.required("name", who);
+    Names.required("reason", reason);
+    boolean dismissed = StoredGaps.dismiss(this, gap);
+    if (dismissed) {
+      ChangeLog.record(who, Clock.systemUTC().instant(), "dismissed " + gap + ": " + reason);
+    }
+    return dismissed;
   }
 
   /**

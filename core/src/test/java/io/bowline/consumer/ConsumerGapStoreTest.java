@@ -3,6 +3,7 @@ package io.bowline.consumer;
 
 import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.gap.ChainState;
@@ -172,5 +173,29 @@ class ConsumerGapStoreTest {
     assertEquals(List.of("1"), member.accepted());
     deliver(next, 2);
     awaitAccepted(next, "2");
+  }
+
+  @Test
+  void aGapThatWasDismissedInTheStoreIsClosedByTheMemberThatHasItsLane()
+      throws InterruptedException {
+    ScriptedSubscription member = fixture.start();
+    deliver(member, 1, 2, 5);
+    Await.until(
+        "the gap is saved",
+        () ->
+            store.gaps("orders", "billing").stream().anyMatch(gap -> gap.state() == Gap.State.GAP));
+    fixture.consumer().close();
+    GapStore.Claim owner = store.claim(PLACE);
+    Gap gap = store.gaps("orders", "billing").get(0);
+    assertTrue(store.dismiss(gap, "operator", "accepted"));
+    assertFalse(store.dismiss(gap, "operator", "again"));
+    assertTrue(store.save(owner, List.of()), "the owner keeps its claim");
+    deliver(fixture.start(), 6);
+    Await.until(
+        "the member has saved it as closed",
+        () ->
+            store.read("orders", "billing").values().stream()
+                .flatMap(List::stream)
+                .allMatch(chain -> chain.missing().isEmpty()));
   }
 }

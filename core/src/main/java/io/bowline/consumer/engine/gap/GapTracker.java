@@ -4,11 +4,13 @@ package io.bowline.consumer.engine.gap;
 import io.bowline.consumer.engine.gap.GapView.Asked;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.UserText;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.GapDetector;
+import io.bowline.gap.engine.StoredGaps;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
 import io.bowline.retry.SteadyClock;
@@ -20,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +43,9 @@ public final class GapTracker {
 
   /** How often to check whether lanes with open gaps have moved to another member: 1 s. */
   private static final long CHECK_INTERVAL_MILLIS = 1_000;
+
+  /** How often the store is asked for dismissals while a gap is open: every 10 s. */
+  private static final long DISMISSALS_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final GapSettings settings;
   private final SteadyClock clock;
@@ -66,6 +72,7 @@ public final class GapTracker {
   private long now;
   private long silenceCheckedAt;
   private long ownersCheckedAt;
+  private long dismissalsDue;
 
   public GapTracker(ConsumerGaps gaps, HeldMessages held) {
     this.settings = gaps.settings;
@@ -288,14 +295,37 @@ public final class GapTracker {
     return saved;
   }
 
-  /** Carries out dismissals that other threads have requested. */
+  /** Carries out dismissals that other threads have requested, or that are in the store. */
   public void attend() {
+    if (saves && !view.gaps().isEmpty() && clock.nanos() >= dismissalsDue) {
+      dismissalsDue = clock.nanos() + DISMISSALS_NANOS;
+      dismissStored();
+    }
     for (Asked asked = view.next(); asked != null; asked = view.next()) {
       try {
         dismiss(asked);
       } catch (RuntimeException failure) { // the store failed: nothing has changed
         asked.failed(failure);
       }
+    }
+  }
+
+  private void dismissStored() {
+    GapStore store = settings.store();
+    List<Gap> open =
+        view.gaps().stream()
+            .filter(gap -> gap.state() == State.GAP && gap.cause() == Gap.Cause.UNKNOWN)
+            .toList();
+    if (store == null || open.isEmpty()) {
+      return;
+    }
+    try {
+      open.stream()
+          .filter(StoredGaps.dismissed(store, settings.topic(), settings.group()))
+          .forEach(
+              gap -> dismiss(new Asked(gap, "see the log of changes", new CompletableFuture<>())));
+    } catch (RuntimeException failure) {
+      log.debug("The dismissals of group {} cannot be read now", settings.group(), failure);
     }
   }
 
@@ -318,7 +348,7 @@ public final class GapTracker {
       asked.became(Dismissal.NOT_OPEN);
       return;
     }
-    log.info("Gap dismissed: {}. Reason: {}", asked.gap(), asked.reason());
+    log.info("Gap dismissed: {}. Reason: {}", asked.gap(), UserText.escaped(asked.reason()));
     detector.due(clock.millis()).forEach(reporter::report);
     if (saves) {
       onceSaved.add(asked);
