@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox;
 
+import io.bowline.message.Message;
 import io.bowline.sequence.KeySequences;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -137,6 +139,53 @@ public interface OutboxStore {
    * @return false if nothing is parked under it
    */
   boolean unpark(String token);
+
+  /** The key that is parked under a token; by default it is searched among all. */
+  default Optional<Parked> findParked(String token) {
+    return parked(Integer.MAX_VALUE).stream().filter(one -> one.token().equals(token)).findFirst();
+  }
+
+  /**
+   * The first waiting messages of a parked key, in their order. Changes nothing.
+   *
+   * @param bytes no further row is read once the bodies have this many bytes
+   * @return empty if nothing is parked under the token
+   * @throws IllegalStateException if a row cannot be decoded
+   * @throws UnsupportedOperationException by default
+   */
+  default List<OutboxRow> parkedRows(String token, int most, long bytes) {
+    throw new UnsupportedOperationException("Outbox " + name() + " cannot show parked messages");
+  }
+
+  /**
+   * Replaces body and headers of the refused message of a parked key, and releases the key. Its
+   * messages keep their order and their numbers. The logger {@code io.bowline.changes} records it.
+   *
+   * @param corrected with the topic, key and id of the refused message
+   * @param who the operator, for the log
+   * @return false, and nothing is changed, unless the key is parked for that message
+   * @throws IllegalArgumentException if the message has no id
+   * @throws UnsupportedOperationException by default
+   */
+  default boolean correct(String token, Message corrected, String who) {
+    throw new UnsupportedOperationException("Outbox " + name() + " cannot correct messages");
+  }
+
+  /**
+   * Deletes the refused message of a parked key, and releases the key. Where rows are {@link
+   * #numbered}, each later message takes the number before its own, so that no consumer misses one.
+   * The logger {@code io.bowline.changes} records it. Other messages cannot be dropped, since a
+   * relay may be sending them.
+   *
+   * @param messageId {@link Parked#messageId}, so that a repeated call deletes no other message
+   * @param who the operator, for the log
+   * @return false, and nothing is changed, unless the key is parked for that message
+   * @throws IllegalStateException if the message has a number that this object cannot take back
+   * @throws UnsupportedOperationException by default
+   */
+  default boolean drop(String token, String messageId, String who) {
+    throw new UnsupportedOperationException("Outbox " + name() + " cannot drop messages");
+  }
 
   /** How many messages wait, and for how long. */
   Pending pending();

@@ -13,6 +13,19 @@ import java.time.Instant;
  * @param messageId the id of the refused message, cut after 255 characters; empty if there is none
  * @param reason why it is parked, cut after 1,000 characters
  * @param since when it was parked, by the clock of the store
+ * @param held whether it was parked by hand, and its unparking has not begun
  */
 public record Parked(
-    String token, String topic, String key, String messageId, String reason, Instant since) {}
+    String token,
+    String topic,
+    String key,
+    String messageId,
+    String reason,
+    Instant since,
+    boolean held) {
+  /** A key that was parked for a refused message. */
+  public Parked(
+      String token, String topic, String key, String messageId, String reason, Instant since) {
+    this(token, topic, key, messageId, reason, since, false);
+  }
+}

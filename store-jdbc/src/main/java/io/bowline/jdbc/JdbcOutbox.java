@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
 import io.bowline.id.MessageIds;
@@ -12,7 +13,10 @@ import io.bowline.jdbc.engine.outbox.OutboxParking;
 import io.bowline.jdbc.engine.outbox.OutboxParking.Part;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.outbox.OutboxSettings;
+import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.OutboxTransaction;
+import io.bowline.jdbc.engine.outbox.ParkedRows;
+import io.bowline.jdbc.engine.outbox.ParkedRows.Result;
 import io.bowline.jdbc.engine.outbox.ScheduledRows;
 import io.bowline.jdbc.engine.sql.CallersTransaction;
 import io.bowline.jdbc.engine.sql.Dialect;
@@ -22,6 +26,7 @@ import io.bowline.jdbc.engine.sql.ShortName;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.Scheduled;
@@ -31,6 +36,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -480,6 +486,72 @@ public final class JdbcOutbox extends RelayOperations {
             t -> new OutboxParking(t, name).unpark(line, settings.source(), before));
     wake();
     return part;
+  }
+
+  @Override
+  public Optional<Parked> findParked(String token) {
+    byte[] line = HexFormat.of().parseHex(token);
+    return transactions.run(
+        "Reading a parked key of outbox " + name, t -> new OutboxParking(t, name).find(line));
+  }
+
+  @Override
+  public List<OutboxRow> parkedRows(String token, int most, long bytes) {
+    byte[] line = HexFormat.of().parseHex(token);
+    return transactions.run(
+        "Reading parked messages of outbox " + name,
+        t -> new ParkedRows(t, name, line).first(most, bytes));
+  }
+
+  @Override
+  public boolean correct(String token, Message corrected, String who) {
+    String id = Names.required("message id", corrected.id().orElse(""));
+    byte[] line = HexFormat.of().parseHex(token);
+    return Arrays.equals(line, OutboxTables.line(corrected)) && replace(line, id, corrected, who);
+  }
+
+  @Override
+  public boolean drop(String token, String messageId, String who) {
+    return replace(HexFormat.of().parseHex(token), messageId, null, who);
+  }
+
+  /**
+   * Replaces a refused message, or deletes it for null. The same transaction releases the first
+   * rows of its key.
+   */
+  private boolean replace(byte[] line, String id, @Nullable Message by, String who) {
+    Objects.requireNonNull(who);
+    Released first =
+        transactions.run(
+            "Changing a parked message of outbox " + name,
+            t -> {
+              Result result = new ParkedRows(t, name, line).replace(id, by, settings.source());
+              Part part = result == Result.NOT_FOUND ? null : release(t, line, result, null);
+              return new Released(result, part, Instant.ofEpochMilli(t.now()));
+            });
+    if (first.part == null) {
+      return false;
+    }
+    String verb = by == null ? "dropped" : "corrected";
+    ChangeLog.record(who, first.at, "%s message %s of outbox %s".formatted(verb, id, name));
+    for (Part part = first.part; part.hasMore(); ) {
+      Part before = part;
+      part =
+          transactions.run(
+              "Unparking in outbox " + name, t -> release(t, line, first.result, before));
+    }
+    wake();
+    return true;
+  }
+
+  private record Released(Result result, @Nullable Part part, Instant at) {}
+
+  private Part release(Transaction transaction, byte[] line, Result result, @Nullable Part before)
+      throws SQLException {
+    OutboxParking parking = new OutboxParking(transaction, name);
+    return result == Result.CHANGED
+        ? parking.release(line, before)
+        : parking.unpark(line, settings.source(), before);
   }
 
   @Override

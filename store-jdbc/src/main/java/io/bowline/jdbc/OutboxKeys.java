@@ -6,10 +6,13 @@ import io.bowline.jdbc.engine.outbox.OutboxLanes;
 import io.bowline.jdbc.engine.outbox.OutboxParking;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.outbox.ParkedRows;
 import io.bowline.jdbc.engine.sql.ShortName;
 import io.bowline.jdbc.engine.sql.Transactions;
+import java.util.HexFormat;
 import java.util.Objects;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets an operator park keys of an outbox, for example while the cause of bad messages is being
@@ -67,5 +70,25 @@ public final class OutboxKeys {
             new OutboxLanes(t, outbox).known()
                 || new OutboxRows(t, outbox).count(1) > 0
                 || !new OutboxParking(t, outbox).parked(1).isEmpty());
+  }
+
+  /** The token under which a key is listed while it is parked. Does not use the database. */
+  public String token(String topic, String key) {
+    return HexFormat.of().formatHex(OutboxTables.line(topic, key));
+  }
+
+  /**
+   * Whether a source is right for unparking a key: its waiting messages have no sequence numbers,
+   * or the source has a counter for it. With another source they would be numbered from 1 again.
+   *
+   * @param source as for {@link JdbcOutbox#keySequences}; null for none
+   * @throws IllegalArgumentException if the token is malformed
+   * @throws JdbcStoreException if the database fails
+   */
+  public boolean isNumberedBy(String token, @Nullable String source) {
+    byte[] line = HexFormat.of().parseHex(token);
+    return transactions.run(
+        "Reading the numbers of a parked key of outbox " + outbox,
+        t -> new ParkedRows(t, outbox, line).isNumberedBy(source));
   }
 }

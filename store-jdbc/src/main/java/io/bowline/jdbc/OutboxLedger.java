@@ -39,12 +39,28 @@ public final class OutboxLedger {
   private final String outbox;
   private final @Nullable String source;
   private final Runnable wake;
+  private final boolean dryRun;
 
   OutboxLedger(Transactions transactions, String outbox, @Nullable String source, Runnable wake) {
+    this(transactions, outbox, source, wake, false);
+  }
+
+  private OutboxLedger(
+      Transactions transactions,
+      String outbox,
+      @Nullable String source,
+      Runnable wake,
+      boolean dryRun) {
+    this.dryRun = dryRun;
     this.transactions = transactions;
     this.outbox = outbox;
     this.source = source;
     this.wake = wake;
+  }
+
+  /** A ledger whose {@code resend} methods change nothing, and return what they would resend. */
+  public OutboxLedger dryRun() {
+    return new OutboxLedger(transactions, outbox, source, () -> {}, true);
   }
 
   /**
@@ -108,7 +124,8 @@ public final class OutboxLedger {
     for (long from = numbers.from(); from <= numbers.to(); from += ROWS_AT_ONCE) {
       long to = Math.min(numbers.to(), from + ROWS_AT_ONCE - 1);
       KeyNumbers some = new KeyNumbers(numbers.key(), from, to);
-      parts.add(resent("key " + some.key(), t -> new SentRows(t, outbox).resend(topic, some)));
+      parts.add(
+          resent("key " + some.key(), t -> new SentRows(t, outbox, dryRun).resend(topic, some)));
     }
     Resent<Long> all = joined(parts);
     return new Resent<>(all.resent(), all.waiting(), ranges(numbers.key(), all.missing()));
@@ -147,7 +164,8 @@ public final class OutboxLedger {
     }
     List<Resent<String>> parts = new ArrayList<>();
     for (List<String> some : IdList.parts(inOrder(ids), ROWS_AT_ONCE)) {
-      parts.add(resent(some.size() + " messages", t -> new SentRows(t, outbox).resend(some)));
+      parts.add(
+          resent(some.size() + " messages", t -> new SentRows(t, outbox, dryRun).resend(some)));
     }
     return joined(parts);
   }
@@ -184,9 +202,13 @@ public final class OutboxLedger {
    * number. Relays of an outbox with {@link JdbcOutbox#keepSent} do so in the background.
    *
    * @throws IllegalArgumentException if it is negative
+   * @throws IllegalStateException after {@link #dryRun}
    * @throws JdbcStoreException if the database fails; rows deleted before stay deleted
    */
   public long purge(Duration older) {
+    if (dryRun) {
+      throw new IllegalStateException("Purging outbox " + outbox + " has no dry run");
+    }
     if (older.isNegative()) {
       throw new IllegalArgumentException(
           "The age of messages to purge must not be negative, but it was " + older);

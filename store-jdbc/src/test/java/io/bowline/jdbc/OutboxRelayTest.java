@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.bowline.Bowline;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp;
@@ -28,12 +31,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Relays between an outbox in H2 and a broker in memory. */
 final class OutboxRelayTest {
@@ -216,6 +221,58 @@ final class OutboxRelayTest {
             .map(OutboxRelayTest::text)
             .toList();
     assertEquals(List.of("1", large, "3", "5"), ofKey);
+  }
+
+  /** A version guard would wait for a missing number, and refuse a repeated one. */
+  @Test
+  void correctedAndDroppedMessagesLeaveNoHoleInTheNumbersOfTheirKey() throws Exception {
+    Logger log = (Logger) LoggerFactory.getLogger(OutboxRelay.class);
+    ListAppender<ILoggingEvent> logged = new ListAppender<>();
+    logged.list = new CopyOnWriteArrayList<>();
+    logged.start();
+    log.addAppender(logged);
+    try {
+      broker.limitMessages(2_000);
+      JdbcOutbox numbered = outbox.keySequences("trades");
+      relay(numbered);
+      Message large = message("k", "x".repeat(3_000));
+      append(
+          numbered,
+          message("k", "1"),
+          large.id("holes-a"),
+          large.id("holes-b"),
+          message("k", "3"),
+          large.id("holes-c"));
+      String token = awaitParked("holes-a");
+      assertThrows(IllegalStateException.class, () -> outbox.drop(token, "holes-a", "test"));
+      assertThrows(
+          IllegalStateException.class,
+          () -> outbox.keySequences("typo").drop(token, "holes-a", "test"));
+      assertTrue(numbered.drop(token, "holes-a", "test"));
+      assertTrue(numbered.correct(awaitParked("holes-b"), message("k", "2").id("holes-b"), "test"));
+      assertTrue(numbered.drop(awaitParked("holes-c"), "holes-c", "test"));
+      append(numbered, message("k", "4").id("holes-d"), message("k", "5"));
+      awaitEmpty();
+    } finally {
+      log.detachAppender(logged);
+    }
+    assertEquals(List.of("1", "2", "3", "4", "5"), stored());
+    assertEquals(
+        List.of(1L, 2L, 3L, 4L, 5L),
+        broker.stored(TOPIC).stream().map(OutboxRelayTest::number).toList());
+    assertEquals(
+        List.of(),
+        logged.list.stream()
+            .map(ILoggingEvent::getFormattedMessage)
+            .filter(line -> line.contains("holes-") && line.contains("went back"))
+            .toList());
+  }
+
+  private String awaitParked(String id) throws Exception {
+    Patience.until(
+        id + " is parked",
+        () -> outbox.parked(9).stream().anyMatch(key -> key.messageId().equals(id)));
+    return outbox.parked(9).get(0).token();
   }
 
   @Test

@@ -22,6 +22,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -122,6 +123,17 @@ final class UnparkingIT {
     assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
     assertNext(read(lane), 0, ROWS);
     assertFalse(outbox.unpark(HexFormat.of().formatHex(line)));
+  }
+
+  @Test
+  void aDropReleasesAllPartsUnderConsecutiveNumbers() throws Exception {
+    assertTrue(outbox.drop(HexFormat.of().formatHex(line), "m0", "test"));
+    append(ROWS, ROWS + 1);
+    List<OutboxRow> rows = read(lane);
+    assertNext(rows, 1, ROWS + 1);
+    assertEquals(
+        LongStream.rangeClosed(1, ROWS).boxed().toList(),
+        rows.stream().map(OutboxRow::number).toList());
   }
 
   @Test

@@ -25,10 +25,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -412,6 +414,34 @@ public abstract class OutboxStoreConformance {
     List<Long> numbers = rows.stream().map(OutboxRow::number).toList();
     assertEquals(numbers.stream().sorted().toList(), numbers);
     assertTrue(!store.numbered() || new HashSet<>(numbers).size() == 4, numbers::toString);
+  }
+
+  @Test
+  final void onlyTheRefusedMessageIsCorrectedOrDroppedAndNoNumberIsMissing() {
+    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
+    OutboxStore store = open();
+    List<LaneLease> leases = takeAll(store, relay(), LONG);
+    park(store, leases, "1");
+    String token = store.parked(MANY).get(0).token();
+    try {
+      assertEquals(List.of("1", "2"), ids(store.parkedRows(token, 2, ALL_BYTES)));
+      assertEquals(List.of("1"), ids(store.parkedRows(token, MANY, 1)));
+      assertFalse(store.drop(token, "2", "kit"));
+      assertFalse(store.correct(token, keyed("other", "1"), "kit"));
+      assertTrue(store.correct(token, keyed("k", "1").body(new byte[1]), "kit"));
+    } catch (UnsupportedOperationException optional) {
+      Assumptions.abort("it cannot change parked messages");
+    }
+    park(store, leases, "2");
+    assertTrue(open().drop(token, "2", "kit"));
+    assertFalse(store.drop(token, "2", "kit"));
+    assertEquals(Optional.empty(), store.findParked(token));
+    append(keyed("k", "4"));
+    List<OutboxRow> rows = read(store, full(store, leases));
+    assertEquals(List.of("1", "3", "4"), ids(rows));
+    assertEquals(1, rows.get(0).message().body().length);
+    List<Long> numbers = store.numbered() ? List.of(1L, 2L, 3L) : List.of(0L, 0L, 0L);
+    assertEquals(numbers, rows.stream().map(OutboxRow::number).toList());
   }
 
   @Test

@@ -197,6 +197,26 @@ final class BrokenOutboxes {
     }
   }
 
+  /** Drops the refused message of a key, whichever was named. */
+  @CaughtBy("onlyTheRefusedMessageIsCorrectedOrDroppedAndNoNumberIsMissing")
+  static final class DropsAnyMessage extends Shared {
+    DropsAnyMessage() {
+      super(
+          memory ->
+              new Healthy(memory) {
+                @Override
+                public List<OutboxRow> parkedRows(String token, int most, long bytes) {
+                  return memory.parkedRows(token, most, bytes);
+                }
+
+                @Override
+                public boolean drop(String token, String messageId, String who) {
+                  return memory.drop(token, memory.parked(1).get(0).messageId(), who);
+                }
+              });
+    }
+  }
+
   /** Reads from the start of a lane, whatever the position. */
   @CaughtBy("aLaneIsReadBehindAnId")
   static final class IgnoresPositions extends Shared {

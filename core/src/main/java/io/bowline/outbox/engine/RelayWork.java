@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.BoundedMap;
 import io.bowline.engine.NumberUsedException;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import io.bowline.machine.Machine;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
@@ -14,8 +16,10 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Receipt;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +39,9 @@ final class RelayWork {
   /** How long {@link OutboxRelay#health} reports a failure of the store: 1 min. */
   private static final long TROUBLED_FOR = TimeUnit.MINUTES.toNanos(1);
 
+  /** How many numbers of parked messages are remembered: 10,000. */
+  private static final int MAX_PARKED = 10_000;
+
   private final OutboxStore store;
   private final ReliableProducer producer;
   private final RowNumbers numbers;
@@ -52,6 +59,18 @@ final class RelayWork {
   private final String source;
   private volatile long heldUntil;
   private volatile @Nullable Trouble trouble;
+
+  /** The numbers of parked messages, which come again if an operator corrects or drops those. */
+  private final Set<NumberOfKey> parkedNumbers =
+      Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_PARKED)));
+
+  /** Keys may be long, and an equal hash only omits a warning. */
+  private record NumberOfKey(int hash, long number) {
+    static NumberOfKey of(OutboxRow row) {
+      return new NumberOfKey(
+          Objects.hash(row.message().topic(), row.message().key()), row.number());
+    }
+  }
 
   /** The last failure. */
   private record Trouble(long at, String failure) {}
@@ -218,13 +237,13 @@ final class RelayWork {
 
   /** Logs that the numbers of a key went back. */
   void numberUsed(OutboxRow row) {
-    if (warnings.allows("number")) {
+    if (!parkedNumbers.remove(NumberOfKey.of(row)) && warnings.allows("number")) {
       log.warn(
           "Message {} to topic {} in outbox {} has number {} of its key, but this relay has sent"
               + " that or a higher one: the database went back, as after a restore or a failover."
               + " It is sent all the same; a version guard dead-letters it unless it is a"
               + " duplicate. Logged at most once a minute",
-          Rows.messageId(row),
+          UserText.escaped(Rows.messageId(row)),
           row.message().topic(),
           store.name(),
           row.number());
@@ -257,12 +276,13 @@ final class RelayWork {
 
   void parked(int lane, Refused one) {
     meters.parked();
+    parkedNumbers.add(NumberOfKey.of(one.row()));
     if (warnings.allows("parked")) {
       log.warn(
           "Message {} to topic {} in outbox {}, lane {}, was refused by the broker, and is parked"
               + " with all later ones of its key: fix the cause, then unpark it. Logged at most"
               + " once a minute. {}",
-          Rows.messageId(one.row()),
+          UserText.escaped(Rows.messageId(one.row())),
           one.row().message().topic(),
           store.name(),
           lane,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.memory;
 
+import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
 import io.bowline.message.Lanes;
@@ -22,10 +23,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An outbox in memory, for tests. Appended and scheduled messages are committed at once. Several
@@ -406,6 +409,56 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
         return false;
       }
     }
+    wake();
+    return true;
+  }
+
+  @Override
+  public List<OutboxRow> parkedRows(String token, int most, long bytes) {
+    synchronized (lock) {
+      List<OutboxRow> first = new ArrayList<>();
+      long size = 0;
+      for (Waiting one : rows.values()) {
+        if (one.line.equals(token) && first.size() < most && size < bytes) {
+          first.add(one.row);
+          size += one.row.message().body().length;
+        }
+      }
+      return parked.containsKey(token) ? first : List.of();
+    }
+  }
+
+  @Override
+  public boolean correct(String token, Message corrected, String who) {
+    String id = Names.required("message id", corrected.id().orElse(""));
+    return Waiting.lineOf(corrected).equals(token) && replace(token, id, corrected, who);
+  }
+
+  @Override
+  public boolean drop(String token, String messageId, String who) {
+    return replace(token, messageId, null, who);
+  }
+
+  /** Replaces a refused message, or deletes it for null. */
+  private boolean replace(String token, String id, @Nullable Message by, String who) {
+    synchronized (lock) {
+      Parked key = parked.get(token);
+      Optional<Waiting> refused =
+          rows.values().stream()
+              .filter(
+                  one -> one.line.equals(token) && one.row.message().id().equals(Optional.of(id)))
+              .findFirst();
+      if (key == null || !key.messageId().equals(id) || refused.isEmpty()) {
+        return false;
+      }
+      rows.compute(
+          refused.get().row.id(),
+          (row, old) ->
+              by == null ? null : new Waiting(new OutboxRow(row, 0, by), refused.get().since));
+      parked.remove(token);
+    }
+    String verb = by == null ? "dropped" : "corrected";
+    ChangeLog.record(who, Instant.now(), "%s message %s of outbox %s".formatted(verb, id, name));
     wake();
     return true;
   }

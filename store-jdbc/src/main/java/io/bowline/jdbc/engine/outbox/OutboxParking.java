@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.RowKey;
@@ -21,6 +22,7 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,9 +38,11 @@ public final class OutboxParking {
   private static final String PARK =
       "insert into bowline_outbox_parked (outbox, line_key, lane, topic, key_name, message_id,"
           + " reason, parked_at) values (?, ?, ?, ?, ?, ?, ?, ?)";
-  private static final String ALL =
+  private static final String KEYS =
       "select line_key, topic, key_name, message_id, reason, parked_at from bowline_outbox_parked"
-          + " where outbox = ? order by parked_at";
+          + " where outbox = ?";
+  private static final String ALL = KEYS + " order by parked_at";
+  private static final String ONE = KEYS + " and line_key = ?";
   private static final String UNPARK =
       "delete from bowline_outbox_parked where outbox = ? and line_key = ?";
   private static final String STATE =
@@ -137,7 +141,7 @@ public final class OutboxParking {
       log.warn(
           "Message {} to topic {} in outbox {}, lane {}, is parked with all later ones of its key."
               + " {}. Logged at most once a minute",
-          message.id,
+          UserText.escaped(message.id),
           message.topic,
           outbox,
           lease.lane(),
@@ -206,6 +210,10 @@ public final class OutboxParking {
     return transaction.limit(ALL, OutboxParking::parkedKey, outbox, most);
   }
 
+  public Optional<Parked> find(byte[] line) throws SQLException {
+    return transaction.first(ONE, OutboxParking::parkedKey, outbox, line);
+  }
+
   private static Parked parkedKey(ResultSet row) throws SQLException {
     long parkedAt = row.getLong(6);
     return new Parked(
@@ -214,7 +222,8 @@ public final class OutboxParking {
         row.getString(3),
         parkedAt < 0 ? "" : row.getString(4),
         row.getString(5),
-        Instant.ofEpochMilli(Math.abs(parkedAt)));
+        Instant.ofEpochMilli(Math.abs(parkedAt)),
+        row.getString(4).isEmpty());
   }
 
   /** The result of one transaction of an unparking. */
@@ -239,6 +248,17 @@ public final class OutboxParking {
    */
   public Part unpark(byte[] line, @Nullable String source, @Nullable Part before)
       throws SQLException {
+    return unpark(line, source, true, before);
+  }
+
+  /** Moves some rows back as {@link #unpark} does, but under the numbers that they have. */
+  public Part release(byte[] line, @Nullable Part before) throws SQLException {
+    return unpark(line, null, false, before);
+  }
+
+  private Part unpark(
+      byte[] line, @Nullable String source, boolean renumbers, @Nullable Part before)
+      throws SQLException {
     State parked = state(line);
     if (parked == null) {
       return Part.NOTHING;
@@ -260,7 +280,7 @@ public final class OutboxParking {
     List<Long> back = rows.stream().map(Row::id).toList();
     if (source != null) {
       rows = numbered(still, line, rows, most, source);
-    } else {
+    } else if (renumbers) {
       refuseNumbers(rows);
     }
     new OutboxRows(transaction, outbox).move(back, still.lane);

@@ -52,8 +52,15 @@ public final class SentRows {
 
   private final Transaction transaction;
   private final String outbox;
+  private final boolean dryRun;
 
   public SentRows(Transaction transaction, String outbox) {
+    this(transaction, outbox, false);
+  }
+
+  /** With {@code dryRun}, resending only finds the messages. */
+  public SentRows(Transaction transaction, String outbox, boolean dryRun) {
+    this.dryRun = dryRun;
     this.transaction = transaction;
     this.outbox = outbox;
   }
@@ -118,9 +125,12 @@ public final class SentRows {
   private void requeue(Search search, List<Row> resent, List<Row> waiting) throws SQLException {
     List<Row> first = search.in(true);
     List<Row> there = search.in(false);
-    moveBack(first);
     resent.addAll(first);
     waiting.addAll(there);
+    if (dryRun) {
+      return;
+    }
+    moveBack(first);
     Set<String> known = new LinkedHashSet<>(ids(there));
     List<Row> late = new ArrayList<>(search.in(true));
     late.removeIf(row -> known.contains(row.messageId));

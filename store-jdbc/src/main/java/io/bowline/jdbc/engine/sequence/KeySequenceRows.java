@@ -30,6 +30,11 @@ public final class KeySequenceRows {
           "bowline_key_sequence", "sequence_key, source, topic, key_name, last_number, drawn_at");
   private static final String LAST =
       "select sequence_key, last_number from " + TABLE.name() + " where sequence_key in (%s)";
+  private static final String TAKE_BACK =
+      "update "
+          + TABLE.name()
+          + " set last_number = last_number - 1"
+          + " where sequence_key = ? and last_number > 0";
 
   /**
    * The most keys in one statement: drivers limit the number of parameters, and H2 is slow with
@@ -110,6 +115,19 @@ public final class KeySequenceRows {
             LAST + " for update skip locked",
             row -> Objects.requireNonNull(byRow.get(ByteBuffer.wrap(row.getBytes(1)))),
             byRow.keySet().stream().map(ByteBuffer::array).toList()));
+  }
+
+  /** The last number of a key; 0 if it has no row. */
+  public static long last(Transaction transaction, String source, SequenceKey key)
+      throws SQLException {
+    byte[] row = new Assignment(source, key).row;
+    return transaction.first(LAST.formatted("?"), found -> found.getLong(2), row).orElse(0L);
+  }
+
+  /** Lowers the counter of a key by one, and locks it; false if the key has none. */
+  public static boolean takeBack(Transaction transaction, String source, SequenceKey key)
+      throws SQLException {
+    return transaction.update(TAKE_BACK, new Assignment(source, key).row) > 0;
   }
 
   private static void assign(Transaction transaction, String source, List<Assignment> sorted)
