@@ -74,7 +74,7 @@ final class AuditCommand extends Subcommand.OnBroker {
     for (TopicAudit topic : report.topics()) {
       output.print("Topic " + topic.topic() + ": " + topic.durability());
       for (Finding finding : shown(topic)) {
-        output.print("  " + coloured(finding));
+        print(finding);
       }
     }
     output.print(
@@ -85,14 +85,14 @@ final class AuditCommand extends Subcommand.OnBroker {
                 report.findings(Status.UNVERIFIABLE).size()));
   }
 
-  private String coloured(Finding finding) {
+  private void print(Finding finding) {
     Output.Colour colour =
         switch (finding.status()) {
           case PASS -> Output.Colour.GREEN;
           case FAIL -> Output.Colour.RED;
           case UNVERIFIABLE -> Output.Colour.YELLOW;
         };
-    return output.firstWordColoured(colour, finding.toString());
+    output.printStatus(colour, "  " + finding);
   }
 
   private Map<String, @Nullable Object> json(AuditReport report) {

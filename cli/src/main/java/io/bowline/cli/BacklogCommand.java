@@ -23,8 +23,12 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "QUALITY: EXACT is the number; AT_MOST and AT_LEAST are bounds; ESTIMATE is neither.",
+      "Without GROUP, RabbitMQ needs management= in the address, and Kafka lists groups with"
+          + " commits.",
+      "JSON: at, topic, groups[] with group, messages, quality, lanes by number, ageSeconds",
+      "or null, changePerSecond or null.",
       "",
-      "  bowline backlog kafka://localhost:9092 beans.deduct bean-service",
+      "  bowline backlog kafka://localhost:9092 beans.deduct",
       "  bowline backlog kafka://localhost:9092 beans.deduct bean-service audit-log --watch",
       "  bowline backlog kafka://localhost:9092 beans.deduct bean-service --most 1000 || page-me"
     })
@@ -34,9 +38,9 @@ final class BacklogCommand extends Subcommand.OnBroker {
 
   @Parameters(
       index = "2..*",
-      arity = "1..*",
+      arity = "0..*",
       paramLabel = "GROUP",
-      description = "The groups that read it.")
+      description = "The groups that read it; all that the broker lists by default.")
   private List<String> groups = new ArrayList<>();
 
   @Option(
@@ -64,11 +68,24 @@ final class BacklogCommand extends Subcommand.OnBroker {
   public Integer call() {
     try (Bowline bowline = access.connect()) {
       groups.forEach(group -> demandKnown(bowline, group));
+      if (groups.isEmpty()) {
+        groups = listed(bowline);
+      }
       BacklogTable table = new BacklogTable(output, lanes);
       List<Backlog> first = ask(bowline);
       table.show(first, Duration.ZERO, watch != null);
       return watch == null ? Exit.of(isWithin(first)) : watch(bowline, table, watch);
     }
+  }
+
+  private List<String> listed(Bowline bowline) {
+    List<String> all = bowline.admin().groups(topic);
+    if (all.isEmpty()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "The broker lists no group of topic %s: check the name".formatted(topic));
+    }
+    return all;
   }
 
   private void demandKnown(Bowline bowline, String group) {
@@ -84,7 +101,7 @@ final class BacklogCommand extends Subcommand.OnBroker {
     boolean within = true;
     long before = System.nanoTime();
     try (Stop stop = Stop.atInterrupt()) {
-      while (!stop.isAsked(every)) {
+      while (!output.isBroken() && !stop.isAsked(every)) {
         try {
           List<Backlog> next = ask(bowline);
           long now = System.nanoTime();
@@ -101,7 +118,7 @@ final class BacklogCommand extends Subcommand.OnBroker {
   }
 
   private List<Backlog> ask(Bowline bowline) {
-    return groups.stream().map(group -> bowline.admin().backlog(topic, group)).toList();
+    return groups.stream().map(group -> bowline.admin().backlogWithAge(topic, group)).toList();
   }
 
   private boolean isWithin(List<Backlog> all) {

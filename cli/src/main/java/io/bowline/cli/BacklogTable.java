@@ -59,9 +59,9 @@ final class BacklogTable {
       }
     }
     if (drawn == 0) {
-      output.print(table.toString());
+      output.print(table);
     } else {
-      output.print(output.isLive() ? "\u001b[" + drawn + "A\u001b[J" + table : table.rows());
+      output.printEscaped(output.isLive() ? "\u001b[" + drawn + "A\u001b[J" + table : table.rows());
     }
     drawn = table.lines();
   }

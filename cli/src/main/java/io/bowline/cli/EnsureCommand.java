@@ -70,7 +70,7 @@ final class EnsureCommand extends Subcommand.OnBroker {
       if (output.isJson()) {
         output.document(json(provisioning));
       } else {
-        provisioning.parts().forEach(part -> output.print(coloured(part)));
+        provisioning.parts().forEach(this::print);
         output.print(counts(provisioning));
       }
       return Exit.of(provisioning.isAsAsked());
@@ -82,14 +82,14 @@ final class EnsureCommand extends Subcommand.OnBroker {
     return deadLetters == null ? wanted : wanted.deadLetters(deadLetters);
   }
 
-  private String coloured(Part part) {
+  private void print(Part part) {
     Output.Colour colour =
         switch (part.state()) {
           case MADE, PRESENT -> Output.Colour.GREEN;
           case MISSING, UNREAD -> Output.Colour.YELLOW;
           case DIFFERENT -> Output.Colour.RED;
         };
-    return output.firstWordColoured(colour, part.toString());
+    output.printStatus(colour, part.toString());
   }
 
   private static String counts(Provisioning provisioning) {

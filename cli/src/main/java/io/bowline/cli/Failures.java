@@ -2,6 +2,7 @@
 package io.bowline.cli;
 
 import java.io.PrintWriter;
+import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
@@ -12,6 +13,12 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Describes a failure in a line or two. */
 final class Failures implements IExecutionExceptionHandler, IParameterExceptionHandler {
+  private final Secrets secrets;
+
+  Failures(Secrets secrets) {
+    this.secrets = secrets;
+  }
+
   @Override
   public int handleParseException(ParameterException wrong, String[] args) {
     if (wrong.getCause() != null) {
@@ -44,8 +51,15 @@ final class Failures implements IExecutionExceptionHandler, IParameterExceptionH
     LoggerFactory.getLogger(Failures.class).info("Details", failure);
   }
 
-  private static void print(CommandLine command, String message) {
-    String line = command.getCommandSpec().qualifiedName() + ": " + message;
+  /** Further lines are indented, so that quoted text cannot pass for other output. */
+  private void print(CommandLine command, String message) {
+    String shown =
+        secrets
+            .hiddenIn(message)
+            .lines()
+            .map(Output::harmless)
+            .collect(Collectors.joining("\n    "));
+    String line = command.getCommandSpec().qualifiedName() + ": " + shown;
     command.getErr().println(command.getColorScheme().errorText(line));
   }
 }

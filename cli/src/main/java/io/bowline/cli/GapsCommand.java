@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.bowline.gap.ChainState;
-import io.bowline.gap.ChainState.Absent;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -30,7 +30,13 @@ import picocli.CommandLine.Parameters;
       "",
       "A GAP was reported as lost; a SUSPECT may still arrive. Exit status 1 if there is a GAP,",
       "or if the store has nothing for this topic and group. A source that begins with broker:",
-      "names the cause of a loss at the broker.",
+      "names the cause of a loss at the broker. A key is known once the same member has received"
+          + " an",
+      "earlier and a later message of it, so not for a loss during a restart. bowline gap takes the"
+          + " ID.",
+      "JSON: topic, group, fine; missing[] with id, state, lane, source, epoch (hexadecimal),",
+      "from, to, count, since, keys[] (key, from, to); chains[] with lane, source, epoch,",
+      "base, watermark, duplicates.",
       "",
       "  bowline gaps jdbc:postgresql://db/beans --store-user me beans.deduct bean-service",
       "  bowline gaps redis://localhost:6379 beans.deduct bean-service --chains"
@@ -49,7 +55,7 @@ final class GapsCommand extends Subcommand.OnStore {
 
   private final Clock clock = Clock.systemUTC();
 
-  private record Saved(Map<Integer, List<ChainState>> lanes, List<Gap> losses) {}
+  private record Saved(Map<Integer, List<ChainState>> lanes, List<Gap> missed) {}
 
   GapsCommand(Terminal terminal) {
     super(terminal);
@@ -57,9 +63,9 @@ final class GapsCommand extends Subcommand.OnStore {
 
   @Override
   public Integer call() {
-    Saved saved = store.gaps(all -> new Saved(all.read(topic, group), all.losses(topic, group)));
+    Saved saved = store.gaps(all -> new Saved(all.read(topic, group), all.gaps(topic, group)));
     Map<Integer, List<ChainState>> lanes = new TreeMap<>(saved.lanes);
-    List<Gap> missed = missed(lanes, saved.losses);
+    List<Gap> missed = saved.missed;
     List<Gap> gaps = missed.stream().filter(GapsCommand::isReported).toList();
     boolean known = !missed.isEmpty() || lanes.values().stream().anyMatch(all -> !all.isEmpty());
     if (output.isJson()) {
@@ -67,31 +73,22 @@ final class GapsCommand extends Subcommand.OnStore {
     } else if (known) {
       print(lanes, missed);
     } else {
-      output.print(
-          "The store has nothing for topic %s and group %s: check the names"
-              .formatted(topic, group));
+      output.print(unknown(topic, group));
     }
     return Exit.of(known && gaps.isEmpty());
   }
 
-  private List<Gap> missed(Map<Integer, List<ChainState>> lanes, List<Gap> losses) {
-    List<Gap> all = new ArrayList<>(losses);
-    lanes.forEach(
-        (lane, chains) ->
-            chains.forEach(
-                chain -> chain.missing().forEach(absent -> all.add(gap(lane, chain, absent)))));
-    all.sort(Comparator.comparing((Gap gap) -> !isReported(gap)).thenComparing(Gap::since));
-    return all;
+  /** Names a gap for other commands. It changes with the numbers, so that no other gap is meant. */
+  static String id(Gap gap) {
+    CRC32 hash = new CRC32();
+    hash.update(
+        (gap.source() + List.of(gap.epoch(), gap.lane(), gap.from(), gap.to())).getBytes(UTF_8));
+    return "%08x".formatted(hash.getValue());
   }
 
-  private Gap gap(int lane, ChainState chain, Absent absent) {
-    return new Gap(
-        new Gap.Chain(topic, group, chain.source(), chain.epoch(), lane),
-        absent.from(),
-        absent.to(),
-        absent.keys(),
-        Instant.ofEpochMilli(absent.since()),
-        absent.told() ? Gap.State.GAP : Gap.State.SUSPECT);
+  static String unknown(String topic, String group) {
+    return "The store has nothing for topic %s and group %s: check the names"
+        .formatted(topic, group);
   }
 
   private static boolean isReported(Gap gap) {
@@ -100,14 +97,14 @@ final class GapsCommand extends Subcommand.OnStore {
 
   private void print(Map<Integer, List<ChainState>> lanes, List<Gap> missed) {
     if (!missed.isEmpty()) {
-      Table table = new Table("STATE", "LANE", "SOURCE", "EPOCH", "NUMBERS", "FOR", "KEYS");
+      Table table = new Table("STATE", "LANE", "SOURCE", "EPOCH", "NUMBERS", "FOR", "ID", "KEYS");
       missed.forEach(one -> row(table, one));
-      output.print(table.toString());
+      output.print(table);
     }
     if (chains) {
       Table table = new Table("LANE", "SOURCE", "EPOCH", "COMPLETED", "SET ASIDE", "DUPLICATES");
       lanes.forEach((lane, all) -> all.forEach(chain -> row(table, lane, chain)));
-      output.print(table.toString());
+      output.print(table);
     }
     long gaps = missed.stream().filter(GapsCommand::isReported).count();
     String line =
@@ -117,7 +114,7 @@ final class GapsCommand extends Subcommand.OnStore {
                 missed.size() - gaps,
                 lanes.values().stream().mapToInt(List::size).sum(),
                 lanes.size());
-    output.print(output.coloured(gaps > 0 ? Output.Colour.RED : Output.Colour.GREEN, line));
+    output.print(gaps > 0 ? Output.Colour.RED : Output.Colour.GREEN, line);
   }
 
   private void row(Table table, Gap one) {
@@ -130,7 +127,10 @@ final class GapsCommand extends Subcommand.OnStore {
         numbered ? Long.toHexString(one.epoch()) : "-",
         numbered ? range(one.from(), one.to()) : messages,
         Spans.shown(Duration.between(one.since(), clock.instant())),
-        one.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(" ")));
+        id(one),
+        one.keys().isEmpty()
+            ? "(unknown)"
+            : one.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(" ")));
   }
 
   private static void row(Table table, int lane, ChainState chain) {
@@ -182,6 +182,8 @@ final class GapsCommand extends Subcommand.OnStore {
 
   private static Map<String, @Nullable Object> json(Gap one) {
     return Output.fields(
+        "id",
+        id(one),
         "state",
         one.state().name(),
         "lane",

@@ -94,7 +94,7 @@ abstract class LetterChangeCommand extends Subcommand {
       report
           .entries()
           .forEach(entry -> table.row(entry.id(), entry.topic().orElse("-"), entry.fate()));
-      output.print(table.toString());
+      output.print(table);
     }
     if (report.entries().size() == ReplayReport.MAX_ENTRIES) {
       output.print("Only the first %d are named.".formatted(ReplayReport.MAX_ENTRIES));

@@ -99,7 +99,7 @@ final class LetterListCommand extends Subcommand {
 
   private void printTable() {
     if (table.lines() > 1) {
-      output.print(table.toString());
+      output.print(table);
     }
     table = table();
     chars = 0;

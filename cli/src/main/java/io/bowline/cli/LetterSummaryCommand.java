@@ -63,7 +63,7 @@ final class LetterSummaryCommand extends Subcommand {
       table.row("others", summary.others());
     }
     if (table.lines() > 1) {
-      output.print(table.toString());
+      output.print(table);
     }
     output.print(letters.counted(summary.letters(), summary.complete()));
   }

@@ -38,8 +38,16 @@ public final class Main implements Runnable {
   /** Runs the command, and returns its exit status. */
   static int run(Terminal terminal, String... args) {
     terminal.secrets().addArguments(List.of(args));
-    int status = commandLine(terminal).execute(args);
-    terminal.out().flush();
+    CommandLine program = commandLine(terminal);
+    List<String> words = Arguments.expanded(program, args);
+    terminal.secrets().addArguments(words);
+    int status = program.execute(words.toArray(String[]::new));
+    if (terminal.out().checkError()) {
+      terminal
+          .err()
+          .println("bowline: the output is incomplete: its pipe is closed, or its disk is full");
+      status = status == Exit.FINE ? Exit.FINDINGS : status;
+    }
     terminal.err().flush();
     return status;
   }
@@ -51,6 +59,7 @@ public final class Main implements Runnable {
             .addSubcommand(new EnsureCommand(terminal))
             .addSubcommand(new BacklogCommand(terminal))
             .addSubcommand(new GapsCommand(terminal))
+            .addSubcommand(gap(terminal))
             .addSubcommand(deadLetters(terminal))
             .addSubcommand(outbox(terminal))
             .addSubcommand(retries(terminal))
@@ -58,23 +67,27 @@ public final class Main implements Runnable {
             .addSubcommand(new TailCommand(terminal))
             .addSubcommand(new AutoComplete.GenerateCompletion())
             .addSubcommand(new CommandLine.HelpCommand());
-    Failures failures = new Failures();
+    Failures failures = new Failures(terminal.secrets());
     return all.setOut(terminal.out())
         .setErr(terminal.err())
         .registerConverter(Duration.class, Spans::parse)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(100)
+        .setExpandAtFiles(false)
         .setExecutionStrategy(
             parsed -> {
-              addArgumentFiles(all, terminal);
+              Arguments.refuseGarbled(parsed);
               return new CommandLine.RunLast().execute(parsed);
             })
-        .setParameterExceptionHandler(
-            (wrong, args) -> {
-              addArgumentFiles(all, terminal);
-              return failures.handleParseException(wrong, args);
-            })
+        .setParameterExceptionHandler(failures)
         .setExecutionExceptionHandler(failures);
+  }
+
+  private static CommandLine gap(Terminal terminal) {
+    return CommandGroup.of(
+        "gap",
+        "Resends or dismisses the lost messages that gaps lists.",
+        List.of(new GapResendCommand(terminal), new GapDismissCommand(terminal)));
   }
 
   private static CommandLine deadLetters(Terminal terminal) {
@@ -108,27 +121,24 @@ public final class Main implements Runnable {
             new RetriesSkipCommand(terminal),
             new RetriesEditCommand(terminal)),
         "",
-        "Changes affect one group; a running member takes them up within about a second.",
-        "Write --key=KEY as one word: a separate word that begins with @ names a file of"
-            + " arguments.");
+        "Changes affect one group; a running member takes them up within about a second.");
   }
 
   private static CommandLine outbox(Terminal terminal) {
     return CommandGroup.of(
         "outbox",
-        "Lists what waits in an outbox, parks and retries keys, and changes scheduled messages.",
+        "Lists what waits in an outbox, parks and retries keys, and changes refused or scheduled"
+            + " messages.",
         List.of(
             new OutboxListCommand(terminal),
+            new OutboxShowCommand(terminal),
             new OutboxRetryCommand(terminal),
+            new OutboxChangeCommand.Correct(terminal),
+            new OutboxChangeCommand.Drop(terminal),
             new OutboxParkCommand(terminal),
             new ScheduledListCommand(terminal),
             new ScheduledChangeCommand.Reschedule(terminal),
             new ScheduledChangeCommand.Cancel(terminal)));
-  }
-
-  /** The parser replaces an argument {@code @file} by the words in that file. */
-  private static void addArgumentFiles(CommandLine parser, Terminal terminal) {
-    terminal.secrets().addArguments(parser.getParseResult().expandedArgs());
   }
 
   @Override

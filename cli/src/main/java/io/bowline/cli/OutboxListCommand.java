@@ -4,12 +4,13 @@ package io.bowline.cli;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code bowline outbox list}. */
 @Command(
@@ -19,13 +20,12 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit status 1 if something is parked, because the broker rejected it, and if there is no",
       "outbox of this name.",
+      "JSON: outbox, known, messages, oldestSeconds, parked, parkedSeconds, keys[] with",
+      "token, topic, key, messageId, held, since, reason.",
       "",
       "  bowline outbox list jdbc:postgresql://db/beans --store-user me trades"
     })
-final class OutboxListCommand extends Subcommand.OnStore {
-  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
-  private String name = "";
-
+final class OutboxListCommand extends OutboxCommand {
   @Option(
       names = "--limit",
       paramLabel = "N",
@@ -39,6 +39,7 @@ final class OutboxListCommand extends Subcommand.OnStore {
 
   @Override
   public Integer call() {
+    WrongUsage.requireWithin("--limit", limit, 0, Integer.MAX_VALUE);
     JdbcOutbox outbox = store.outbox(name);
     Pending pending = outbox.pending();
     List<Parked> parked = outbox.parked(limit);
@@ -48,9 +49,7 @@ final class OutboxListCommand extends Subcommand.OnStore {
     } else if (known) {
       print(pending, parked);
     } else {
-      output.print(
-          "There is no outbox %s in this database: check the name"
-              .formatted(Output.harmless(name)));
+      output.print(unknown(name));
     }
     return Exit.of(known && pending.parked() == 0);
   }
@@ -64,17 +63,36 @@ final class OutboxListCommand extends Subcommand.OnStore {
                   one.token(),
                   one.topic(),
                   one.key().isEmpty() ? "-" : one.key(),
-                  one.messageId(),
+                  one.held() ? "(held)" : one.messageId(),
                   one.since(),
                   one.reason()));
-      output.print(table.toString());
+      output.print(table);
     }
-    String oldest = pending.rows() == 0 ? "" : ", the oldest for " + Spans.shown(pending.oldest());
-    String line =
-        "%d messages wait in outbox %s%s; %d keys or messages are parked"
-            .formatted(pending.rows(), name, oldest, pending.parked());
+    String line = "%d messages wait in outbox %s".formatted(pending.rows(), name);
+    if (!pending.oldest().isZero()) {
+      line += pending.parked() == 0 ? ", the oldest for " : ", the oldest that is not parked for ";
+      line += Spans.shown(pending.oldest());
+    }
+    line += "; %d keys or messages are parked".formatted(pending.parked());
+    if (!parked.isEmpty()) {
+      line += ", the first for " + Spans.shown(parkedFor(parked));
+    }
+    if (parked.size() < pending.parked()) {
+      line += "; --limit lists more";
+    }
     Output.Colour colour = pending.parked() > 0 ? Output.Colour.RED : Output.Colour.GREEN;
-    output.print(output.coloured(colour, line));
+    output.print(colour, line);
+  }
+
+  /** The clock of the database may be ahead of this one. */
+  private static Duration parkedFor(List<Parked> parked) {
+    Instant now = Instant.now();
+    return parked.stream()
+        .map(Parked::since)
+        .filter(now::isAfter)
+        .min(Instant::compareTo)
+        .map(first -> Duration.between(first, now))
+        .orElse(Duration.ZERO);
   }
 
   private Map<String, @Nullable Object> json(boolean known, Pending pending, List<Parked> parked) {
@@ -89,6 +107,8 @@ final class OutboxListCommand extends Subcommand.OnStore {
         Spans.seconds(pending.oldest()),
         "parked",
         pending.parked(),
+        "parkedSeconds",
+        Spans.seconds(parkedFor(parked)),
         "keys",
         parked.stream().map(OutboxListCommand::json).toList());
   }
@@ -103,6 +123,8 @@ final class OutboxListCommand extends Subcommand.OnStore {
         one.key().isEmpty() ? null : one.key(),
         "messageId",
         one.messageId(),
+        "held",
+        one.held(),
         "since",
         one.since().toString(),
         "reason",

@@ -1,26 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.OutboxKeys;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code bowline outbox park}. */
 @Command(
     name = "park",
-    description = "Stops sending the messages of a key, until it is retried.",
+    description = "Stops sending the messages of a key, until it is retried by its token.",
     footer = {
       "",
       "Messages that a relay has already read are still sent. Exit status 1 if it was parked"
           + " before.",
+      "JSON: outbox, topic, key, parked, token; dryRun.",
       "",
       "  bowline outbox park jdbc:postgresql://db/beans --store-user me trades beans user-7 \\",
       "      --reason 'the account is under repair'"
     })
-final class OutboxParkCommand extends Subcommand.OnStore {
-  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
-  private String name = "";
-
+final class OutboxParkCommand extends OutboxCommand {
   @Parameters(index = "2", paramLabel = "TOPIC", description = "The topic of its messages.")
   private String topic = "";
 
@@ -34,19 +35,44 @@ final class OutboxParkCommand extends Subcommand.OnStore {
       description = "Who parks it and why; shown by list.")
   private String reason = "";
 
+  @Mixin private final Change change = new Change();
+
   OutboxParkCommand(Terminal terminal) {
     super(terminal);
   }
 
   @Override
   public Integer call() {
-    boolean parked = store.outboxKeys(name).park(topic, key, reason);
-    if (output.isJson()) {
-      output.document(Output.fields("outbox", name, "topic", topic, "key", key, "parked", parked));
-    } else {
-      String how = parked ? "is parked" : "was parked before";
-      output.print("Key %s of %s %s".formatted(Output.harmless(key), topic, how));
+    if (topic.isBlank() || reason.isBlank()) {
+      throw new WrongUsage("The topic and the reason must not be empty");
     }
+    JdbcOutbox outbox = outbox();
+    OutboxKeys keys = store.outboxKeys(name);
+    String token = keys.token(topic, key);
+    boolean parked =
+        change.isDryRun() ? outbox.findParked(token).isEmpty() : keys.park(topic, key, reason);
+    if (parked) {
+      change.log("parked key %s of topic %s in outbox %s: %s".formatted(key, topic, name, reason));
+      if (!change.isDryRun() && outbox.parkedRows(token, 1, 1).isEmpty()) {
+        output.remark("No message of this key waits now: check topic and key if you expected one");
+      }
+    }
+    String how = parked ? change.is() + " parked" : "was parked before";
+    output.result(
+        Output.fields(
+            "outbox",
+            name,
+            "topic",
+            topic,
+            "key",
+            key,
+            "parked",
+            parked,
+            "token",
+            token,
+            "dryRun",
+            change.isDryRun()),
+        () -> output.print("Key %s of %s %s, with the token %s".formatted(key, topic, how, token)));
     return Exit.of(parked);
   }
 }

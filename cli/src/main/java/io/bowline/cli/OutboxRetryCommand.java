@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code bowline outbox retry}. */
 @Command(
@@ -19,18 +19,14 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "If the outbox numbers its keys, pass the source of its relays as --key-sequences.",
-      "Exit status 1 if nothing is parked under one of the tokens.",
+      "Exit status 1 if nothing is parked under one of the tokens, or --all meets more than"
+          + " 10,000.",
+      "JSON: outbox, complete, tokens with true if released; dryRun.",
       "",
       "  bowline outbox retry jdbc:postgresql://db/beans --store-user me trades --token 9f0c…",
       "  bowline outbox retry jdbc:postgresql://db/beans --store-user me trades --all"
     })
-final class OutboxRetryCommand extends Subcommand.OnStore {
-  /** The number of messages that {@code --all} releases at once. */
-  private static final int MOST = 10_000;
-
-  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
-  private String name = "";
-
+final class OutboxRetryCommand extends OutboxCommand {
   @ArgGroup(multiplicity = "1")
   private Choice choice = new Choice();
 
@@ -40,9 +36,14 @@ final class OutboxRetryCommand extends Subcommand.OnStore {
       description = "The source of the key numbers, if the outbox has them.")
   private @Nullable String source;
 
+  @Mixin private final Change change = new Change();
+
   /** One of these. */
   private static final class Choice {
-    @Option(names = "--all", required = true, description = "Everything that is parked.")
+    @Option(
+        names = "--all",
+        required = true,
+        description = "All but the keys that were parked by hand.")
     private boolean all;
 
     @Option(
@@ -59,33 +60,54 @@ final class OutboxRetryCommand extends Subcommand.OnStore {
 
   @Override
   public Integer call() {
-    JdbcOutbox outbox = store.outbox(name);
-    JdbcOutbox numbered = source == null ? outbox : outbox.keySequences(source);
+    List<String> named =
+        choice.tokens == null
+            ? List.of()
+            : choice.tokens.stream().map(OutboxCommand::token).toList();
+    JdbcOutbox outbox = outbox();
+    List<Parked> all = choice.all ? outbox.parked(MOST + 1) : List.of();
     Map<String, Boolean> done = new LinkedHashMap<>();
-    for (String token : tokens(outbox)) {
-      done.put(token, unpark(numbered, token));
+    for (String token : named) {
+      done.computeIfAbsent(
+          token, same -> outbox.findParked(token).filter(one -> retry(outbox, one)).isPresent());
     }
-    if (output.isJson()) {
-      output.document(Output.fields("outbox", name, "tokens", done));
-    } else {
-      done.forEach(
-          (token, was) ->
-              output.print(token + (was ? " is sent again" : ": nothing is parked under it")));
-      output.print(done.values().stream().filter(was -> was).count() + " of " + done.size());
+    boolean complete = all.size() <= MOST;
+    boolean fine = complete && !done.containsValue(false);
+    for (Parked one : complete ? all : all.subList(0, MOST)) {
+      if (one.held()) {
+        output.remark(
+            "Key %s stays parked, since it was parked by hand (%s). Release it with --token %s"
+                .formatted(one.key(), one.reason(), one.token()));
+        done.put(one.token(), false);
+      } else {
+        done.put(one.token(), retry(outbox, one));
+      }
     }
-    return Exit.of(!done.containsValue(false));
+    if (!complete) {
+      output.remark(
+          "More than %d keys were parked: repeat the command for the others".formatted(MOST));
+    }
+    output.result(
+        Output.fields(
+            "outbox", name, "dryRun", change.isDryRun(), "complete", complete, "tokens", done),
+        () -> print(done));
+    return Exit.of(fine);
   }
 
-  private List<String> tokens(JdbcOutbox outbox) {
-    List<String> named = choice.tokens == null ? List.of() : choice.tokens;
-    return choice.all ? outbox.parked(MOST).stream().map(Parked::token).toList() : named;
+  private void print(Map<String, Boolean> done) {
+    String not = choice.all ? " is not retried" : ": nothing is parked under it";
+    done.forEach(
+        (token, was) -> output.print(token + (was ? " " + change.is() + " sent again" : not)));
+    output.print(done.values().stream().filter(was -> was).count() + " of " + done.size());
   }
 
-  private boolean unpark(JdbcOutbox outbox, String token) {
-    try {
-      return outbox.unpark(token);
-    } catch (IllegalArgumentException notOne) {
-      throw new WrongUsage("'" + Output.harmless(token) + "' is not a token: copy it from list");
+  private boolean retry(JdbcOutbox outbox, Parked key) {
+    JdbcOutbox numbered = numbered(outbox, key, source);
+    boolean done = change.isDryRun() || numbered.unpark(key.token());
+    if (done) {
+      change.log(
+          "unparked key %s of topic %s in outbox %s".formatted(key.key(), key.topic(), name));
     }
+    return done;
   }
 }

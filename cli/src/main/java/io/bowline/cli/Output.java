@@ -129,9 +129,37 @@ final class Output {
     }
   }
 
-  /** Prints a result as text. */
+  /** Prints a result as one line of text, with control characters escaped. */
   void print(String text) {
-    verbatim(terminal.secrets().hiddenInAddresses(text));
+    verbatim(shown(text));
+  }
+
+  /** Prints a line in a colour, if the output is a terminal. */
+  void print(Colour colour, String text) {
+    verbatim(coloured(colour, shown(text)));
+  }
+
+  void print(Table table) {
+    printEscaped(table.toString());
+  }
+
+  /** Prints lines in which the caller has escaped all text of users. */
+  void printEscaped(String lines) {
+    verbatim(terminal.secrets().hiddenInAddresses(lines));
+  }
+
+  /** Prints a line whose first word is in a colour, if the output is a terminal. */
+  void printStatus(Colour colour, String text) {
+    verbatim(shown(text).replaceFirst("\\S+", coloured(colour, "$0")));
+  }
+
+  private String shown(String text) {
+    return harmless(terminal.secrets().hiddenInAddresses(text));
+  }
+
+  /** Whether output was lost, as in a closed pipe. A command without an end must stop then. */
+  boolean isBroken() {
+    return terminal.out().checkError();
   }
 
   /** Prints the text of a message as it is, whatever it contains. */
@@ -142,17 +170,12 @@ final class Output {
 
   /** Prints a remark that is not part of the result. */
   void remark(String text) {
-    terminal.err().println(text);
+    terminal.err().println(harmless(terminal.secrets().hiddenIn(text)));
     terminal.err().flush();
   }
 
-  String coloured(Colour colour, String text) {
+  private String coloured(Colour colour, String text) {
     return isLive() ? "\u001b[" + colour.code + "m" + text + "\u001b[0m" : text;
-  }
-
-  String firstWordColoured(Colour colour, String text) {
-    int end = text.indexOf(' ');
-    return coloured(colour, text.substring(0, end)) + text.substring(end);
   }
 
   /** Creates fields in this order from alternating names and values. */
@@ -162,6 +185,11 @@ final class Output {
       fields.put(String.valueOf(namesAndValues[i]), namesAndValues[i + 1]);
     }
     return fields;
+  }
+
+  /** Quotes a word of a suggested command for a POSIX shell, if it needs that. */
+  static String quoted(String word) {
+    return word.matches("[\\w.:/+,=-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
   /** Escapes text of other programs, so that it cannot control the terminal. */

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** A command of {@code bowline retries} that changes keys, or says why it cannot. */
@@ -16,8 +17,7 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
   static final String JSON =
       "JSON: topic, group, dryRun, complete, keys[] with key and refusal (null if it was changed).";
 
-  @Option(names = "--dry-run", description = "Changes nothing, and shows what would be changed.")
-  private boolean dryRun;
+  @Mixin private final Change options = new Change();
 
   /**
    * What became of a key.
@@ -42,6 +42,7 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
       String effect,
       BooleanSupplier change,
       Function<StoredKey, Optional<String>> obstacle) {
+    boolean dryRun = options.isDryRun();
     String refusal = null;
     if (dryRun || !change.getAsBoolean()) {
       Optional<String> why = keys.find(key).map(obstacle).orElseGet(() -> Optional.of(absent(key)));
@@ -50,10 +51,12 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
               dryRun ? null : "Key %s has changed meanwhile: look at it again".formatted(key));
     }
     if (refusal != null) {
-      output.remark(Output.harmless(refusal));
-    } else if (!output.isJson()) {
-      output.print(
-          Output.harmless("Key %s %s %s".formatted(key, dryRun ? "would be" : "is", effect)));
+      output.remark(refusal);
+    } else {
+      options.log("key %s of group %s of topic %s is %s".formatted(key, group, topic, effect));
+      if (!output.isJson()) {
+        output.print("Key %s %s %s".formatted(key, options.is(), effect));
+      }
     }
     return new Outcome(key, refusal);
   }
@@ -72,7 +75,7 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
               "group",
               group,
               "dryRun",
-              dryRun,
+              options.isDryRun(),
               "complete",
               complete,
               "keys",

@@ -40,10 +40,7 @@ abstract class RetriesCommand extends Subcommand.OnStore {
 
     /** Says that a key has nothing in the store. */
     String absent(String key) {
-      String locale =
-          key.indexOf('\ufffd') < 0 ? "" : ". It may be garbled: run the command with LANG=C.UTF-8";
-      return "Key %s has no stored message in group %s of %s%s"
-          .formatted(key, group, topic, locale);
+      return "Key %s has no stored message in group %s of %s".formatted(key, group, topic);
     }
   }
 
@@ -70,9 +67,7 @@ abstract class RetriesCommand extends Subcommand.OnStore {
   }
 
   static void requireLimit(int limit) {
-    if (limit < 1 || limit > MOST) {
-      throw new WrongUsage("--limit must be from 1 to %d, but it was %d".formatted(MOST, limit));
-    }
+    WrongUsage.requireWithin("--limit", limit, 1, MOST);
   }
 
   static String state(StoredKey key) {

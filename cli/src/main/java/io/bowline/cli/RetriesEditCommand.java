@@ -2,9 +2,6 @@
 package io.bowline.cli;
 
 import io.bowline.retrystore.StoredKeys;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -26,45 +23,25 @@ import picocli.CommandLine.Option;
       "      --key=user-7 --id=019a… --file corrected.json"
     })
 final class RetriesEditCommand extends RetriesChangeCommand.OnMessage {
-  /** The largest body: 16 MiB. */
-  static final int MAX_BYTES = 16 << 20;
-
   @Option(
       names = "--file",
       paramLabel = "FILE",
       description = "The new body; read from standard input if omitted.")
   private @Nullable Path file;
 
-  private final Terminal terminal;
+  private final BodyInput input;
 
   RetriesEditCommand(Terminal terminal) {
     super(terminal);
-    this.terminal = terminal;
+    input = new BodyInput(terminal);
   }
 
   @Override
   public Integer call() {
     StoredKeys keys = keys();
-    byte[] body = body();
-    if (body.length > MAX_BYTES) {
-      throw new WrongUsage("The body is larger than 16 MiB: check the file");
-    }
-    if (body.length == 0 && file == null) {
-      throw new WrongUsage("Standard input is empty. For an empty body, give an empty --file");
-    }
+    byte[] body = input.replacement(file);
     String effect =
         "due now, with a new body of %d bytes for message %s".formatted(body.length, id);
     return changeFirst(keys, effect, () -> keys.edit(key, id, body));
-  }
-
-  private byte[] body() {
-    if (file == null && terminal.live()) {
-      output.remark("Enter the body, and end it with Ctrl-D");
-    }
-    try (InputStream in = file == null ? terminal.in() : Files.newInputStream(file)) {
-      return in.readNBytes(MAX_BYTES + 1);
-    } catch (IOException unreadable) {
-      throw new WrongUsage(Output.harmless("The body cannot be read: " + unreadable));
-    }
   }
 }

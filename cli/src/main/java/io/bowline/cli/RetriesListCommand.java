@@ -72,7 +72,7 @@ final class RetriesListCommand extends RetriesCommand.OnGroup {
 
   private void print(List<StoredKey> listed, boolean complete) {
     if (!listed.isEmpty()) {
-      output.print(table(listed).toString());
+      output.print(table(listed));
     }
     String kind = parked ? "parked keys" : waiting ? "waiting keys" : "keys";
     output.print(

@@ -80,7 +80,8 @@ final class RetriesShowCommand extends RetriesCommand.OnGroup {
               "messages",
               shown.stream().map(this::fields).toList()));
     } else {
-      output.print(table(List.of(state.get())) + "\n");
+      output.print(table(List.of(state.get())));
+      output.print("");
       print(shown, complete);
     }
     return Exit.FINE;
@@ -96,7 +97,7 @@ final class RetriesShowCommand extends RetriesCommand.OnGroup {
           one.content().body().length,
           one.skipped() ? "skipped" : one.editedBody().isPresent() ? "edited" : "-");
     }
-    output.print(table.toString());
+    output.print(table);
     output.print(
         (complete ? "%d messages" : "Only the first %d messages: --limit shows more")
             .formatted(shown.size()));

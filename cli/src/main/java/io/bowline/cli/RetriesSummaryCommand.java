@@ -61,7 +61,7 @@ final class RetriesSummaryCommand extends RetriesCommand {
                 one.messages(),
                 one.keys() == 0 ? "-" : Spans.shown(one.oldest()),
                 one.overdue().isZero() ? "-" : Spans.shown(one.overdue())));
-    output.print(table.toString());
+    output.print(table);
   }
 
   private static Map<String, @Nullable Object> fields(String group, Summary one) {

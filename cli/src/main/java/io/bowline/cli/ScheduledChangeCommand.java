@@ -11,18 +11,18 @@ import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** A command that changes one scheduled message. */
-abstract class ScheduledChangeCommand extends Subcommand.OnStore {
+abstract class ScheduledChangeCommand extends OutboxCommand {
   private static final String NOT_SCHEDULED =
       "Exit status 1 if the message is already released, cancelled or unknown.";
 
-  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
-  private String name = "";
-
   @Parameters(index = "2", paramLabel = "ID", description = "The id of the message.")
   private String id = "";
+
+  @Mixin private final Change options = new Change();
 
   ScheduledChangeCommand(Terminal terminal) {
     super(terminal);
@@ -32,13 +32,19 @@ abstract class ScheduledChangeCommand extends Subcommand.OnStore {
   final int change(@Nullable Instant due) throws Exception {
     JdbcOutbox outbox = store.outbox(name).scheduling();
     boolean changed = outbox.inTransaction(connection -> change(outbox, connection, due));
-    String how = due == null ? "is cancelled" : "is due at " + due;
+    String effect = due == null ? "cancelled" : "due at " + due;
+    if (changed) {
+      options.log("scheduled message %s of outbox %s is %s".formatted(id, name, effect));
+    }
+    String how = options.is() + " " + effect;
     output.result(
         Output.fields(
             "outbox",
             name,
             "messageId",
             id,
+            "dryRun",
+            options.isDryRun(),
             "changed",
             changed,
             "due",
@@ -47,7 +53,7 @@ abstract class ScheduledChangeCommand extends Subcommand.OnStore {
             output.print(
                 "Message %s of outbox %s %s"
                     .formatted(
-                        Output.harmless(id),
+                        id,
                         name,
                         changed ? how : "is not scheduled: it is released, cancelled or unknown")));
     return Exit.of(changed);
@@ -56,6 +62,9 @@ abstract class ScheduledChangeCommand extends Subcommand.OnStore {
   private boolean change(JdbcOutbox outbox, Connection connection, @Nullable Instant due)
       throws SQLException {
     try {
+      if (options.isDryRun()) {
+        return outbox.dueAt(connection, id).isPresent();
+      }
       return due == null ? outbox.cancel(connection, id) : outbox.reschedule(connection, id, due);
     } catch (IllegalArgumentException wrong) {
       throw new WrongUsage(String.valueOf(wrong.getMessage()));
@@ -69,6 +78,7 @@ abstract class ScheduledChangeCommand extends Subcommand.OnStore {
       footer = {
         "",
         NOT_SCHEDULED,
+        "JSON: outbox, messageId, changed, due or null; dryRun.",
         "",
         "  bowline outbox cancel jdbc:postgresql://db/beans --store-user me trades reminder-7"
       })
@@ -90,6 +100,7 @@ abstract class ScheduledChangeCommand extends Subcommand.OnStore {
       footer = {
         "",
         NOT_SCHEDULED,
+        "JSON: outbox, messageId, changed, due or null; dryRun.",
         "",
         "  bowline outbox reschedule jdbc:postgresql://db/beans trades reminder-7"
             + " 2030-01-31T09:00Z",

@@ -11,7 +11,6 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code bowline outbox scheduled}. */
 @Command(
@@ -21,15 +20,14 @@ import picocli.CommandLine.Parameters;
       "",
       "Counts up to 1,000,000 messages. Exit status 1 if one is overdue by more than a minute,",
       "and if there is no outbox of this name.",
+      "JSON: outbox, known, scheduled, overdueSeconds, messages[] with messageId, topic, key,",
+      "due.",
       "",
       "  bowline outbox scheduled jdbc:postgresql://db/beans --store-user me trades"
     })
-final class ScheduledListCommand extends Subcommand.OnStore {
+final class ScheduledListCommand extends OutboxCommand {
   private static final int MOST_COUNTED = 1_000_000;
   private static final Duration TOO_LATE = Duration.ofMinutes(1);
-
-  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
-  private String name = "";
 
   @Option(
       names = "--limit",
@@ -62,13 +60,7 @@ final class ScheduledListCommand extends Subcommand.OnStore {
             Spans.seconds(overdue),
             "messages",
             first.stream().map(ScheduledListCommand::json).toList()),
-        () ->
-            print(
-                first,
-                known
-                    ? summary(count, overdue)
-                    : "There is no outbox %s in this database: check the name".formatted(name),
-                fine));
+        () -> print(first, known ? summary(count, overdue) : unknown(name), fine));
     return Exit.of(fine);
   }
 
@@ -88,9 +80,9 @@ final class ScheduledListCommand extends Subcommand.OnStore {
           one ->
               table.row(
                   one.due(), one.messageId(), one.topic(), one.key().isEmpty() ? "-" : one.key()));
-      output.print(table.toString());
+      output.print(table);
     }
-    output.print(output.coloured(fine ? Output.Colour.GREEN : Output.Colour.RED, summary));
+    output.print(fine ? Output.Colour.GREEN : Output.Colour.RED, summary);
   }
 
   private static Map<String, @Nullable Object> json(Scheduled one) {

@@ -7,8 +7,6 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.transport.Receipt;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -26,6 +24,8 @@ import picocli.CommandLine.Parameters;
       "",
       "CONFIRMED (exit status 0): the broker stored it. REJECTED (1): it did not. UNKNOWN (1): it",
       "may have; repeat the command with the printed id, so that consumers recognize duplicates.",
+      "JSON: outcome, id, topic; lane and position if confirmed, otherwise attempts and",
+      "reason.",
       "",
       "  bowline send kafka://localhost:9092 beans.deduct 100 --key user-7",
       "  bowline send rabbitmq://localhost beans.deduct --key user-7 --header kind=test < body"
@@ -64,11 +64,18 @@ final class SendCommand extends Subcommand.OnBroker {
       description = "How long to retry, ${DEFAULT-VALUE} by default.")
   private Duration deadline = Duration.ZERO;
 
-  private final Terminal terminal;
+  @Option(
+      names = "--max-mib",
+      paramLabel = "N",
+      defaultValue = "" + BodyInput.MAX_MIB,
+      description = "Refuses more than N MiB of standard input, ${DEFAULT-VALUE} by default.")
+  private int maxMib;
+
+  private final BodyInput input;
 
   SendCommand(Terminal terminal) {
     super(terminal);
-    this.terminal = terminal;
+    input = new BodyInput(terminal);
   }
 
   @Override
@@ -97,14 +104,8 @@ final class SendCommand extends Subcommand.OnBroker {
   }
 
   private byte[] input() {
-    if (terminal.live()) {
-      output.remark("Enter the body, and end it with Ctrl-D");
-    }
-    try {
-      return terminal.in().readAllBytes();
-    } catch (IOException unreadable) {
-      throw new UncheckedIOException("The body cannot be read", unreadable);
-    }
+    WrongUsage.requireWithin("--max-mib", maxMib, 1, 1_024);
+    return input.read(null, maxMib, "check the input, or raise --max-mib");
   }
 
   private int confirmed(Receipt receipt) {
@@ -123,13 +124,9 @@ final class SendCommand extends Subcommand.OnBroker {
               receipt.position()));
     } else {
       String position = receipt.position().isEmpty() ? "" : ", position " + receipt.position();
-      output.print(
-          "%s id %s in lane %d%s"
-              .formatted(
-                  output.coloured(Output.Colour.GREEN, "CONFIRMED"),
-                  receipt.messageId(),
-                  receipt.lane(),
-                  position));
+      output.printStatus(
+          Output.Colour.GREEN,
+          "CONFIRMED id %s in lane %d%s".formatted(receipt.messageId(), receipt.lane(), position));
     }
     return Exit.FINE;
   }
@@ -149,10 +146,7 @@ final class SendCommand extends Subcommand.OnBroker {
               "reason",
               output.failure(failure.getMessage())));
     } else {
-      output.print(
-          output.coloured(Output.Colour.RED, failure.outcome().name())
-              + " id "
-              + failure.messageId());
+      output.printStatus(Output.Colour.RED, failure.outcome() + " id " + failure.messageId());
       output.remark(String.valueOf(failure.getMessage()));
     }
     return Exit.FINDINGS;

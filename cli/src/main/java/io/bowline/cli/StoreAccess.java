@@ -72,6 +72,12 @@ final class StoreAccess {
     return checked(() -> new UrlDatabase(address, Optional.ofNullable(user), password(), timeout));
   }
 
+  /** Opens a second database, to which the login of the first is not sent. */
+  DataSource other(String url, @Nullable Path file) {
+    return checked(
+        () -> new UrlDatabase(url, Optional.empty(), Password.of(file, "", terminal), timeout));
+  }
+
   /** Opens an outbox, without using it yet. */
   JdbcOutbox outbox(String name) {
     return checked(() -> JdbcOutbox.in(database(), name));

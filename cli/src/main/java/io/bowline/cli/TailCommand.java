@@ -6,6 +6,8 @@ import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Received;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,9 @@ final class TailCommand extends Subcommand.OnBroker {
   /** RabbitMQ deletes the queue after 5 min, since unread messages would accumulate. */
   private static final String EXPIRE_MILLIS = "300000";
 
+  /** Begins the name of each group that it reads as, so that it never joins that of a service. */
+  private static final String PREFIX = "bowline-tail-";
+
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
@@ -41,8 +46,7 @@ final class TailCommand extends Subcommand.OnBroker {
   @Option(
       names = "--group",
       paramLabel = "GROUP",
-      description =
-          "Reads as this group, and continues where it stopped. Never use the group of a service.")
+      description = "Reads as group " + PREFIX + "GROUP, and continues where that stopped.")
   private @Nullable String group;
 
   @Option(names = "--count", paramLabel = "N", description = "Stops after N messages.")
@@ -76,23 +80,49 @@ final class TailCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
+    WrongUsage.requireWithin("--count", count, 1, Long.MAX_VALUE);
+    WrongUsage.requireWithin("--bytes", bytes, 0, Integer.MAX_VALUE);
     if (group == null && access.kind().equals("rabbitmq")) {
       access.prefer("queues.expire", EXPIRE_MILLIS);
     }
-    String reader = group == null ? "bowline-tail-" + UuidV7Ids.system().next() : group;
     try (Bowline bowline = access.connect();
         Stop stop = Stop.atInterrupt()) {
+      String reader = group == null ? PREFIX + UuidV7Ids.system().next() : own(bowline, group);
       lastMessage = System.nanoTime();
       ReliableConsumer consumer =
           bowline
               .consumer(topic, reader)
               .concurrency(1)
-              .onGap(gap -> output.remark("LOST: " + Output.harmless(gap.toString())))
+              .onGap(gap -> output.remark("LOST: " + gap))
               .start(message -> take(message, stop));
       boolean enough = await(stop);
       consumer.close();
       output.remark(leftBehind(reader));
       return Exit.of(enough);
+    }
+  }
+
+  /** Refuses the group of another program, since it could not continue where that stopped. */
+  private String own(Bowline bowline, String name) {
+    if (name.startsWith(PREFIX)) {
+      return name;
+    }
+    if (exists(bowline, name)) {
+      throw new IllegalStateException(
+          "Group %s belongs to another program, which would miss what is printed here. Omit --group, or choose a new name"
+              .formatted(name));
+    }
+    return PREFIX + name;
+  }
+
+  private boolean exists(Bowline bowline, String name) {
+    try {
+      return bowline.admin().knowsGroup(topic, name);
+    } catch (TransportException failure) {
+      if (failure.verdict() == Verdict.REFUSED) {
+        return false;
+      }
+      throw failure;
     }
   }
 
@@ -116,6 +146,10 @@ final class TailCommand extends Subcommand.OnBroker {
       return;
     }
     show(message);
+    if (output.isBroken()) {
+      stop.ask();
+      throw new Postponed("It could not be printed");
+    }
     if (shown.incrementAndGet() >= count) {
       stop.ask();
     }
@@ -136,12 +170,12 @@ final class TailCommand extends Subcommand.OnBroker {
           case "kafka" ->
               "Kafka deletes it after offsets.retention.minutes, or at once with"
                   + " kafka-consumer-groups.sh --delete --group "
-                  + reader;
+                  + Output.quoted(reader);
           case "rabbitmq" ->
               group == null
                   ? "RabbitMQ deletes its queues in 5 minutes"
                   : "Its queues store messages until you delete them: rabbitmqctl delete_queue";
-          case "rocketmq" -> "Delete it with mqadmin deleteSubGroup -g " + reader;
+          case "rocketmq" -> "Delete it with mqadmin deleteSubGroup -g " + Output.quoted(reader);
           default -> "No other program uses it";
         };
     return "Group %s of topic %s remains. %s".formatted(reader, topic, removal);

@@ -23,4 +23,12 @@ final class WrongUsage extends RuntimeException {
       throw new WrongUsage(wrong);
     }
   }
+
+  /** Refuses a number outside of a range, both ends included. */
+  static void requireWithin(String option, long value, long min, long max) {
+    if (value < min || value > max) {
+      throw new WrongUsage(
+          "%s must be from %d to %d, but it was %d".formatted(option, min, max, value));
+    }
+  }
 }

@@ -13,11 +13,15 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Verdict;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** On a broker in memory, with all that does not depend on a real one. */
 final class BrokerCommandsTest {
@@ -176,6 +180,91 @@ final class BrokerCommandsTest {
     Result tail = Shell.run("tail", address, "beans", "--key", "user-8", "--count", "1");
     assertEquals("user-8\t200", tail.out().strip());
     assertEquals(2, broker.unaccepted("beans", "service"));
+  }
+
+  @Test
+  void tailRefusesTheGroupOfAService() {
+    Shell.run("send", address, "beans", "100");
+    Result tail = Shell.run("tail", address, "beans", "--group", "service", "--count", "1");
+    assertEquals(Exit.FINDINGS, tail.status(), tail.err());
+    assertEquals(1, broker.unaccepted("beans", "service"));
+  }
+
+  @Test
+  void tailContinuesInAGroupOfItsOwnAndKeepsWhatItCouldNotPrint() {
+    String[] tail = {"tail", address, "beans", "--group", "look", "--count", "1"};
+    Shell.run("send", address, "beans", "100", "--key", "k");
+    assertEquals("k\t100", Shell.run(tail).out().strip());
+    Shell.run("send", address, "beans", "200", "--key", "k");
+    assertEquals(1, broker.unaccepted("beans", "bowline-tail-look"));
+    Result endless = new Shell().fullDisk().execute("tail", address, "beans", "--group", "look");
+    assertEquals(Exit.FINDINGS, endless.status(), endless.err());
+    assertEquals("k\t200", Shell.run(tail).out().strip());
+  }
+
+  @Test
+  void lostOutputFailsACommandAndEndsAWatch() {
+    Result once = new Shell().fullDisk().execute("backlog", address, "beans", "service", "--json");
+    assertEquals(Exit.FINDINGS, once.status(), once.err());
+    assertTrue(once.err().contains("output is incomplete"), once.err());
+    Result watch =
+        new Shell().fullDisk().execute("backlog", address, "beans", "service", "--watch");
+    assertEquals(Exit.FINDINGS, watch.status(), watch.err());
+  }
+
+  @Test
+  void theBacklogOfAllGroupsIsShownIfNoneIsNamed() {
+    Result all = Shell.run("backlog", address, "beans", "--json");
+    assertEquals(Exit.FINE, all.status(), all.err());
+    assertEquals("service", all.json().at("/groups/0/group").asText());
+    bowline.admin().ensure(TopicSpec.of("unread").lanes(1));
+    assertEquals(Exit.FINDINGS, Shell.run("backlog", address, "unread").status());
+  }
+
+  @Test
+  void anAtSignNamesAFileOfArgumentsOnlyWhereNoTextIsExpected(@TempDir Path folder)
+      throws IOException {
+    String file = "@" + Files.writeString(folder.resolve("words"), "'" + address + "' beans");
+    Result sent = Shell.run("send", file, "--key", "@@bob", file, "--id", file);
+    assertEquals(Exit.FINE, sent.status(), sent.err());
+    JsonNode stored = Shell.run("tail", file, "--count", "1", "--json").json();
+    assertEquals("@@bob", stored.get("key").asText());
+    assertEquals(file, stored.get("body").asText());
+    assertEquals(file, stored.get("id").asText());
+  }
+
+  @Test
+  void aGarbledKeyIsNotSent() {
+    Result sent = Shell.run("send", address, "beans", "100", "--key", "m\ufffd\ufffdller");
+    assertEquals(Exit.USAGE, sent.status(), sent.out());
+    assertTrue(sent.err().contains("LC_ALL=C.UTF-8"), sent.err());
+    assertEquals(0, broker.unaccepted("beans", "service"));
+  }
+
+  @Test
+  void theInputOfSendIsBounded() {
+    Shell shell = new Shell().input("x".repeat((1 << 20) + 1));
+    Result sent = shell.execute("send", address, "beans", "--max-mib", "1");
+    assertEquals(Exit.USAGE, sent.status(), sent.out());
+    assertTrue(sent.err().contains("larger than 1 MiB"), sent.err());
+  }
+
+  @Test
+  void resultsAndErrorsEscapeWhatWasTyped() {
+    String text = "a\u001b[2J\u009b\rb\nforged";
+    String[][] commands = {
+      {"send", address, "beans", "100", "--id", text},
+      {"send", address, text, "100"},
+      {"audit", address, text},
+      {"backlog", address, "beans", text},
+      {"tail", address, "beans", "--count", text}
+    };
+    for (String[] command : commands) {
+      Result result = Shell.run(command);
+      String printed = result.out() + result.err();
+      assertTrue(printed.contains("forged"), printed);
+      assertFalse(printed.matches("(?s).*([\\x1b\\x9b\r]|\nforged).*"), printed);
+    }
   }
 
   @Test

@@ -73,14 +73,26 @@ final class CommandLineKafkaIT {
     assertEquals(Exit.FINDINGS, misspelled.status(), misspelled.err());
     assertTrue(misspelled.err().contains("has no members and no committed"), misspelled.err());
     Result tail =
-        Jar.run(
-            patient("tail", address, topic, "--count", "1", "--idle", "2m", "--group", "service"));
+        Jar.run(patient("tail", address, topic, "--count", "1", "--idle", "2m", "--group", "look"));
     assertEquals("user-7\t100", tail.out().strip(), tail.err());
     Result next = Shell.run(patient("send", address, topic, "200", "--key", "user-7"));
     assertEquals(Exit.FINE, next.status(), next.err());
-    Result backlog = Jar.run(patient("backlog", address, topic, "service", "--most", "0"));
+    Result backlog = Jar.run(patient("backlog", address, topic, "--most", "0"));
     assertEquals(Exit.FINDINGS, backlog.status(), backlog.err());
-    assertTrue(backlog.out().contains("service  1 "), backlog.out());
+    assertTrue(backlog.out().contains("bowline-tail-look  1 "), backlog.out());
+  }
+
+  @Test
+  void groupsAreListedWithTheAgeOfTheirOldestUnreadMessage() {
+    Shell.run(patient("send", address, topic, "read", "--key", "user-7"));
+    Shell.run(patient("tail", address, topic, "--count", "1", "--idle", "2m", "--group", "age"));
+    long before = System.currentTimeMillis();
+    Shell.run(patient("send", address, topic, "unread", "--key", "user-7"));
+    Result backlog = Shell.run(patient("backlog", address, topic, "--json"));
+    double since = (System.currentTimeMillis() - before) / 1_000.0;
+    assertEquals("bowline-tail-age", backlog.json().at("/groups/0/group").asText(), backlog.err());
+    JsonNode age = backlog.json().at("/groups/0/ageSeconds");
+    assertTrue(age.isNumber() && age.asDouble() <= since, backlog.out());
   }
 
   @Test

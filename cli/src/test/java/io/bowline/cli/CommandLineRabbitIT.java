@@ -78,7 +78,7 @@ final class CommandLineRabbitIT {
 
   private boolean isThere(Bowline bowline) {
     try {
-      return bowline.admin().backlog(topic, "look").messages() >= 0;
+      return bowline.admin().backlog(topic, "bowline-tail-look").messages() >= 0;
     } catch (TransportException refused) {
       return false;
     }

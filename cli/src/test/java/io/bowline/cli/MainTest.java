@@ -21,7 +21,7 @@ final class MainTest {
 
   @Test
   void aMissingArgumentIsNamed() {
-    wrong("'ADDRESS', 'TOPIC', 'GROUP'", "backlog");
+    wrong("'ADDRESS', 'TOPIC'", "backlog");
     wrong("either --all, or some of --id", "dead-letters", "replay", "memory://m", "dead", "group");
     wrong("--all | --token", "outbox", "retry", "jdbc:h2:mem:none", "trades");
   }

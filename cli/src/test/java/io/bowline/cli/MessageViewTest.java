@@ -31,6 +31,12 @@ final class MessageViewTest {
   }
 
   @Test
+  void aWordOfASuggestedCommandIsQuoted() {
+    assertEquals("bowline-tail-1", Output.quoted("bowline-tail-1"));
+    assertEquals("'a; $x'\\''s'", Output.quoted("a; $x's"));
+  }
+
+  @Test
   void aCutWithinACharacterLeavesTextText() {
     byte[] body = "äää".getBytes(UTF_8);
     MessageView cut = view(body, 3);

@@ -116,6 +116,8 @@ final class ReleasedAnswersTest {
     run("outbox list STORE trades");
     run("outbox park STORE trades beans user-9 --reason repair");
     run("outbox retry STORE trades --all");
+    JdbcOutbox outbox = JdbcOutbox.in(database, "trades");
+    outbox.unpark(outbox.parked(1).get(0).token()); // --all no longer releases what a person parked
     run("outbox list STORE trades --limit 1");
     compare("store-answers.txt");
   }

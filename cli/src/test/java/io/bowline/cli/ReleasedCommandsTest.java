@@ -23,6 +23,7 @@ final class ReleasedCommandsTest {
   void commandsAcceptTheirReleasedOptions() throws IOException {
     today.add("variable " + Access.PASSWORD);
     today.add("variable " + StoreAccess.PASSWORD);
+    today.add("bowline backlog [2..*]: takes 1..*, required"); // it now takes none too
     describe(Main.commandLine(Terminal.system()));
     Set<String> released = Released.compare("commands.txt", today);
     List<String> demanded =

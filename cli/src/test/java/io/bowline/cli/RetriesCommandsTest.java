@@ -61,6 +61,16 @@ final class RetriesCommandsTest {
   }
 
   @Test
+  void aChangeIsLoggedButNoDryRun() {
+    group.store("anna", "bad");
+    try (LoggedChanges log = new LoggedChanges()) {
+      group.run("retry", "--all", "--dry-run", log.by());
+      group.run("retry", "--all", log.by());
+      assertEquals(1, log.all().size(), log.all().toString());
+    }
+  }
+
+  @Test
   void anAnswerThatIsCutSaysSo() {
     group.store("anna", "bad", "second").store("bert", "late");
     assertEquals(
@@ -155,7 +165,7 @@ final class RetriesCommandsTest {
     ends(Exit.USAGE, "Standard input is empty", group.edit("", "--key=anna", "--id=anna-1"));
     String[] edit = {"--key=anna", "--id=anna-1", "--file=" + folder.resolve("body")};
     ends(Exit.USAGE, "NoSuchFileException", group.run("edit", edit));
-    Files.write(folder.resolve("body"), new byte[RetriesEditCommand.MAX_BYTES + 1]);
+    Files.write(folder.resolve("body"), new byte[(BodyInput.MAX_MIB << 20) + 1]);
     ends(Exit.USAGE, "larger than 16 MiB", group.run("edit", edit));
     assertTrue(group.keys.messages("anna", 1).get(0).editedBody().isEmpty());
   }

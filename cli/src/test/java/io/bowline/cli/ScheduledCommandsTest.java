@@ -18,6 +18,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -92,6 +93,17 @@ final class ScheduledCommandsTest {
     assertTrue(run(Exit.FINE, "cancel", "reminder-7", "--json").json().get("changed").asBoolean());
     assertEquals(0, outbox.countScheduled(9));
     assertTrue(run(Exit.FINDINGS, "cancel", "reminder-7").out().contains("is not scheduled"));
+  }
+
+  @Test
+  void aChangeIsLoggedAndADryRunMakesNone() {
+    try (LoggedChanges log = new LoggedChanges()) {
+      run(Exit.FINE, "cancel", "reminder-7", "--dry-run", log.by());
+      run(Exit.FINDINGS, "cancel", "reminder-8", "--dry-run", log.by());
+      run(Exit.FINE, "cancel", "reminder-7", log.by());
+      assertEquals(
+          List.of("scheduled message reminder-7 of outbox trades is cancelled"), log.all());
+    }
   }
 
   @Test

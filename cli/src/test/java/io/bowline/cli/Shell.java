@@ -20,6 +20,7 @@ final class Shell {
   private String input = "";
   private boolean live;
   private Map<String, String> environment = Map.of();
+  private boolean fullDisk;
 
   /** What a command said, and how it ended. */
   record Result(int status, String out, String err) {
@@ -62,12 +63,22 @@ final class Shell {
     return this;
   }
 
+  /** Makes each write to standard output fail. */
+  Shell fullDisk() {
+    fullDisk = true;
+    return this;
+  }
+
   Result execute(String... args) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
+    PrintWriter results = new PrintWriter(out);
+    if (fullDisk) {
+      results.close();
+    }
     Terminal terminal =
         Terminal.of(
-            new PrintWriter(out),
+            results,
             new PrintWriter(err),
             new ByteArrayInputStream(input.getBytes(UTF_8)),
             live,

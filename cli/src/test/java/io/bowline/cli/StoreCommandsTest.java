@@ -11,6 +11,9 @@ import io.bowline.gap.Gap;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
+import io.bowline.outbox.Parked;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -111,6 +114,9 @@ final class StoreCommandsTest {
   void aKeyIsParkedByHand() {
     JdbcSchema.of(database).create();
     String[] park = {"outbox", "park", address, "trades", "beans", "user-7", "--reason", "fixed"};
+    assertEquals(Exit.FINDINGS, Shell.run(park).status(), "the outbox is unknown");
+    assertEquals(Exit.FINDINGS, Shell.run("outbox", "retry", address, "trades", "--all").status());
+    JdbcOutbox.in(database, "trades").beat("relay", Duration.ofMinutes(1));
     assertEquals(Exit.FINE, Shell.run(park).status());
     assertEquals(Exit.FINDINGS, Shell.run(park).status());
     Result list = Shell.run("outbox", "list", address, "trades", "--json");
@@ -124,6 +130,58 @@ final class StoreCommandsTest {
     Result retry = Shell.run("outbox", "retry", address, "trades", "--all");
     assertEquals(Exit.FINE, retry.status(), retry.err());
     assertEquals(0, JdbcOutbox.in(database, "trades").pending().parked());
+  }
+
+  @Test
+  void aKeyThatWasParkedByHandIsReleasedOnlyByItsToken() throws Exception {
+    JdbcSchema.of(database).create();
+    JdbcOutbox outbox = JdbcOutbox.in(database, "trades");
+    Stores.parkOne(outbox);
+    Shell.run("outbox", "park", address, "trades", "beans", "user-8", "--reason", "fraud");
+    Result all = Shell.run("outbox", "retry", address, "trades", "--all");
+    assertEquals(List.of("user-8"), outbox.parked(9).stream().map(Parked::key).toList());
+    String token = outbox.parked(9).get(0).token();
+    assertTrue(all.err().contains("--token " + token), all.err());
+    Shell.run("outbox", "retry", address, "trades", "--token", token, "--dry-run");
+    assertEquals(1, outbox.pending().parked());
+    Shell.run("outbox", "retry", address, "trades", "--token", token);
+    assertEquals(0, outbox.pending().parked());
+  }
+
+  @Test
+  void theListSaysHowLongAKeyHasBeenParked() throws Exception {
+    JdbcSchema.of(database).create();
+    Stores.parkOne(JdbcOutbox.in(database, "trades"));
+    try (Connection connection = database.getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute("update bowline_outbox_parked set parked_at = parked_at - 7200000");
+    }
+    Result list = Shell.run("outbox", "list", address, "trades");
+    assertTrue(list.out().contains("are parked, the first for 2h"), list.out());
+  }
+
+  @Test
+  void aMissingOrMisspelledSourceOfNumbersIsRefused() throws Exception {
+    JdbcSchema.of(database).create();
+    JdbcOutbox outbox = JdbcOutbox.in(database, "trades").keySequences("shop");
+    Stores.parkOne(outbox);
+    Result missing = Shell.run("outbox", "retry", address, "trades", "--all");
+    assertTrue(missing.err().contains("--key-sequences"), missing.err());
+    String[] retry = {"outbox", "retry", address, "trades", "--all", "--key-sequences", "shpo"};
+    assertEquals(Exit.FINDINGS, Shell.run(retry).status());
+    assertEquals(1, outbox.pending().parked());
+    retry[6] = "shop";
+    assertEquals(Exit.FINE, Shell.run(retry).status());
+  }
+
+  @Test
+  void aGapWithoutKeysSaysThatTheyAreUnknown() {
+    JdbcSchema.of(database).create();
+    Gap.Chain chain = new Gap.Chain("beans", "service", Gap.Cause.RETENTION.source(), 20, 0);
+    JdbcGapStore.in(database)
+        .saveLoss(new Gap(chain, 1, 50, List.of(), Instant.now(), Gap.State.GAP));
+    Result gaps = Shell.run("gaps", address, "beans", "service");
+    assertTrue(gaps.out().contains("(unknown)"), gaps.out());
   }
 
   @Test

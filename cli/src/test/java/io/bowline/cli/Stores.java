@@ -22,8 +22,13 @@ final class Stores {
 
   /** A chain of lane 2 that misses 17 to 19, reported or not. */
   static void miss(GapStore store, String topic, String group, boolean reported) {
+    miss(store, topic, group, reported, 5);
+  }
+
+  /** The gap names the numbers of user-7 from 4 up to this one. */
+  static void miss(GapStore store, String topic, String group, boolean reported, long last) {
     Absent absent =
-        new Absent(17, 19, 1_000, true, reported, List.of(new KeyNumbers("user-7", 4, 5)));
+        new Absent(17, 19, 1_000, true, reported, List.of(new KeyNumbers("user-7", 4, last)));
     ChainState chain =
         new ChainState(
             "trade-service",

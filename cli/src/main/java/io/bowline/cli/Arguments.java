@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+
+/** Makes sure that a command receives the text that was typed. */
+final class Arguments {
+  /** The labels of the parameters that are free text. */
+  private static final Set<String> TEXT = Set.of("BODY", "KEY", "ID");
+
+  private final List<String> words = new ArrayList<>();
+  private CommandSpec command;
+  private int position;
+  private boolean awaitsValue;
+  private boolean optionsEnded;
+
+  private Arguments(CommandSpec command) {
+    this.command = command;
+  }
+
+  /**
+   * Replaces each {@code @FILE} by the words in that file, except where it is a body, a key, an id
+   * or the value of an option. The parser would replace those too.
+   */
+  static List<String> expanded(CommandLine program, String... typed) {
+    Arguments arguments = new Arguments(program.getCommandSpec());
+    for (String word : typed) {
+      boolean file = word.startsWith("@") && !arguments.awaitsText();
+      (file ? inFile(word) : List.of(word)).forEach(arguments::add);
+    }
+    return arguments.words;
+  }
+
+  private static List<String> inFile(String word) {
+    return new CommandLine(CommandSpec.create())
+        .setUnmatchedArgumentsAllowed(true)
+        .parseArgs(word)
+        .expandedArgs();
+  }
+
+  private boolean awaitsText() {
+    return awaitsValue
+        || command.positionalParameters().stream()
+            .anyMatch(one -> one.index().contains(position) && TEXT.contains(one.paramLabel()));
+  }
+
+  private void add(String word) {
+    words.add(word);
+    CommandLine subcommand = command.subcommands().get(word);
+    if (awaitsValue) {
+      awaitsValue = false;
+    } else if (!optionsEnded && word.startsWith("--")) {
+      OptionSpec option = command.optionsMap().get(word);
+      awaitsValue = option != null && option.arity().min() > 0;
+      optionsEnded = word.equals("--");
+    } else if (subcommand != null) {
+      command = subcommand.getCommandSpec();
+    } else {
+      position++;
+    }
+  }
+
+  /**
+   * Refuses arguments in which Java has replaced bytes by U+FFFD. Under UTF-8 only {@code send}
+   * does so, since other commands may be asked for a stored key that has this character.
+   */
+  static void refuseGarbled(ParseResult parsed) {
+    List<CommandLine> commands = parsed.asCommandLineList();
+    CommandLine command = commands.get(commands.size() - 1);
+    String encoding = System.getProperty("sun.jnu.encoding", "UTF-8");
+    boolean strict = !encoding.equals("UTF-8") || command.getCommand() instanceof SendCommand;
+    if (strict && parsed.expandedArgs().stream().anyMatch(word -> word.indexOf('\ufffd') >= 0)) {
+      throw new ParameterException(
+          command,
+          "An argument is garbled: it is not valid in %s, the encoding of this process. Write it in UTF-8, and set LC_ALL=C.UTF-8"
+              .formatted(encoding));
+    }
+  }
+}
