@@ -277,7 +277,7 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder retryStore(RetryStore store, Duration after) {
     this.storeAfter = Bounds.notNegative("The time after which retries are stored", after);
-    this.retryStore = Objects.requireNonNull(store);
+    this.retryStore = Objects.requireNonNull(store, "store");
     return this;
   }
 
@@ -288,7 +288,7 @@ public final class ConsumerBuilder {
    * replaces an earlier call of {@link #retryStore}.
    */
   public ConsumerBuilder drainRetryStore(RetryStore store) {
-    this.retryStore = Objects.requireNonNull(store);
+    this.retryStore = Objects.requireNonNull(store, "store");
     this.storeAfter = null;
     return this;
   }

@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param since when the first one was stored
  * @param due when it is tried next; empty if it is parked. While it is running, when its lease ends
  * @param running whether a member is handling it
- * @param reason the class and the text of the last failure of the first message; empty if there was
+ * @param reason the class and the text of the first message's last failure and of its root cause; empty if there was
  *     none
  */
 public record StoredKey(

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import java.net.ConnectException;
+import java.lang.reflect.Proxy;
+import java.lang.reflect.InvocationHandler;
+import io.bowline.machine.Machine;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static io.bowline.consumer.RetryStoreFixture.HOUR;
 import static io.bowline.consumer.RetryStoreFixture.run;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -103,6 +108,36 @@ class ConsumerRetryStoreFailuresTest {
     assertEquals(0, fixture.calls("a1"));
     comeBack();
     member.awaitAccepted(1);
+  }
+
+  @Test
+  void aStoreThreadThatDiesIsStuck() {
+    InvocationHandler withoutMemory =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("await") && Thread.currentThread().getName().contains("retrystore")) {
+            throw new OutOfMemoryError("while it backs off");
+          }
+          return method.invoke(Machine.REAL, arguments);
+        };
+    Class<?>[] types = {Machine.class};
+    Machine machine = (Machine) Proxy.newProxyInstance(getClass().getClassLoader(), types, withoutMemory);
+    ConsumerBuilder builder = new ConsumerBuilder(fixture.broker.connected().machine(machine), "orders", "billing");
+    ReliableConsumer consumer = running(builder.retryStore(store, Duration.ZERO)).consumer();
+    goAway();
+    Await.until("it is stuck", () -> consumer.health().status() == Health.Status.STUCK);
+    String reason = consumer.health().reason();
+    assertTrue(reason.contains("retry store died of java.lang.OutOfMemoryError"), reason);
+  }
+
+  @Test
+  void theReasonOfAStoredKeyNamesTheRootCause() {
+    fixture.failing.put("a1", new IllegalStateException("call failed", new ConnectException("refused")));
+    Member member = fixture.start();
+    member.deliver("a1");
+    member.awaitAccepted(1);
+    assertEquals(
+        "java.lang.IllegalStateException: call failed, caused by java.net.ConnectException: refused",
+        fixture.keys.find("a").orElseThrow().reason());
   }
 
   @Test

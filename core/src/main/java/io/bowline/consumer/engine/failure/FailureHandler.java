@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.failure;
 
+import io.bowline.engine.Causes;
 import static io.bowline.engine.Durations.words;
 
 import io.bowline.consumer.AttemptsExhausted;
@@ -127,10 +128,24 @@ public final class FailureHandler {
     }
   }
 
+  private static String described(Throwable failure) {
+    String text = DeadLetterCopy.reason(failure);
+    return failure.getClass().getName() + (text.isEmpty() ? "" : ": " + text);
+  }
+
+  private static String withRootCause(Throwable failure) {
+    String own = described(failure);
+    try {
+      String root = described(Causes.root(failure));
+      return own.contains(root) ? own : own + ", caused by " + root;
+    } catch (RuntimeException | Error unreadable) { // user code
+      return own;
+    }
+  }
+
   /** At most 1,500 characters, also if all are escaped. */
   private static String reason(Throwable failure) {
-    String text = DeadLetterCopy.reason(failure);
-    String whole = failure.getClass().getName() + (text.isEmpty() ? "" : ": " + text);
+    String whole = withRootCause(failure);
     String shown = UserText.shown(whole, 1_000);
     return shown.length() <= 1_500 ? shown : UserText.shown(whole, 240);
   }

@@ -49,6 +49,8 @@ public final class HealthMonitor {
   private final WaitingLanes waitingLanes;
   private final OncePerMinute warnings = new OncePerMinute();
 
+  private volatile @Nullable Throwable storeDeath;
+
   /** Written only by the polling thread, as are the next fields. */
   private volatile Phase phase = Phase.WORKING;
 
@@ -227,7 +229,16 @@ public final class HealthMonitor {
     phase = Phase.DIED;
   }
 
+  /** The thread of the retry store was terminated by an unexpected exception. */
+  public void storeThreadDied(Throwable failure) {
+    storeDeath = failure;
+  }
+
   public Health health() {
+    Throwable death = storeDeath;
+    if (death != null && phase != Phase.CLOSED) {
+      return HealthRules.died("the thread of its retry store", death.getClass().getName());
+    }
     long now = nanos.getAsLong();
     long recent = losses.stream().filter(at -> now - at <= LOSSES_WITHIN).count();
     HealthSnapshot snapshot =

@@ -53,13 +53,7 @@ final class HealthRules {
       return new Health(Status.CLOSED, List.of("it was closed"));
     }
     if (loop.phase() == Phase.DIED) {
-      return new Health(
-          Status.STUCK,
-          List.of(
-              "its polling thread died of "
-                  + loop.trouble()
-                  + ", see the ERROR in the log: nothing is received any more. Close this consumer"
-                  + " and start another"));
+      return died("its polling thread", String.valueOf(loop.trouble()));
     }
     List<String> stuck = new ArrayList<>();
     List<String> degraded = new ArrayList<>();
@@ -139,6 +133,12 @@ final class HealthRules {
             "; %,d later messages of its lane were taken since, which all come again after a crash"
                 + " where a lane is acknowledged from its beginning",
             place.behind());
+  }
+
+  /** The health of a consumer that has lost a thread by an exception of this class. */
+  static Health died(String thread, String failure) {
+    String advice = ", see the ERROR in the log. Close this consumer and start another";
+    return new Health(Status.STUCK, List.of(thread + " died of " + failure + advice));
   }
 
   private void polling(

@@ -15,6 +15,7 @@ import java.util.function.Consumer;
  * @param transport encodes header values of its client
  * @param allowance how much is leased at the same time
  * @param removed counts a stored message that is done
+ * @param died gets the failure that has ended the store's thread
  */
 public record StoreParts(
     String group,
@@ -26,4 +27,5 @@ public record StoreParts(
     Gate gate,
     Machine machine,
     SteadyClock clock,
-    Consumer<InFlightMessage> removed) {}
+    Consumer<InFlightMessage> removed,
+    Consumer<Throwable> died) {}

@@ -95,13 +95,11 @@ public final class StoreState {
     }
   }
 
+  /** The time without an answer continues through calls that fail. */
   private void timed(Runnable call) {
-    callingSince = clock.nanos();
-    try {
-      call.run();
-    } finally {
-      callingSince = NO_CALL;
-    }
+    callingSince = Math.min(callingSince, clock.nanos());
+    call.run();
+    callingSince = NO_CALL;
   }
 
   /** Counts again if that is due, or the store was away; returns when it is due next. */
@@ -212,7 +210,8 @@ public final class StoreState {
       reasons.add(
           "the retry store has not answered for "
               + rounded(Duration.ofNanos(now - since))
-              + ": messages that need it stay at the broker. Look for locks in its database");
+              + ": messages that need it stay at the broker. Check its database, its connection"
+              + " pool, and locks");
     } else if (refused != null && now - refused.at < REFUSAL_SHOWN) {
       reasons.add("the consumer failed to " + refused.type + effect);
     }

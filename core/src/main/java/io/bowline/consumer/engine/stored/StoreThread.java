@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.stored;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -15,6 +17,7 @@ import java.util.function.LongSupplier;
  * never interrupted: H2 closes its file when a writing thread is. Thread-safe.
  */
 final class StoreThread {
+  private static final Logger log = LoggerFactory.getLogger(StoreThread.class);
   private static final Retry OUTAGE =
       Retry.forever().backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
 
@@ -58,6 +61,9 @@ final class StoreThread {
         () -> {
           try {
             run(work);
+          } catch (RuntimeException | Error failure) { // while another failure was handled
+            parts.died().accept(failure);
+            log.error("The thread of the retry store of group {} stopped", parts.group(), failure);
           } finally {
             ended.countDown();
             pool.shutdown();
