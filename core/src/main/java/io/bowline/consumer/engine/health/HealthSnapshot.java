@@ -67,6 +67,8 @@ public record HealthSnapshot(
       ALL_FAILING,
       DEAD_LETTER,
       LONG_CALL,
+      /** They are being moved into the retry store. */
+      STORE,
       /** They arrive faster than they are handled. */
       BUSY
     }

@@ -34,7 +34,7 @@ final class WaitingLaneText {
               "Message %s has been failing for %s, at last by %s. Fix the cause, which the log has,"
                       .formatted(id, span, lane.failure())
                   + " or let such messages go to the dead letters sooner: deadLetters(topic), fewer"
-                  + " attempts, parkKey()";
+                  + " attempts, parkKey(); or let them wait in a retryStore(…)";
           case POSTPONED ->
               "Message %s has been deferred for %s, at last by %s, and uses up no attempts. Provide what it waits for, which the log has"
                   .formatted(id, span, lane.failure());
@@ -48,6 +48,8 @@ final class WaitingLaneText {
               "The handler of message %s has been running for %s. See what it waits for in a thread"
                       .formatted(id, span)
                   + " dump, and give that call a timeout";
+          case STORE ->
+              "For %s its messages have waited for the retry store. Check the speed of its database, and maxStored".formatted(span);
           case BUSY ->
               "For %s it has had more messages than one handler finishes. Make the handler faster,"
                       .formatted(span)

@@ -165,7 +165,7 @@ final class WaitingLanes {
         front.delivery.key(),
         run.messages,
         front.message.id(),
-        cause,
+        front.awaitsStore ? WaitingLane.Cause.STORE : cause,
         failure == null ? "" : failure.getName(),
         since);
   }

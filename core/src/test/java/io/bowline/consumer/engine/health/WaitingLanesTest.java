@@ -65,7 +65,7 @@ class WaitingLanesTest {
             + first.message.id()
             + " has been failing for 2 s, at last by java.io.IOException. Fix the cause, which the"
             + " log has, or let such messages go to the dead letters sooner: deadLetters(topic),"
-            + " fewer attempts, parkKey()",
+            + " fewer attempts, parkKey(); or let them wait in a retryStore(…)",
         at(2));
   }
 
@@ -124,6 +124,14 @@ class WaitingLanesTest {
     }
     assertTrue(said.contains("have failed one after another, at last by java.io.IOExc"), said);
     assertTrue(at(13).contains("more messages than one handler finishes"));
+  }
+
+  @Test
+  void aKeyOnItsWayIntoTheRetryStoreGetsNoAdviceAboutTheHandler() {
+    arrive(0, "hot", 50).awaitsStore = true;
+    full.add(0);
+    at(0);
+    assertTrue(at(10).contains("For 10 s its messages have waited for the retry store"));
   }
 
   @Test
