@@ -22,11 +22,8 @@ final class DueReleases {
   /** The pause after a turn that released nothing. */
   static final Duration PAUSE = Duration.ofMillis(500);
 
-  /** No more scheduled messages are counted. */
-  private static final long MOST_COUNTED = 1_000_000;
-
-  /** Counting reads them all, so each this many delay the next count by one more interval. */
-  private static final long COUNTED_PER_INTERVAL = 100_000;
+  /** No more scheduled messages are counted: reading a million slows the drain noticeably. */
+  private static final long MOST_COUNTED = 100_000;
 
   private static final long COUNTED_NANOS = OutboxRelay.COUNTED_EVERY.toNanos();
 
@@ -70,7 +67,6 @@ final class DueReleases {
     if (now - countAt >= 0) {
       countAt = now + COUNTED_NANOS; // also if the count fails
       count = store.countScheduled(MOST_COUNTED);
-      countAt += COUNTED_NANOS * (count / COUNTED_PER_INTERVAL);
     }
   }
 

@@ -53,12 +53,10 @@ final class DueReleasesTest {
   }
 
   @Test
-  void manyScheduledMessagesAreCountedRarely() {
-    scheduled = 99_999;
-    assertEquals(60, countsInTenMinutes());
+  void scheduledMessagesAreCountedEveryTenSecondsUpToALimit() {
     scheduled = 5_000_000;
-    assertEquals(6, countsInTenMinutes());
-    assertEquals(1_000_000, releases.count());
+    assertEquals(60, countsInTenMinutes());
+    assertEquals(100_000, releases.count());
   }
 
   @Test
