@@ -15,8 +15,8 @@ import java.util.Optional;
  * @param since when the first one was stored
  * @param due when it is tried next; empty if it is parked. While it is running, when its lease ends
  * @param running whether a member is handling it
- * @param reason the class and the text of the first message's last failure and of its root cause; empty if there was
- *     none
+ * @param reason the class and the text of the first message's last failure and of its root cause;
+ *     empty if there was none
  */
 public record StoredKey(
     Optional<String> key,

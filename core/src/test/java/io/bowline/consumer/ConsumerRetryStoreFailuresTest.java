@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import java.net.ConnectException;
-import java.lang.reflect.Proxy;
-import java.lang.reflect.InvocationHandler;
-import io.bowline.machine.Machine;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static io.bowline.consumer.RetryStoreFixture.HOUR;
 import static io.bowline.consumer.RetryStoreFixture.run;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.RetryStoreFixture.Member;
+import io.bowline.machine.Machine;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.RetryQueues;
@@ -22,6 +19,9 @@ import io.bowline.retrystore.RetryQueues.Progress;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredMessage.Content;
 import io.bowline.transport.Await;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -114,14 +114,17 @@ class ConsumerRetryStoreFailuresTest {
   void aStoreThreadThatDiesIsStuck() {
     InvocationHandler withoutMemory =
         (proxy, method, arguments) -> {
-          if (method.getName().equals("await") && Thread.currentThread().getName().contains("retrystore")) {
+          if (method.getName().equals("await")
+              && Thread.currentThread().getName().contains("retrystore")) {
             throw new OutOfMemoryError("while it backs off");
           }
           return method.invoke(Machine.REAL, arguments);
         };
     Class<?>[] types = {Machine.class};
-    Machine machine = (Machine) Proxy.newProxyInstance(getClass().getClassLoader(), types, withoutMemory);
-    ConsumerBuilder builder = new ConsumerBuilder(fixture.broker.connected().machine(machine), "orders", "billing");
+    Machine machine =
+        (Machine) Proxy.newProxyInstance(getClass().getClassLoader(), types, withoutMemory);
+    ConsumerBuilder builder =
+        new ConsumerBuilder(fixture.broker.connected().machine(machine), "orders", "billing");
     ReliableConsumer consumer = running(builder.retryStore(store, Duration.ZERO)).consumer();
     goAway();
     Await.until("it is stuck", () -> consumer.health().status() == Health.Status.STUCK);
@@ -131,12 +134,14 @@ class ConsumerRetryStoreFailuresTest {
 
   @Test
   void theReasonOfAStoredKeyNamesTheRootCause() {
-    fixture.failing.put("a1", new IllegalStateException("call failed", new ConnectException("refused")));
+    fixture.failing.put(
+        "a1", new IllegalStateException("call failed", new ConnectException("refused")));
     Member member = fixture.start();
     member.deliver("a1");
     member.awaitAccepted(1);
     assertEquals(
-        "java.lang.IllegalStateException: call failed, caused by java.net.ConnectException: refused",
+        "java.lang.IllegalStateException: call failed, caused by java.net.ConnectException:"
+            + " refused",
         fixture.keys.find("a").orElseThrow().reason());
   }
 

@@ -110,7 +110,8 @@ public final class ConsumerAssembly {
     FailureHandler.Rules failures =
         new FailureHandler.Rules(
             handling, deadLetters, parked, attempts, broker.machine().random());
-    StoreParts store = stored == null ? null : storeParts(stored, call, gate, clock, meters, monitor);
+    StoreParts store =
+        stored == null ? null : storeParts(stored, call, gate, clock, meters, monitor);
     KeyQueueRunner.Rules rules =
         new KeyQueueRunner.Rules(settings.concurrency(), failures, shed, store, hooks);
     KeyQueueRunner worker = new KeyQueueRunner(threads, call, rules);
@@ -199,7 +200,12 @@ public final class ConsumerAssembly {
   }
 
   private StoreParts storeParts(
-      StoreState state, HandlerCall call, Gate gate, SteadyClock clock, ConsumerMeters meters, HealthMonitor monitor) {
+      StoreState state,
+      HandlerCall call,
+      Gate gate,
+      SteadyClock clock,
+      ConsumerMeters meters,
+      HealthMonitor monitor) {
     StoreSettings said = Objects.requireNonNull(settings.retryStore());
     meters.retryStore(state::summary);
     RetryQueues.Limits allowance =
@@ -218,7 +224,7 @@ public final class ConsumerAssembly {
         broker.machine(),
         clock,
         meters::acknowledged,
- monitor::storeThreadDied);
+        monitor::storeThreadDied);
   }
 
   private Gate gate(SteadyClock clock, HandlerThreads threads) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.failure;
 
-import io.bowline.engine.Causes;
 import static io.bowline.engine.Durations.words;
 
 import io.bowline.consumer.AttemptsExhausted;
@@ -17,6 +16,7 @@ import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.stored.LongRetries;
+import io.bowline.engine.Causes;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
 import java.time.Duration;

@@ -49,7 +49,8 @@ final class WaitingLaneText {
                       .formatted(id, span)
                   + " dump, and give that call a timeout";
           case STORE ->
-              "For %s its messages have waited for the retry store. Check the speed of its database, and maxStored".formatted(span);
+              "For %s its messages have waited for the retry store. Check the speed of its database, and maxStored"
+                  .formatted(span);
           case BUSY ->
               "For %s it has had more messages than one handler finishes. Make the handler faster,"
                       .formatted(span)

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.stored;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -11,6 +9,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The one thread that calls the retry store, so that a frozen database takes no handler. It is
