@@ -35,7 +35,16 @@ final class Arguments {
       boolean file = word.startsWith("@") && !arguments.awaitsText();
       (file ? inFile(word) : List.of(word)).forEach(arguments::add);
     }
-    return arguments.words;
+    return withHelpOfAction(program, arguments.words);
+  }
+
+  /** The parser's own {@code help} reads one word, and would describe the whole group. */
+  private static List<String> withHelpOfAction(CommandLine program, List<String> words) {
+    boolean asked = words.size() == 3 && words.get(0).equals("help");
+    CommandLine group = asked ? program.getSubcommands().get(words.get(1)) : null;
+    return group != null && group.getSubcommands().containsKey(words.get(2))
+        ? List.of(words.get(1), words.get(2), "--help")
+        : words;
   }
 
   private static List<String> inFile(String word) {

@@ -32,6 +32,9 @@ abstract class ScheduledChangeCommand extends OutboxCommand {
   final int change(@Nullable Instant due) throws Exception {
     JdbcOutbox outbox = store.outbox(name).scheduling();
     boolean changed = outbox.inTransaction(connection -> change(outbox, connection, due));
+    if (!changed && outbox.countScheduled(1) == 0 && !store.outboxKeys(name).known()) {
+      output.remark(unknown(name));
+    }
     String effect = due == null ? "cancelled" : "due at " + due;
     if (changed) {
       options.log("scheduled message %s of outbox %s is %s".formatted(id, name, effect));

@@ -50,6 +50,13 @@ final class MainTest {
   }
 
   @Test
+  void theHelpOfAnActionIsItsOwn() {
+    Result help = Shell.run("help", "outbox", "scheduled");
+    assertEquals(Exit.FINE, help.status(), help.err());
+    assertTrue(help.out().startsWith("Usage: bowline outbox scheduled"), help.out());
+  }
+
+  @Test
   void helpAndVersionAreFine() {
     assertEquals(Exit.FINE, Shell.run("--help").status());
     assertTrue(Shell.run("--version").out().startsWith("bowline "));

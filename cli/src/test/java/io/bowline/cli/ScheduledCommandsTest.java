@@ -107,6 +107,13 @@ final class ScheduledCommandsTest {
   }
 
   @Test
+  void aChangeInAMisspelledOutboxSaysSo() {
+    Result result = Shell.run("outbox", "cancel", address, "tardes", "reminder-7");
+    assertEquals(Exit.FINDINGS, result.status(), result.err());
+    assertTrue(result.err().contains("There is no outbox tardes"), result.err());
+  }
+
+  @Test
   void wrongArgumentsChangeNothing() {
     for (String when :
         new String[] {
