@@ -89,21 +89,31 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
   /** A command that changes the first message of a parked key. */
   abstract static class OnMessage extends RetriesChangeCommand {
     @Option(names = "--key", required = true, paramLabel = "KEY", description = "The parked key.")
-    String key = "";
+    private String key = "";
 
     @Option(
         names = "--id",
         required = true,
         paramLabel = "ID",
         description = "The id of its first message, so that a repeated command changes no other.")
-    String id = "";
+    private String id = "";
+
+    @Mixin private final Escapes escapes = new Escapes();
 
     OnMessage(Terminal terminal) {
       super(terminal);
     }
 
+    String key() {
+      return escapes.read(key);
+    }
+
+    String id() {
+      return escapes.read(id);
+    }
+
     int changeFirst(StoredKeys keys, String effect, BooleanSupplier change) {
-      return end(List.of(change(keys, key, effect, change, this::obstacle)), true);
+      return end(List.of(change(keys, key(), effect, change, this::obstacle)), true);
     }
 
     private Optional<String> obstacle(StoredKey found) {
@@ -114,13 +124,13 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
                 : "its next attempt is due at " + due(found);
         return Optional.of(
             "Key %s is not parked: %s. Only a parked key can be skipped or edited"
-                .formatted(key, state));
+                .formatted(key(), state));
       }
-      return found.messageId().equals(id)
+      return found.messageId().equals(id())
           ? Optional.empty()
           : Optional.of(
               "The first message of key %s is %s, not %s: see bowline retries show"
-                  .formatted(key, found.messageId(), id));
+                  .formatted(key(), found.messageId(), id()));
     }
   }
 }

@@ -40,7 +40,8 @@ abstract class RetriesCommand extends Subcommand.OnStore {
 
     /** Says that a key has nothing in the store. */
     String absent(String key) {
-      return "Key %s has no stored message in group %s of %s".formatted(key, group, topic);
+      return "Key %s has no stored message in group %s of %s".formatted(key, group, topic)
+          + Escapes.HINT;
     }
   }
 

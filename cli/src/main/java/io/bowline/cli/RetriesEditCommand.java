@@ -41,7 +41,7 @@ final class RetriesEditCommand extends RetriesChangeCommand.OnMessage {
     StoredKeys keys = keys();
     byte[] body = input.replacement(file);
     String effect =
-        "due now, with a new body of %d bytes for message %s".formatted(body.length, id);
-    return changeFirst(keys, effect, () -> keys.edit(key, id, body));
+        "due now, with a new body of %d bytes for message %s".formatted(body.length, id());
+    return changeFirst(keys, effect, () -> keys.edit(key(), id(), body));
   }
 }

@@ -9,6 +9,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code bowline retries retry}. */
@@ -35,6 +36,8 @@ final class RetriesRetryCommand extends RetriesChangeCommand {
       description = "With --all: the N oldest keys; " + MOST + " by default, and at most.")
   private @Nullable Integer limit;
 
+  @Mixin private final Escapes escapes = new Escapes();
+
   /** One of these. */
   private static final class Choice {
     @Option(names = "--all", required = true, description = "All parked keys.")
@@ -57,11 +60,14 @@ final class RetriesRetryCommand extends RetriesChangeCommand {
     if (limit != null && !choice.all) {
       throw new WrongUsage("--limit needs --all");
     }
+    if (escapes.isWanted() && choice.all) {
+      throw new WrongUsage("--escaped needs --key");
+    }
     int most = limit == null ? MOST : limit;
     requireLimit(most);
     StoredKeys keys = keys();
     if (!choice.all) {
-      return end(retry(keys, choice.keys), true);
+      return end(retry(keys, choice.keys.stream().map(escapes::read).toList()), true);
     }
     List<StoredKey> parked = keys.parked(most + 1);
     List<Outcome> outcomes =

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code bowline retries show}. */
@@ -30,7 +31,9 @@ import picocli.CommandLine.Option;
     })
 final class RetriesShowCommand extends RetriesCommand.OnGroup {
   @Option(names = "--key", required = true, paramLabel = "KEY", description = "The key.")
-  private String key = "";
+  private String typedKey = "";
+
+  @Mixin private final Escapes escapes = new Escapes();
 
   @Option(
       names = "--limit",
@@ -58,6 +61,7 @@ final class RetriesShowCommand extends RetriesCommand.OnGroup {
     if (bytes != null && (!bodies || bytes < 0)) {
       throw new WrongUsage("--bytes needs --bodies, and must not be negative");
     }
+    String key = escapes.read(typedKey);
     StoredKeys keys = keys();
     Optional<StoredKey> state = keys.find(key);
     List<StoredMessage> found = keys.messages(key, limit + 1);

@@ -28,7 +28,7 @@ final class RetriesSkipCommand extends RetriesChangeCommand.OnMessage {
     StoredKeys keys = keys();
     return changeFirst(
         keys,
-        "due now, and message %s goes to the dead letters".formatted(id),
-        () -> keys.skip(key, id));
+        "due now, and message %s goes to the dead letters".formatted(id()),
+        () -> keys.skip(key(), id()));
   }
 }

@@ -27,7 +27,10 @@ final class StoreAccess {
   @Parameters(
       index = "0",
       paramLabel = "STORE",
-      description = "The store: jdbc:postgresql://…, jdbc:mariadb://…, jdbc:h2:… or redis://…")
+      description = {
+        "The store: jdbc:postgresql://…, jdbc:mariadb://… or jdbc:h2:…",
+        "Only for gaps: redis://…"
+      })
   private String address = "";
 
   @Option(

@@ -3,10 +3,17 @@ package io.bowline.cli;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Formats rows with aligned columns. */
+/** Formats rows with aligned columns. In the column KEY, quotes show spaces at the ends. */
 final class Table {
+  /** A longer cell shifts the rest of its own row, and does not widen its column. */
+  private static final int MAX_WIDTH = 100;
+
+  /** A key with an end that cannot be seen, or one that would look like a quoted key. */
+  private static final Pattern NEEDS_QUOTES = Pattern.compile("^$|^[\\p{Z}\"]|\\p{Z}$");
+
   private final List<List<String>> rows = new ArrayList<>();
 
   Table(String... heads) {
@@ -16,7 +23,9 @@ final class Table {
   Table row(Object... cells) {
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
-      row.add(Output.harmless(String.valueOf(cell)));
+      String text = Output.harmless(String.valueOf(cell));
+      boolean isKey = rows.get(0).get(row.size()).equals("KEY");
+      row.add(isKey && NEEDS_QUOTES.matcher(text).find() ? '"' + text + '"' : text);
     }
     rows.add(row);
     return this;
@@ -38,7 +47,8 @@ final class Table {
     int[] widths = new int[rows.get(0).size()];
     for (List<String> row : rows) {
       for (int i = 0; i < row.size(); i++) {
-        widths[i] = Math.max(widths[i], row.get(i).length());
+        int length = row.get(i).length();
+        widths[i] = Math.max(widths[i], length > MAX_WIDTH ? 0 : length);
       }
     }
     return rows.stream().map(row -> line(row, widths)).collect(Collectors.joining("\n"));
@@ -47,7 +57,7 @@ final class Table {
   private static String line(List<String> row, int[] widths) {
     StringBuilder line = new StringBuilder();
     for (int i = 0; i < row.size(); i++) {
-      line.append(row.get(i)).append(" ".repeat(widths[i] - row.get(i).length() + 2));
+      line.append(row.get(i)).append(" ".repeat(Math.max(0, widths[i] - row.get(i).length()) + 2));
     }
     return line.toString().stripTrailing();
   }

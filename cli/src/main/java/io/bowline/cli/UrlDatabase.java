@@ -32,7 +32,7 @@ final class UrlDatabase implements DataSource {
     } catch (SQLException unknown) {
       throw new IllegalArgumentException(
           "Not the address of a store. Examples: jdbc:postgresql://host/database,"
-              + " jdbc:mariadb://host/database, jdbc:h2:file or redis://host:6379",
+              + " jdbc:mariadb://host/database, jdbc:h2:file; only for gaps: redis://host:6379",
           unknown);
     }
     user.ifPresent(name -> login.setProperty("user", name));

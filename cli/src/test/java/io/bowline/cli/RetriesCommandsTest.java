@@ -209,6 +209,41 @@ final class RetriesCommandsTest {
   }
 
   @Test
+  void aKeyIsNamedByItsPrintedEscapes() {
+    group.store("a\0b\n", "bad", "bad too").store("a\\x00b\\x0a", "bad", "bad too", "third");
+    group.consumer.pause("so that a change stays visible");
+    String key = "--key=a\\x00b\\x0a";
+    ends(Exit.FINE, "\n3 messages", group.run("show", key));
+    ends(Exit.FINE, "\n3 messages", group.run("show", "--key=a\\x5cx00b\\x5cx0a", "--escaped"));
+    ends(Exit.FINE, "\n2 messages", group.run("show", key, "--escaped"));
+    ends(Exit.FINE, "would be", group.run("retry", key, "--escaped", "--dry-run"));
+    ends(Exit.FINE, "would be", group.edit("new", key, "--id=ab-1", "--escaped", "--dry-run"));
+    ends(Exit.FINE, "is due now", group.run("skip", key, "--id=ab\\x2d1", "--escaped"));
+    assertTrue(group.keys.find("a\\x00b\\x0a").orElseThrow().isParked());
+    ends(Exit.USAGE, "--escaped needs --key", group.run("retry", "--all", "--escaped"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"show", "retry"})
+  void theErrorForAnUnknownKeyNamesTheEscapes(String command) {
+    group.store("line\nbreak", "bad");
+    ends(Exit.FINDINGS, "add --escaped", group.run(command, "--key=line\\x0abreak"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', ''", "' ', ' '", "--json, \\x2d-json", "'$1\\\t', $1\\\\x09"})
+  void anUnusualKeyCanBeNamed(String key, String typed) {
+    group.store(key, "bad");
+    ends(Exit.FINE, "\n1 messages", group.run("show", "--key=" + typed, "--escaped"));
+  }
+
+  @Test
+  void redisIsOfferedOnlyForGaps() {
+    ends(Exit.FINE, "Only for gaps: redis://", Shell.run("retries", "list", "--help"));
+    ends(Exit.USAGE, "only for gaps: redis://", Shell.run("retries", "summary", "db", "orders"));
+  }
+
+  @Test
   void thePasswordOfTheStoreIsHiddenInReasons() {
     group.reason = "the login with " + PASSWORD + " failed";
     group.store("anna", "bad");
