@@ -202,7 +202,8 @@ public interface OutboxStore {
   /**
    * Appends some scheduled messages that are due by the clock of the store, and removes them from
    * the schedule in the same transaction; those of a key by due time, then in the order in which
-   * they were scheduled. Any number of relays may call this at once, without a lease.
+   * they were scheduled. Any number of relays may call this at once, without a lease. The backlog
+   * of one topic must not stop the releases of others.
    *
    * @return how many; a relay calls again at once unless it is 0, which is the default
    */

@@ -133,6 +133,46 @@ final class ScheduledSendsIT {
     assertEquals(7, small.countScheduled(99));
   }
 
+  private void scheduleMail(List<String> ids) throws Exception {
+    outbox.inTransaction(
+        connection -> {
+          for (String id : ids) {
+            Message mail = Message.to("mail").key(message(id).key().orElseThrow()).id(id);
+            outbox.schedule(connection, mail, PAST);
+          }
+          return true;
+        });
+  }
+
+  @Test
+  void otherTopicsPassABacklogAndLeaveAQuarterOfTheOutboxToAppends() throws Exception {
+    fixture.schedule(PAST, ids("k", 12));
+    scheduleMail(ids("m", 7));
+    JdbcOutbox small = outbox.maxPending(20);
+    assertEquals(10, small.releaseDue());
+    assertEquals(5, small.releaseDue());
+    assertEquals(0, outbox.maxPending(20).releaseDue());
+    assertEquals(Map.of("k", ids("k", 10), "m", ids("m", 5)), fixture.appended());
+    small.inTransaction(connection -> small.append(connection, message("k-appended")));
+  }
+
+  @Test
+  void aKeyThatPassesABacklogKeepsItsOrderBehindALockedMessage() throws Exception {
+    List<Message> backlog = ids("k", 1_200).stream().map(ScheduleFixture::message).toList();
+    outbox.inTransaction(connection -> outbox.append(connection, backlog));
+    scheduleMail(ids("a", 510));
+    scheduleMail(List.of("b-0"));
+    JdbcOutbox small = outbox.maxPending(2_400);
+    try (Connection connection = fixture.begin()) {
+      assertTrue(outbox.cancel(connection, "a-0"));
+      Patience.until("the free key is released", () -> small.releaseDue() > 0);
+      assertEquals(510, outbox.countScheduled(999));
+      connection.rollback();
+    }
+    Patience.until("all are released", () -> small.releaseDue() == 0 && small.overdue().isZero());
+    assertEquals(ids("a", 510), fixture.appended().get("a"));
+  }
+
   @Test
   void theLargestMessagesAreReleasedOneByOne() throws Exception {
     Message large = Message.to("beans").body(new byte[ScheduledSends.MOST_BYTES]);

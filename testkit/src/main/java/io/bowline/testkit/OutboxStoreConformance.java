@@ -642,6 +642,20 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
+  final void theBacklogOfATopicDoesNotStopTheScheduledMessagesOfAnother() {
+    schedule(name, keyed("k", "behind the backlog"), PAST);
+    schedule(name, Message.to("mail").key("k").id("other"), PAST.plusSeconds(1));
+    append(name, IntStream.range(0, MANY).mapToObj(id -> message("waits-" + id)).toList());
+    OutboxStore store = open();
+    Patience.until(
+        patience(),
+        "the message of the other topic is released",
+        () -> store.releaseDue() == 0 && store.countScheduled(MANY) <= 1,
+        store::overdue);
+    assertFalse(cancel(name, "other"));
+  }
+
+  @Test
   final void aListenerIsWokenUntilItIsClosed() {
     OutboxStore store = open();
     AtomicInteger woken = new AtomicInteger();

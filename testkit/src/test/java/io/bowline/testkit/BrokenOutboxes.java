@@ -462,6 +462,21 @@ final class BrokenOutboxes {
     }
   }
 
+  /** Releases nothing while many messages wait, whatever their topic. */
+  @CaughtBy("theBacklogOfATopicDoesNotStopTheScheduledMessagesOfAnother")
+  static final class PausesAllTopics extends Shared {
+    PausesAllTopics() {
+      super(
+          memory ->
+              new Healthy(memory) {
+                @Override
+                public int releaseDue() {
+                  return pending().rows() < 10_000 ? super.releaseDue() : 0;
+                }
+              });
+    }
+  }
+
   /** Counts all scheduled messages, whatever the limit. */
   @CaughtBy("scheduledMessagesAreCountedUpToALimit")
   static final class CountsWithoutLimit extends Shared {

@@ -4,6 +4,7 @@ package io.bowline.testkit.memory;
 import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
+import io.bowline.engine.TopicBacklogs;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +42,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
 
   private static final int LANES = 8;
 
-  /** Releases fill the outbox up to this many messages, and leave the rest to appends. */
+  /** Releases fill the outbox up to this many messages, and then only with other topics. */
   private static final int MOST_RELEASED = 10_000;
 
   private final String name;
@@ -203,15 +205,33 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public int releaseDue() {
     long now = clock.millis();
     synchronized (lock) {
-      long waiting = rows.values().stream().filter(row -> !parked.containsKey(row.line())).count();
-      long room = Math.min(MOST_RELEASED - waiting, MOST - rows.size());
-      List<Planned> due = dueBy(now).limit(Math.max(0, room)).toList();
+      long room = Math.min(MOST_RELEASED - unparked().count(), MOST - rows.size());
+      List<Planned> due = room > 0 ? dueBy(now).limit(room).toList() : dueOfOtherTopics(now);
       for (Planned one : due) {
         add(one.message);
         scheduled.remove(one.message.id().orElseThrow());
       }
       return due.size();
     }
+  }
+
+  private Stream<Waiting> unparked() {
+    return rows.values().stream().filter(row -> !parked.containsKey(row.line()));
+  }
+
+  /** The due messages of the topics that do not fill the outbox. */
+  private List<Planned> dueOfOtherTopics(long now) {
+    TopicBacklogs backlogs =
+        TopicBacklogs.of(
+            unparked()
+                .collect(
+                    Collectors.groupingBy(one -> one.row.message().topic(), Collectors.counting())),
+            MOST_RELEASED,
+            TopicBacklogs.ceiling(MOST) - rows.size());
+    return dueBy(now)
+        .filter(one -> !backlogs.topics().contains(one.message.topic()))
+        .limit(backlogs.room())
+        .toList();
   }
 
   @Override
@@ -467,12 +487,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public Pending pending() {
     synchronized (lock) {
       long now = System.nanoTime();
-      long oldest =
-          rows.values().stream()
-              .filter(row -> !parked.containsKey(row.line()))
-              .mapToLong(row -> now - row.since)
-              .max()
-              .orElse(0);
+      long oldest = unparked().mapToLong(row -> now - row.since).max().orElse(0);
       return new Pending(rows.size(), Duration.ofNanos(oldest), parked.size());
     }
   }

@@ -24,11 +24,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class DueRows {
   /** Strictly before now, since a database may round its time up. */
-  static final String DUE =
+  private static final String ALL_DUE =
       "select message_key, id, due_at, line_key, message_size from bowline_outbox_scheduled"
-          + " where outbox = ? and due_at < ? and due_at >= ? and (due_at > ? or id > ?)"
-          + ScheduledRows.IN_ORDER;
+          + " where outbox = ? and due_at < ?";
 
+  static final String DUE =
+      ALL_DUE + " and due_at >= ? and (due_at > ? or id > ?)" + ScheduledRows.IN_ORDER;
   private static final String LOCK =
       "select id, due_at, message from bowline_outbox_scheduled where message_key in (%s)"
           + " for update skip locked";
@@ -90,6 +91,15 @@ final class DueRows {
   List<Due> after(Position last, int most) throws SQLException {
     return transaction.limit(
         DUE, Due::of, outbox, transaction.now(), last.due, last.due, last.id, most);
+  }
+
+  /** The first due rows that are not of these topics. Reads past all due rows that are. */
+  List<Due> except(List<String> topics, int most) throws SQLException {
+    List<Object> values = new ArrayList<>(List.of(outbox, transaction.now()));
+    values.addAll(topics);
+    values.add(most);
+    String query = ALL_DUE + " and topic <> ?".repeat(topics.size()) + ScheduledRows.IN_ORDER;
+    return transaction.limit(query, Due::of, values.toArray());
   }
 
   /** Releases those of these rows that no other transaction uses. */

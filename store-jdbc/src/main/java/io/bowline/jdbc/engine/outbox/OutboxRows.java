@@ -65,6 +65,8 @@ public final class OutboxRows {
   private static final String DELETE = "delete from bowline_outbox where id in (%s)";
   private static final String MOVE = "update bowline_outbox set lane = ? where id in (%s)";
   private static final String ROWS = "select 1 as one from bowline_outbox where outbox = ?";
+  private static final String BY_TOPIC =
+      "select topic, count(*) from bowline_outbox where outbox = ? and lane >= 0 group by topic";
   private static final String COUNT_PARKED =
       "select count(*) from bowline_outbox_parked where outbox = ?";
   private static final String OF_LANE =
@@ -433,5 +435,14 @@ public final class OutboxRows {
   /** How many messages wait whose keys are not parked, counted up to a limit. */
   long countUnparked(long most) throws SQLException {
     return transaction.count(ROWS + " and lane >= 0", outbox, most);
+  }
+
+  /** How many messages of each topic wait whose keys are not parked. Reads them all. */
+  Map<String, Long> countByTopic() throws SQLException {
+    Map<String, Long> counts = new LinkedHashMap<>();
+    transaction
+        .list(BY_TOPIC, row -> Map.entry(row.getString(1), row.getLong(2)), outbox)
+        .forEach(topic -> counts.put(topic.getKey(), topic.getValue()));
+    return counts;
   }
 }

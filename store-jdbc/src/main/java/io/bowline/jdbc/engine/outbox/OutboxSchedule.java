@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.engine.TopicBacklogs;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.outbox.DueRows.Due;
@@ -36,7 +37,7 @@ public final class OutboxSchedule {
   /** The most queries by which one call looks for due rows behind locked ones. */
   private static final int MOST_PAGES = 20;
 
-  /** Releases fill an outbox up to this many rows, or half of its limit, and leave the rest. */
+  /** Releases fill an outbox up to this many rows, or half of its limit; then only with other topics. */
   private static final long MOST_WAITING = 10_000;
 
   /** How long a call waits for the counters of keys. */
@@ -45,11 +46,18 @@ public final class OutboxSchedule {
   /** How often an outbox without scheduling is searched for due messages. */
   private static final Duration SEARCHED_EVERY = Duration.ofMinutes(1);
 
+  /** The least pause between two searches for due rows of other topics, and the time to move them. */
+  private static final long OTHERS_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** Such a search reads whole backlogs, so the pause is at least this many times as long. */
+  private static final int PAUSE_PER_SEARCH = 10;
+
   private final Transactions transactions;
   private final String outbox;
   private final OutboxSettings settings;
   private final String releasing;
   private volatile long searchAt = System.nanoTime();
+  private volatile long othersAt = System.nanoTime();
 
   public OutboxSchedule(Transactions transactions, String outbox, OutboxSettings settings) {
     this.transactions = transactions;
@@ -103,11 +111,25 @@ public final class OutboxSchedule {
    * transactions use, and later ones of their keys, are passed over.
    */
   public int releaseDue() {
-    int room = settings.scheduling() ? transactions.run(releasing, this::room) : 0;
+    if (!settings.scheduling()) {
+      return 0;
+    }
+    int room = transactions.run(releasing, this::room);
+    if (room <= 0) {
+      return System.nanoTime() - othersAt < 0 ? 0 : releaseOtherTopics();
+    }
+    int count = releaseFirst(room);
+    if (count == AT_ONCE) {
+      othersAt = System.nanoTime() + OTHERS_NANOS; // an outbox that drains needs no search
+    }
+    return count;
+  }
+
+  private int releaseFirst(int room) {
     Set<ByteBuffer> passed = new HashSet<>();
     Map<SequenceKey, List<Due>> busy = new HashMap<>();
     Position position = Position.START;
-    for (int page = 0; page < MOST_PAGES && room > 0; page++) {
+    for (int page = 0; page < MOST_PAGES; page++) {
       Position after = position;
       List<Due> due = transactions.run(releasing, t -> rows(t).after(after, AT_ONCE));
       if (due.isEmpty()) {
@@ -130,13 +152,58 @@ public final class OutboxSchedule {
     return releaseBusy(busy, room);
   }
 
+  /** Releases due rows of the topics that do not fill the outbox, all from one search. */
+  private int releaseOtherTopics() {
+    List<Due> left = searchOtherTopics();
+    Map<SequenceKey, List<Due>> busy = new HashMap<>();
+    long end = System.nanoTime() + OTHERS_NANOS;
+    int count = 0;
+    while (!left.isEmpty() && System.nanoTime() - end < 0) {
+      List<Due> some = fitting(left, AT_ONCE);
+      Released released = transactions.run(releasing, t -> rows(t).release(some));
+      count += released.count();
+      busy.putAll(released.busy());
+      Set<ByteBuffer> passed = new HashSet<>();
+      if (released.count() < some.size()) {
+        some.forEach(one -> passed.add(one.line())); // any of these keys may have a row that stayed
+      }
+      left = left.stream().skip(some.size()).filter(one -> !passed.contains(one.line())).toList();
+    }
+    return count + releaseBusy(busy, AT_ONCE);
+  }
+
+  private List<Due> searchOtherTopics() {
+    long begun = System.nanoTime();
+    try {
+      return transactions.run(releasing, this::dueOfOtherTopics);
+    } finally {
+      long now = System.nanoTime();
+      othersAt = now + Math.max(OTHERS_NANOS, PAUSE_PER_SEARCH * (now - begun));
+    }
+  }
+
+  private List<Due> dueOfOtherTopics(Transaction transaction) throws SQLException {
+    OutboxRows waiting = new OutboxRows(transaction, outbox);
+    long ceiling = TopicBacklogs.ceiling(settings.bound().most());
+    long free = ceiling - waiting.count(ceiling);
+    if (free == 0) {
+      return List.of();
+    }
+    TopicBacklogs backlogs = TopicBacklogs.of(waiting.countByTopic(), mostWaiting(), free);
+    return rows(transaction).except(backlogs.topics(), backlogs.room());
+  }
+
+  private long mostWaiting() {
+    return Math.max(1, Math.min(MOST_WAITING, settings.bound().most() / 2));
+  }
+
   private DueRows rows(Transaction transaction) {
     return new DueRows(transaction, outbox, settings.source());
   }
 
   /** How many rows may be released now. */
   private int room(Transaction transaction) throws SQLException {
-    long most = Math.max(1, Math.min(MOST_WAITING, settings.bound().most() / 2));
+    long most = mostWaiting();
     return (int) Math.min(AT_ONCE, most - new OutboxRows(transaction, outbox).countUnparked(most));
   }
 

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The topics that fill an outbox, and the room that is left for scheduled messages of the others.
+ *
+ * @param topics their scheduled messages stay where they are
+ * @param room how many messages of other topics may be released
+ */
+public record TopicBacklogs(List<String> topics, int room) {
+  /** The most topics that are left out, since a query names each. */
+  private static final int MOST_TOPICS = 500;
+
+  /** Releases of other topics fill an outbox up to three quarters of its limit. */
+  public static long ceiling(long maxPending) {
+    return maxPending * 3 / 4;
+  }
+
+  /**
+   * Leaves out the topics with the most messages, until the others have less than half their share.
+   *
+   * @param waiting the number of messages by topic, except those of parked keys
+   * @param share how many messages of the other topics may wait
+   * @param free how many more messages fit below the {@link #ceiling}
+   */
+  public static TopicBacklogs of(Map<String, Long> waiting, long share, long free) {
+    List<Map.Entry<String, Long>> largestFirst = new ArrayList<>(waiting.entrySet());
+    largestFirst.sort(Map.Entry.<String, Long>comparingByValue().reversed());
+    long others = waiting.values().stream().mapToLong(Long::longValue).sum();
+    List<String> topics = new ArrayList<>();
+    for (Map.Entry<String, Long> topic : largestFirst) {
+      if (others * 2 < share || topics.size() == MOST_TOPICS) {
+        break;
+      }
+      topics.add(topic.getKey());
+      others -= topic.getValue();
+    }
+    return new TopicBacklogs(topics, (int) Math.max(0, Math.min(share - others, free)));
+  }
+}
