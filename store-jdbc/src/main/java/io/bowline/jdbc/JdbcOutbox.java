@@ -425,8 +425,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws SQLException if the transaction was aborted or rolled back: roll back
    */
   public void verify(Connection connection, Message message, String id) throws SQLException {
-    OutboxTransaction.verify(
-        connection, appends.dialect(connection), settings, name, message.id(id));
+    OutboxTransaction.verify(connection, settings, name, message.id(id));
   }
 
   private static Message named(Message message) {

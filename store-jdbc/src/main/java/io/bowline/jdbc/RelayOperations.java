@@ -41,7 +41,7 @@ abstract class RelayOperations implements SeekableOutboxStore {
     this.listeners = listeners;
     this.settings = settings;
     this.transactions = new Transactions(database, settings.tables());
-    this.schedule = new OutboxSchedule(transactions, name, settings);
+    this.schedule = new OutboxSchedule(database, name, settings);
   }
 
   final OutboxLedger ledger() {

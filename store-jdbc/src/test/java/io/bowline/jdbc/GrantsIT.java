@@ -2,6 +2,8 @@
 package io.bowline.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
 import java.io.IOException;
@@ -93,9 +95,22 @@ final class GrantsIT {
             .keySequences(name)
             .scheduling();
     Message message = Message.to("beans").key("k").id("1");
-    outbox.inTransaction(connection -> outbox.schedule(connection, message, Instant.EPOCH));
+    outbox.inTransaction(
+        connection -> {
+          outbox.verify(connection, message, outbox.schedule(connection, message, Instant.EPOCH));
+          return true;
+        });
     assertEquals(true, outbox.inTransaction(c -> outbox.reschedule(c, "1", Instant.EPOCH)));
     assertEquals(true, outbox.inTransaction(connection -> outbox.cancel(connection, "1")));
+  }
+
+  @Test
+  void aDeniedPermissionIsAnsweredWithTheRightsAndNotWithAScript() throws Exception {
+    DataSource account = account(grants().getOrDefault("JdbcOutbox, to schedule", List.of()));
+    JdbcOutbox outbox = JdbcOutbox.in(account, "grants");
+    String said =
+        String.valueOf(assertThrows(IllegalStateException.class, outbox::pending).getMessage());
+    assertTrue(said.contains("grant the rights") && !said.contains(".sql"), said);
   }
 
   @Test

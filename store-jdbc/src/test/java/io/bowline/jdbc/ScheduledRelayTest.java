@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
@@ -83,6 +84,21 @@ final class ScheduledRelayTest {
       Patience.until("both are sent", () -> sent().size() == 2);
       Patience.until("it is over", () -> !isOverdue(relay.health()) && gauge("overdue") == 0);
     }
+  }
+
+  @Test
+  void withoutItsTableARelaySendsOrdinaryMessagesAndNamesTheScript() throws Exception {
+    new Transactions(database).run("A test", t -> t.update("drop table bowline_outbox_scheduled"));
+    fixture.outbox.inTransaction(c -> fixture.outbox.append(c, ScheduleFixture.message("k-1")));
+    OutboxRelay relay = relay().start();
+    List<String> reasons =
+        List.of(
+            "Scheduled messages are not released, since table bowline_outbox_scheduled cannot be"
+                + " read: run the statements of bowline/scheduled-h2.sql");
+    Patience.until("it is named", () -> relay.health().reasons().equals(reasons), relay::health);
+    Patience.until("it is sent", () -> sent().contains("k-1"));
+    JdbcSchema.of(database).create();
+    Patience.until("it is over", () -> relay.health().reasons().isEmpty(), relay::health);
   }
 
   private static boolean isOverdue(OutboxHealth health) {

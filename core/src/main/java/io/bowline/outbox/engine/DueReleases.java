@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UnreadableTable;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import java.time.Duration;
@@ -50,7 +51,11 @@ final class DueReleases {
       countIfOld();
       failure = null;
     } catch (RuntimeException | Error thrown) {
-      failure = thrown.getClass().getName();
+      failure =
+          thrown instanceof UnreadableTable table
+              ? "Scheduled messages are not released, since " + table.summary()
+              : "Scheduled messages cannot be read or released, see the log: "
+                  + thrown.getClass().getName();
       if (warnings.allows("release")) {
         log.warn(
             "Scheduled messages of outbox {} could not be read or released; it is retried, and"
@@ -83,7 +88,7 @@ final class DueReleases {
     List<String> reasons = new ArrayList<>();
     String failed = failure;
     if (failed != null) {
-      reasons.add("Scheduled messages cannot be read or released, see the log: " + failed);
+      reasons.add(failed);
     }
     Duration late = overdue;
     if (late.compareTo(warnAfter) > 0) {

@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,8 +60,11 @@ public final class OutboxSchedule {
   private volatile long searchAt = System.nanoTime();
   private volatile long othersAt = System.nanoTime();
 
-  public OutboxSchedule(Transactions transactions, String outbox, OutboxSettings settings) {
-    this.transactions = transactions;
+  public OutboxSchedule(DataSource database, String outbox, OutboxSettings settings) {
+    this.transactions =
+        settings.scheduling()
+            ? new Transactions(database, OutboxTables.SCHEDULED)
+            : new Transactions(database);
     this.outbox = outbox;
     this.settings = settings;
     this.releasing = "Releasing scheduled messages of outbox " + outbox;

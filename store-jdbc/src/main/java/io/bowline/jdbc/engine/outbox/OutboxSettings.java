@@ -102,15 +102,12 @@ public record OutboxSettings(
         : new Table[] {OutboxTables.SCHEDULED, KeySequenceRows.TABLE};
   }
 
-  /** The tables that relays need. */
+  /** The tables that relays need to send, which they do without that of scheduled messages. */
   public Table[] tables() {
     List<Table> needed = new ArrayList<>(List.of(appendedTo()));
     needed.addAll(List.of(OutboxTables.LANE, OutboxTables.RELAY, OutboxTables.PARKED));
     if (kept != null) {
       needed.add(OutboxTables.SENT);
-    }
-    if (scheduling) {
-      needed.add(OutboxTables.SCHEDULED);
     }
     return needed.toArray(Table[]::new);
   }

@@ -172,19 +172,16 @@ public final class OutboxTransaction {
    * read.
    */
   public static void verify(
-      Connection connection,
-      Dialect dialect,
-      OutboxSettings settings,
-      String outbox,
-      Message message)
+      Connection connection, OutboxSettings settings, String outbox, Message message)
       throws SQLException {
+    Dialect dialect = Dialects.of(connection.getMetaData());
     Transaction transaction = new Transaction(connection, dialect, settings.lockWait().seconds());
     TransactionCheck check =
         TransactionCheck.byRow(
             connection,
             dialect,
             () ->
-                new OutboxAppend(transaction, outbox).exists(message)
+                isAppended(transaction, settings, outbox, message)
                     || (settings.scheduling()
                         && new ScheduledRows(transaction, outbox)
                             .dueAt(message.id().orElseThrow())
@@ -194,6 +191,19 @@ public final class OutboxTransaction {
       check.unobserved();
     }
     check.verify();
+  }
+
+  private static boolean isAppended(
+      Transaction transaction, OutboxSettings settings, String outbox, Message message)
+      throws SQLException {
+    try {
+      return new OutboxAppend(transaction, outbox).exists(message);
+    } catch (SQLException failure) {
+      if (settings.scheduling() && SqlFailure.isDenied(failure)) {
+        return false; // the account may only schedule
+      }
+      throw failure;
+    }
   }
 
   private static boolean mayBeDeliberate(

@@ -8,6 +8,7 @@ import java.sql.SQLTransientConnectionException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** What a database failure means for its transaction. Pure. */
 public enum SqlFailure {
@@ -26,6 +27,9 @@ public enum SqlFailure {
   /** The most chained failures that are read, for the same reason. */
   private static final int LONGEST_CHAIN = 100_000;
 
+  /** The codes of a missing right: two of MariaDB and MySQL, and that of H2. */
+  private static final Set<Integer> DENIED = Set.of(1142, 1143, 90_096);
+
   /** Classifies a failure of a database. */
   public static SqlFailure of(Dialect dialect, SQLException failure) {
     if (dialect.lost(failure)) {
@@ -43,6 +47,11 @@ public enum SqlFailure {
         || failure instanceof SQLRecoverableException
         || (failure instanceof SQLTransientConnectionException && failure.getErrorCode() == 0)
         || failure instanceof SQLNonTransientConnectionException;
+  }
+
+  /** Whether the account lacks a right to a table or a column. */
+  public static boolean isDenied(SQLException failure) {
+    return Dialect.state(failure).equals("42501") || DENIED.contains(failure.getErrorCode());
   }
 
   /** A failure and those that are chained to it: a batch may have one for each statement. */

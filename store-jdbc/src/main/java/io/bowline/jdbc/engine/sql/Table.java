@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.engine.UnreadableTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -12,6 +13,10 @@ import java.sql.Statement;
  * @param script creates it
  */
 public record Table(String name, String columns, Script script) {
+  private static final String WHERE =
+      ", which lies in the jar of bowline-store-jdbc, or, in development,"
+          + " JdbcSchema.of(dataSource).create()";
+
   /** A table of the first release. */
   public Table(String name, String columns) {
     this(name, columns, Script.SCHEMA);
@@ -20,7 +25,7 @@ public record Table(String name, String columns, Script script) {
   /**
    * Checks that the table exists and has its columns.
    *
-   * @throws IllegalStateException if not; it names the statements to run
+   * @throws UnreadableTable if not; it names the statements to run, or the rights to grant
    */
   public void check(Connection connection, Dialect dialect) throws SQLException {
     String question = "select " + columns + " from " + name + " where 1 = 0";
@@ -30,17 +35,16 @@ public record Table(String name, String columns, Script script) {
       if (!String.valueOf(failure.getSQLState()).startsWith("42")) {
         throw failure; // the failure is not about the table
       }
-      throw new IllegalStateException(
-          "Table %s with columns %s cannot be read at %s (%s): run the statements of %s, which lies"
-                  .formatted(
-                      name,
-                      columns,
-                      RedactedAddress.of(connection),
-                      failure.getMessage(),
-                      script.file(dialect))
-              + " in the jar of bowline-store-jdbc, or, in development,"
-              + " JdbcSchema.of(dataSource).create()",
-          failure);
+      boolean denied = SqlFailure.isDenied(failure);
+      String advice =
+          denied
+              ? "grant the rights that docs/stores.md lists"
+              : "run the statements of " + script.file(dialect);
+      String message =
+          "Table %s with columns %s cannot be read at %s (%s): %s"
+              .formatted(
+                  name, columns, RedactedAddress.of(connection), failure.getMessage(), advice);
+      throw new UnreadableTable(denied ? message : message + WHERE, name, advice, failure);
     }
   }
 
