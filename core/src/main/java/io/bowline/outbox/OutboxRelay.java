@@ -68,7 +68,10 @@ public final class OutboxRelay implements AutoCloseable {
     engine.retryNow();
   }
 
-  /** The health of the relay, without asking the store. */
+  /**
+   * The health of the relay, without asking the store. It is DEGRADED, with the reason that it is
+   * starting, until the store has first answered.
+   */
   public OutboxHealth health() {
     return engine.health();
   }

@@ -95,7 +95,8 @@ public final class RelayEngine {
   private final OncePerMinute warnings = new OncePerMinute();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean closing;
-  private volatile boolean beats;
+  private volatile boolean starting = true;
+  private volatile boolean beats = true;
   private volatile Pending pending = NOTHING;
   private @Nullable Listening listening;
 
@@ -178,12 +179,14 @@ public final class RelayEngine {
       Standing standing = store.beat(relay, lease);
       work.heldUntil(begun + LeaseMargin.usableNanos(lease));
       beats = true;
+      starting = false;
       compare(standing);
       if (!closing) {
         share(standing);
       }
     } catch (RuntimeException | Error failure) {
       beats = false;
+      starting = false;
       if (warnings.allows("beat")) {
         log.warn(
             "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
@@ -329,6 +332,9 @@ public final class RelayEngine {
     List<Stall> stalls = lanes.stream().flatMap(lane -> lane.stalls().stream()).toList();
     List<String> stalled = new ArrayList<>(Stall.reasons(stalls, warnAfter, clock.nanos()));
     stalled.addAll(due.reasons(warnAfter));
+    if (starting) {
+      stalled.add("The relay is starting, and waits for the first answer of the store");
+    }
     return health(pending, warnAfter, beats, work.recentFailure(), stalled);
   }
 
