@@ -311,7 +311,9 @@ public final class JdbcOutbox extends RelayOperations {
    * the order in which they were scheduled. Until then they do not count for {@link #maxPending}.
    *
    * @param due by the database's clock, rounded up to a millisecond. The message is never sent
-   *     earlier, and about a second later while relays keep up; at once if the time is in the past
+   *     earlier, and about a second later while relays keep up; a time in the past is released by
+   *     their next round, so a later append of the key may overtake it. A time before 1970 counts
+   *     as 1970
    * @return the id of the message, a new one if it has none. Do not use the id of a sent message
    *     again, since an inbox skips it
    * @throws SQLException as {@link #append(Connection, Message)}

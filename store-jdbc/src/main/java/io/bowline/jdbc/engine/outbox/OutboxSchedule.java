@@ -38,7 +38,10 @@ public final class OutboxSchedule {
   /** The most queries by which one call looks for due rows behind locked ones. */
   private static final int MOST_PAGES = 20;
 
-  /** Releases fill an outbox up to this many rows, or half of its limit; then only with other topics. */
+  /**
+   * Releases fill an outbox up to this many rows, or half of its limit; then only with other
+   * topics.
+   */
   private static final long MOST_WAITING = 10_000;
 
   /** How long a call waits for the counters of keys. */
@@ -47,7 +50,9 @@ public final class OutboxSchedule {
   /** How often an outbox without scheduling is searched for due messages. */
   private static final Duration SEARCHED_EVERY = Duration.ofMinutes(1);
 
-  /** The least pause between two searches for due rows of other topics, and the time to move them. */
+  /**
+   * The least pause between two searches for due rows of other topics, and the time to move them.
+   */
   private static final long OTHERS_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** Such a search reads whole backlogs, so the pause is at least this many times as long. */
