@@ -28,17 +28,17 @@ abstract class LetterChangeCommand extends Subcommand {
       description = "Your name for the log of changes; the user of this process by default.")
   private @Nullable String who;
 
-  private final Fate goal;
+  private final boolean discards;
 
   /**
    * A command with the common options.
    *
-   * @param goal what becomes of the selected letters
+   * @param discards whether the selected letters are removed instead of replayed
    */
-  LetterChangeCommand(Terminal terminal, Fate goal) {
+  LetterChangeCommand(Terminal terminal, boolean discards) {
     super(terminal);
     letters = new Letters(terminal, output);
-    this.goal = goal;
+    this.discards = discards;
   }
 
   /**
@@ -78,14 +78,13 @@ abstract class LetterChangeCommand extends Subcommand {
       if (dryRun) {
         change.dryRun();
       }
-      return goal == Fate.DISCARDED
-          ? change.discard(letters.within())
-          : change.run(letters.within());
+      return discards ? change.discard(letters.within()) : change.run(letters.within());
     }
   }
 
   private boolean leftSelected(ReplayReport report) {
-    return !Set.of(goal, Fate.NOT_SELECTED, Fate.OTHER_GROUP).containsAll(report.counts().keySet());
+    return !Set.of(Fate.REPLAYED, Fate.NOT_SELECTED, Fate.OTHER_GROUP)
+        .containsAll(report.counts().keySet());
   }
 
   private void print(ReplayReport report) {
@@ -93,19 +92,23 @@ abstract class LetterChangeCommand extends Subcommand {
       Table table = new Table("ID", "TOPIC", dryRun ? "WOULD BE" : "WAS");
       report
           .entries()
-          .forEach(entry -> table.row(entry.id(), entry.topic().orElse("-"), entry.fate()));
+          .forEach(
+              entry ->
+                  table.row(
+                      entry.id(), entry.topic().orElse("-"), Letters.name(report, entry.fate())));
       output.print(table);
     }
     if (report.entries().size() == ReplayReport.MAX_ENTRIES) {
       output.print("Only the first %d are named.".formatted(ReplayReport.MAX_ENTRIES));
     }
-    String done = goal.name().toLowerCase(Locale.ROOT);
+    String goal = Letters.name(report, Fate.REPLAYED);
+    String done = goal.toLowerCase(Locale.ROOT);
     Map<String, Long> others = Letters.counts(report);
-    others.remove(goal.name());
+    others.remove(goal);
     output.print(
         "%d %s%s%s"
             .formatted(
-                report.count(goal),
+                report.count(Fate.REPLAYED),
                 dryRun ? "would be " : "",
                 done,
                 others.isEmpty() ? "" : "; not " + done + ": " + others));
@@ -138,7 +141,7 @@ abstract class LetterChangeCommand extends Subcommand {
                     Output.fields(
                         "id", entry.id(),
                         "topic", entry.topic().orElse(null),
-                        "fate", entry.fate().name()))
+                        "fate", Letters.name(report, entry.fate())))
             .toList());
   }
 }

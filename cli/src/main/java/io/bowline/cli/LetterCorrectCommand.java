@@ -2,7 +2,6 @@
 package io.bowline.cli;
 
 import io.bowline.replay.ReplayBuilder;
-import io.bowline.replay.ReplayReport.Fate;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -41,7 +40,7 @@ final class LetterCorrectCommand extends LetterChangeCommand {
   private boolean allGroups;
 
   LetterCorrectCommand(Terminal terminal) {
-    super(terminal, Fate.REPLAYED);
+    super(terminal, /* discards= */ false);
     this.terminal = terminal;
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
-import io.bowline.replay.ReplayReport.Fate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -27,7 +26,7 @@ final class LetterDiscardCommand extends LetterChangeCommand {
   private int limit = Integer.MAX_VALUE;
 
   LetterDiscardCommand(Terminal terminal) {
-    super(terminal, Fate.DISCARDED);
+    super(terminal, /* discards= */ true);
   }
 
   @Override

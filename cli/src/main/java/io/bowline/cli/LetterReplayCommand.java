@@ -2,7 +2,6 @@
 package io.bowline.cli;
 
 import io.bowline.replay.ReplayBuilder;
-import io.bowline.replay.ReplayReport.Fate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -43,7 +42,7 @@ final class LetterReplayCommand extends LetterChangeCommand {
   private boolean onlyGroup;
 
   LetterReplayCommand(Terminal terminal) {
-    super(terminal, Fate.REPLAYED);
+    super(terminal, /* discards= */ false);
   }
 
   @Override

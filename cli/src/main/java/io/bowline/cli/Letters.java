@@ -184,8 +184,13 @@ final class Letters {
   /** The numbers by result. */
   static Map<String, Long> counts(ReplayReport report) {
     Map<String, Long> counts = new TreeMap<>();
-    report.counts().forEach((fate, count) -> counts.put(fate.name(), count));
+    report.counts().forEach((fate, count) -> counts.put(name(report, fate), count));
     return counts;
+  }
+
+  /** A result as it is printed. */
+  static String name(ReplayReport report, ReplayReport.Fate fate) {
+    return report.discards() && fate == ReplayReport.Fate.REPLAYED ? "DISCARDED" : fate.name();
   }
 
   /** The value of a header, if it is present. */

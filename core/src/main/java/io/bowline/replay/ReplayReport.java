@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *     false despite {@link End#DONE} if the broker cannot count them, so that silence ended the run
  * @param warnings what an operator should know: an end that is not certain, and other groups that
  *     receive the replayed messages
+ * @param discards whether it is the report of {@link ReplayBuilder#discard}
  */
 public record ReplayReport(
     boolean dryRun,
@@ -38,7 +39,8 @@ public record ReplayReport(
     List<Loss> losses,
     long outOfOrder,
     boolean complete,
-    List<String> warnings) {
+    List<String> warnings,
+    boolean discards) {
   /** The most dead letters that a report names: 1,000. */
   public static final int MAX_ENTRIES = 1_000;
 
@@ -77,7 +79,8 @@ public record ReplayReport(
         losses,
         outOfOrder,
         end == End.DONE,
-        List.of());
+        List.of(),
+        false);
   }
 
   /** A report without losses, and with all dead letters in order. */
@@ -96,7 +99,10 @@ public record ReplayReport(
    * discarded or of another group.
    */
   public enum Fate {
-    /** Its copy was confirmed by its original topic. */
+    /**
+     * Its copy was confirmed by its original topic. In the report of a {@linkplain
+     * ReplayReport#discards discard}: it was removed, and not sent.
+     */
     REPLAYED,
     /** It was not selected. */
     NOT_SELECTED,
@@ -113,9 +119,7 @@ public record ReplayReport(
     /** An earlier one of its key was refused, which it must not overtake. */
     KEY_WAITS,
     /** It is the dead letter of another group, whose own replay reads it. */
-    OTHER_GROUP,
-    /** It was removed by {@link ReplayBuilder#discard}. */
-    DISCARDED
+    OTHER_GROUP
   }
 
   /** Why a replay ended. */
@@ -145,11 +149,11 @@ public record ReplayReport(
 
   /** How many were replayed, or would have been. */
   public long replayed() {
-    return count(Fate.REPLAYED);
+    return discards ? 0 : count(Fate.REPLAYED);
   }
 
   /** How many were discarded, or would have been. */
   public long discarded() {
-    return count(Fate.DISCARDED);
+    return discards ? count(Fate.REPLAYED) : 0;
   }
 }

@@ -395,7 +395,9 @@ public abstract class DeadLetterConformance extends Conformance {
   final void aDiscardRemovesTheSelectedLettersAndNoOthers() {
     Setup setup = stored(KEYS * OF_A_KEY);
     ReplayReport report = replay(setup).reason("price").discard(fixture().patience());
-    assertEquals(Map.of(Fate.DISCARDED, 10L, Fate.NOT_SELECTED, 20L), report.counts());
+    assertEquals(
+        List.of(10L, 0L, 20L),
+        List.of(report.discarded(), report.replayed(), report.count(Fate.NOT_SELECTED)));
     assertTrue(report.complete(), report::toString);
     assertEquals(
         List.of("20 user #"),

@@ -9,6 +9,7 @@ import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.ReplayProgress;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.Entry;
+import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -81,11 +82,12 @@ public final class GroupLetters {
     }
     List<String> ids =
         report.entries().stream()
-            .filter(entry -> entry.fate() == selection.goal())
+            .filter(entry -> entry.fate() == Fate.REPLAYED)
             .map(Entry::id)
             .limit(MAX_LOGGED_IDS)
             .toList();
-    record(who, "ended %s with %s, the first: %s".formatted(report.end(), report.counts(), ids));
+    Object result = report.discards() ? report.discarded() + " discarded" : report.counts();
+    record(who, "ended %s with %s, the first: %s".formatted(report.end(), result, ids));
     return report;
   }
 
@@ -98,7 +100,7 @@ public final class GroupLetters {
         scan.read(
             letter -> {
               tally.add(letter, selection.fate(letter));
-              return tally.count(selection.goal()) < limits.limit();
+              return tally.count(Fate.REPLAYED) < limits.limit();
             }));
   }
 

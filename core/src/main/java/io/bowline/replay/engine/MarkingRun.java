@@ -76,13 +76,14 @@ final class MarkingRun {
 
   private boolean take(Received letter) {
     Fate fate = selection.fate(letter);
-    if (fate != selection.goal()) {
+    if (fate != Fate.REPLAYED) {
       tally.add(letter, fate);
       return true;
     }
     if (batch.size() >= ReplayRun.WINDOW
         || bytes >= BATCH_BYTES
-        || (fate == Fate.REPLAYED && letter.key().filter(keysOfBatch::contains).isPresent())) {
+        || (!selection.change().discards()
+            && letter.key().filter(keysOfBatch::contains).isPresent())) {
       flush();
     }
     if (letter.key().filter(refusedKeys::contains).isPresent()) {
@@ -137,7 +138,7 @@ final class MarkingRun {
         failure = failureOf(broker.transport().send(records.get(i)));
       }
       if (failure == null || !selection.change().discards()) {
-        tally.add(letters.get(i), selection.goal());
+        tally.add(letters.get(i), Fate.REPLAYED);
       }
       if (failure != null) {
         tally.comesAgain();

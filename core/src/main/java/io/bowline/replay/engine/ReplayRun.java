@@ -297,7 +297,8 @@ final class ReplayRun implements LaneListener {
   private void take(Unread next, Fate fate) {
     Letter letter = new Letter(next.delivery(), next.received(), fate);
     letter.kept = completing;
-    if (fate == Fate.DISCARDED || selection.isOfOtherGroup(letter.received)) {
+    boolean discarded = fate == Fate.REPLAYED && selection.change().discards();
+    if (discarded || selection.isOfOtherGroup(letter.received)) {
       accepted(letter);
     } else {
       checkOrder(next);
@@ -321,7 +322,7 @@ final class ReplayRun implements LaneListener {
   }
 
   private boolean isLast(Fate fate) {
-    chosen += fate == selection.goal() ? 1 : 0;
+    chosen += fate == Fate.REPLAYED ? 1 : 0;
     return chosen >= limits.limit();
   }
 

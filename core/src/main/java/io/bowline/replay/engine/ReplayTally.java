@@ -43,7 +43,7 @@ final class ReplayTally {
       return;
     }
     Optional<String> topic = Optional.ofNullable(letter.headers().get(DeadLetterHeaders.TOPIC));
-    if (fate == Fate.REPLAYED && topics.size() < MAX_TOPICS) {
+    if (fate == Fate.REPLAYED && !selection.change().discards() && topics.size() < MAX_TOPICS) {
       topic.ifPresent(topics::add);
     }
     Entry entry = new Entry(letter.id(), topic, fate);
@@ -110,6 +110,7 @@ final class ReplayTally {
         losses,
         outOfOrder,
         ending.isComplete(),
-        all);
+        all,
+        selection.change().discards());
   }
 }

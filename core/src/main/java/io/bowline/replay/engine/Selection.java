@@ -39,11 +39,6 @@ public record Selection(
     return TopicSpec.replayGroup(group);
   }
 
-  /** The fate of the letters that leave the dead letters of the group. */
-  Fate goal() {
-    return change.discards ? Fate.DISCARDED : Fate.REPLAYED;
-  }
-
   /**
    * Whether this run has sent the message, or its replayed message was dead-lettered again: then
    * all dead letters that existed when the run began are before it in its lane.
@@ -72,7 +67,7 @@ public record Selection(
       return Fate.OTHER_GROUP;
     }
     if (change.discards) {
-      return selected.test(letter) ? Fate.DISCARDED : Fate.NOT_SELECTED;
+      return selected.test(letter) ? Fate.REPLAYED : Fate.NOT_SELECTED;
     }
     String origin = headers.get(DeadLetterHeaders.TOPIC);
     if (origin == null || origin.isBlank() || origin.equals(topic)) {

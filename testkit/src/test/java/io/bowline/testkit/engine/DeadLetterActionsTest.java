@@ -183,7 +183,7 @@ class DeadLetterActionsTest {
     assertEquals(2, lines.size(), lines::toString);
     assertTrue(
         lines.get(0).endsWith("of dead for billing (ids [b, stranger]) started"), lines::toString);
-    assertTrue(lines.get(1).contains("DISCARDED=2"), lines::toString);
+    assertTrue(lines.get(1).contains("with 2 discarded"), lines::toString);
     assertEquals(List.of("a", "c", "d"), ids(fixture.replay()));
     assertEquals(List.of(), fixture.ids("orders"));
   }
