@@ -23,8 +23,10 @@ final class ReleasedCommandsTest {
   void commandsAcceptTheirReleasedOptions() throws IOException {
     today.add("variable " + Access.PASSWORD);
     today.add("variable " + StoreAccess.PASSWORD);
-    today.add("bowline backlog [2..*]: takes 1..*, required"); // it now takes none too
     describe(Main.commandLine(Terminal.system()));
+    if (today.contains("bowline backlog [2..*]: takes 0..*")) { // accepts all that it did
+      today.add("bowline backlog [2..*]: takes 1..*, required");
+    }
     Set<String> released = Released.compare("commands.txt", today);
     List<String> demanded =
         today.stream()
