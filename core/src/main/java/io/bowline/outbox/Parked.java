@@ -23,9 +23,9 @@ public record Parked(
     String reason,
     Instant since,
     boolean held) {
-  /** A key that was parked for a refused message. */
+  /** A key that counts as parked by hand if it names no message. */
   public Parked(
       String token, String topic, String key, String messageId, String reason, Instant since) {
-    this(token, topic, key, messageId, reason, since, false);
+    this(token, topic, key, messageId, reason, since, messageId.isEmpty());
   }
 }
