@@ -40,7 +40,7 @@ public final class OutboxRows {
           + SMALL
           + " then message end,"
           + " exists (select 1 from bowline_outbox_parked where outbox = ?)"
-          + " from bowline_outbox where outbox = ? and lane = ?";
+          + " from bowline_outbox where outbox %s and lane = ?";
 
   /** As the index is ordered: by id alone, H2 reads and sorts the whole lane. */
   private static final String IN_ORDER = " order by outbox, lane, id";
@@ -48,8 +48,8 @@ public final class OutboxRows {
   private static final String AFTER = " and id > ?" + IN_ORDER;
   static final String READ = OF_A_LANE + IN_ORDER;
   static final String READ_AFTER = OF_A_LANE + AFTER;
-  private static final String KEYS_AFTER =
-      "select id, line_key from bowline_outbox where outbox = ? and lane = ?" + AFTER;
+  static final String KEYS_AFTER =
+      "select id, line_key from bowline_outbox where outbox %s and lane = ?" + AFTER;
   static final String SUM =
       "select sum(id) from bowline_outbox where outbox = ? and lane = ? and id <= ?";
   private static final String LARGE =
@@ -58,8 +58,8 @@ public final class OutboxRows {
       "select " + ParkedKeys.COLUMNS + " from bowline_outbox_parked where outbox = ?";
   private static final String PARKED = PARKED_ANYWHERE + " and lane = ?";
   static final String READY =
-      "select l.lane from bowline_outbox_lane l where l.outbox = ? and l.owner = ? and exists"
-          + " (select 1 from bowline_outbox o where o.outbox = l.outbox and o.lane = l.lane)";
+      "select l.lane from bowline_outbox_lane l where l.outbox = ? and l.owner = ?"
+          + " and (%s) is not null";
   private static final String HELD =
       "select id, outbox, message_id from bowline_outbox where id in (%s)";
   private static final String DELETE = "delete from bowline_outbox where id in (%s)";
@@ -70,9 +70,9 @@ public final class OutboxRows {
   private static final String COUNT_PARKED =
       "select count(*) from bowline_outbox_parked where outbox = ?";
   private static final String OF_LANE =
-      "select o.appended_at from bowline_outbox o where o.outbox = l.outbox and o.lane = l.lane"
+      "select o.appended_at from bowline_outbox o where o.outbox %s and o.lane = l.lane"
           + " order by o.outbox, o.lane, o.id";
-  private static final String OLDEST =
+  static final String OLDEST =
       "select min(x.first_at) from (select (%s) as first_at from bowline_outbox_lane l"
           + " where l.outbox = ?) x";
 
@@ -216,10 +216,21 @@ public final class OutboxRows {
 
   /** The query for this number of lanes. */
   private String ofLanes(String ofOne, int lanes) {
-    String read = transaction.dialect().limit(ofOne);
+    String read = byIndex(transaction.dialect(), ofOne);
     return lanes == 1
         ? read
         : String.join(" union all ", Collections.nCopies(lanes, "(" + read + ")"));
+  }
+
+  /** A query for rows of a lane, with the outbox and a limit as parameters. */
+  static String byIndex(Dialect dialect, String query) {
+    return dialect.limit(query.formatted(dialect.leadingEquals("?")));
+  }
+
+  /** A query that looks at the first row of each lane {@code l}. */
+  static String withFirstRows(Dialect dialect, String query) {
+    return query.formatted(
+        dialect.limit(OF_LANE.formatted(dialect.leadingEquals("l.outbox")), "1"));
   }
 
   /** Moves rows of parked keys aside, and returns the others. */
@@ -315,7 +326,8 @@ public final class OutboxRows {
   /** The ids of the next rows of parked keys, without reading their messages. */
   private List<Long> parkedAfter(int lane, long after, ParkedKeys parked) throws SQLException {
     List<Long> ids = new ArrayList<>();
-    try (PreparedStatement select = transaction.prepare(transaction.dialect().limit(KEYS_AFTER))) {
+    try (PreparedStatement select =
+        transaction.prepare(byIndex(transaction.dialect(), KEYS_AFTER))) {
       select.setString(1, outbox);
       select.setInt(2, lane);
       select.setLong(3, after);
@@ -412,13 +424,14 @@ public final class OutboxRows {
   }
 
   public List<Integer> ready(String relay) throws SQLException {
-    return transaction.list(READY, row -> row.getInt(1), outbox, relay);
+    return transaction.list(
+        withFirstRows(transaction.dialect(), READY), row -> row.getInt(1), outbox, relay);
   }
 
   public Pending pending() throws SQLException {
     long now = transaction.now();
     Dialect dialect = transaction.dialect();
-    long oldest = transaction.number(OLDEST.formatted(dialect.limit(OF_LANE, "1")), outbox);
+    long oldest = transaction.number(withFirstRows(dialect, OLDEST), outbox);
     if (oldest == 0 && !new OutboxLanes(transaction, outbox).known()) {
       oldest = transaction.number(dialect.limit(OLDEST_WITHOUT_LANES, "1"), outbox);
     }

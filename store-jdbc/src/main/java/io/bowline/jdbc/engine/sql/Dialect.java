@@ -77,6 +77,14 @@ public abstract class Dialect {
   }
 
   /**
+   * Compares the first column of an index with a value, in a query that is ordered by all columns
+   * of that index and must not be read by another one.
+   */
+  public String leadingEquals(String value) {
+    return "= " + value;
+  }
+
+  /**
    * An insert that leaves an existing row with this key unchanged. It either inserts nothing, or
    * fails by {@link #isDuplicate}.
    */

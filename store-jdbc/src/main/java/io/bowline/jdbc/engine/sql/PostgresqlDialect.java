@@ -76,6 +76,15 @@ final class PostgresqlDialect extends Dialect {
   }
 
   /**
+   * The planner drops columns from the order that equal a constant. If only the primary key remains
+   * and most rows seem to match, it scans the table by that key, even for a lane that is empty.
+   */
+  @Override
+  public String leadingEquals(String value) {
+    return "= any (array[" + value + "])";
+  }
+
+  /**
    * {@code if not exists} does not see what another session is still creating. The statement then
    * fails once that session has committed, so a second run finds the table or index. A missing
    * index waits only briefly for the lock of its table, and lets the writers pass between its

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import static io.bowline.jdbc.engine.outbox.OutboxRows.byIndex;
+import static io.bowline.jdbc.engine.outbox.OutboxRows.withFirstRows;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.message.Message;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -48,8 +53,7 @@ final class OutboxPlanIT {
       }
       outbox.inTransaction(connection -> outbox.append(connection, some));
     }
-    String table = kind == TestDatabases.MARIADB ? "table " : "";
-    run("analyze " + table + "bowline_outbox");
+    analyze("bowline_outbox");
   }
 
   private String run(String sql) throws SQLException {
@@ -82,7 +86,7 @@ final class OutboxPlanIT {
 
   private void assertByIndex(String plan) {
     assertTrue(plan.contains("bowline_outbox_next"), () -> kind + ":\n" + plan);
-    assertFalse(plan.contains("seq scan on bowline_outbox o"), () -> kind + ":\n" + plan);
+    assertFalse(plan.matches("(?s).*(bowline_outbox_pkey|filesort).*"), () -> kind + ":\n" + plan);
     assertFalse(plan.contains("seq scan on bowline_outbox "), () -> kind + ":\n" + plan);
   }
 
@@ -94,7 +98,7 @@ final class OutboxPlanIT {
             + " outbox, lane, line_key, topic, key_name, message_id, 1, message, id, 0 from"
             + " bowline_outbox"
             + " where outbox = '%s'".formatted(name));
-    run("analyze " + (kind == TestDatabases.MARIADB ? "table " : "") + "bowline_outbox_scheduled");
+    analyze("bowline_outbox_scheduled");
     String outbox = "'" + name + "'";
     for (String plan :
         List.of(
@@ -107,11 +111,35 @@ final class OutboxPlanIT {
 
   @Test
   void aLaneIsReadAndLookedIntoByItsIndex() throws SQLException {
-    String read = OutboxRows.READ + " limit 100";
-    assertByIndex(plan(read, "'" + name + "'", "'" + name + "'", "7"));
-    assertByIndex(plan(OutboxRows.READY, "'" + name + "'", "'relay'"));
-    String after = OutboxRows.READ_AFTER + " limit 100";
-    assertByIndex(plan(after, "'" + name + "'", "'" + name + "'", "7", "1"));
+    assertFirstRowsAreFoundByIndex();
     assertByIndex(plan(OutboxRows.SUM, "'" + name + "'", "7", Long.toString(Long.MAX_VALUE)));
+  }
+
+  @Test
+  void statisticsOfOneFullLaneAndOfAnotherOutboxChangeNoPlan() throws SQLException {
+    run("update bowline_outbox set lane = 7, line_key = 'k' where id > 3");
+    analyze("bowline_outbox");
+    assertFirstRowsAreFoundByIndex();
+
+    run("update bowline_outbox set outbox = 'other' where id < " + ROWS / 2);
+    analyze("bowline_outbox");
+    assertFirstRowsAreFoundByIndex();
+  }
+
+  private void assertFirstRowsAreFoundByIndex() throws SQLException {
+    Dialect dialect = kind == TestDatabases.MARIADB ? Dialects.MYSQL : Dialects.POSTGRESQL;
+    String outbox = "'" + name + "'";
+    List<String> plans =
+        List.of(
+            plan(byIndex(dialect, OutboxRows.READ), outbox, outbox, "7", "100"),
+            plan(byIndex(dialect, OutboxRows.READ_AFTER), outbox, outbox, "7", "1", "100"),
+            plan(byIndex(dialect, OutboxRows.KEYS_AFTER), outbox, "7", "1", "100"),
+            plan(withFirstRows(dialect, OutboxRows.READY), outbox, "'relay'"),
+            plan(withFirstRows(dialect, OutboxRows.OLDEST), outbox));
+    assertAll(plans.stream().map(plan -> () -> assertByIndex(plan)));
+  }
+
+  private void analyze(String table) throws SQLException {
+    run("analyze " + (kind == TestDatabases.MARIADB ? "table " : "") + table);
   }
 }
