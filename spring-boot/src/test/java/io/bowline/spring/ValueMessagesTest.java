@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.codec.kafka.KafkaCodec;
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -13,7 +14,12 @@ import io.bowline.message.Received.Origin;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.serialization.Serializer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.messaging.support.GenericMessage;
@@ -53,6 +59,33 @@ final class ValueMessagesTest {
           Message own = copy.type("own").header(Codec.CONTENT_TYPE, "application/own+json");
           assertEquals(own.headers(), values.with(own, new Placed(3)).headers());
         });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ce_type", "__TypeId__", Message.TYPE})
+  void aTypeThatTheCodecWritesIsKept(String header) {
+    Codec<Object> naming =
+        KafkaCodec.of(
+            new Serializer<Object>() {
+              @Override
+              public byte[] serialize(String topic, Object value) {
+                return new byte[1];
+              }
+
+              @Override
+              public byte[] serialize(String topic, Headers headers, Object value) {
+                headers.add(header, "order.placed".getBytes(UTF_8));
+                return serialize(topic, value);
+              }
+            },
+            null);
+    ValueCodecs codecs = type -> naming;
+    StaticListableBeanFactory beans = new StaticListableBeanFactory(Map.of("codecs", codecs));
+
+    Message placed =
+        new ValueMessages(beans.getBeanProvider(ValueCodecs.class)).with(ORDERS, new Placed(3));
+
+    assertEquals(Map.of(header, "order.placed"), placed.headers());
   }
 
   @Test

@@ -50,11 +50,12 @@ final class InboxCloudEventsTest {
   }
 
   @Test
-  void anotherSourceTypeOrBodyIsAnotherEvent() throws Exception {
+  void anotherSourceTypeSubjectOrBodyIsAnotherEvent() throws Exception {
     Received[] events = {
       event(KAFKA, "beans", Map.of()),
       event(KAFKA, "beans", Map.of("ce_source", "/till")),
       event(KAFKA, "beans", Map.of("ce_type", "refunded")),
+      event(KAFKA, "beans", Map.of("ce_subject", "cart")),
       event(KAFKA, "milk", Map.of())
     };
     assertEquals(List.of(events), applied(events));
