@@ -133,7 +133,8 @@ public interface OutboxStore {
 
   /**
    * Releases a parked key: its messages are sent in their order and under their ids; where rows are
-   * {@link #numbered}, under new numbers. A relay may send the first of many before this returns.
+   * {@link #numbered}, no number should be skipped. A relay may send the first of many before this
+   * returns.
    *
    * @param token of {@link Parked}
    * @return false if nothing is parked under it

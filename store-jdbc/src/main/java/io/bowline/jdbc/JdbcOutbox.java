@@ -16,7 +16,6 @@ import io.bowline.jdbc.engine.outbox.OutboxSettings;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.OutboxTransaction;
 import io.bowline.jdbc.engine.outbox.ParkedRows;
-import io.bowline.jdbc.engine.outbox.ParkedRows.Result;
 import io.bowline.jdbc.engine.outbox.ScheduledRows;
 import io.bowline.jdbc.engine.sql.CallersTransaction;
 import io.bowline.jdbc.engine.sql.Dialect;
@@ -526,9 +525,10 @@ public final class JdbcOutbox extends RelayOperations {
         transactions.run(
             "Changing a parked message of outbox " + name,
             t -> {
-              Result result = new ParkedRows(t, name, line).replace(id, by, settings.source());
-              Part part = result == Result.NOT_FOUND ? null : release(t, line, result, null);
-              return new Released(result, part, Instant.ofEpochMilli(t.now()));
+              boolean found = new ParkedRows(t, name, line).replace(id, by, settings.source());
+              Part part =
+                  found ? new OutboxParking(t, name).unpark(line, settings.source(), null) : null;
+              return new Released(part, Instant.ofEpochMilli(t.now()));
             });
     if (first.part == null) {
       return false;
@@ -536,24 +536,13 @@ public final class JdbcOutbox extends RelayOperations {
     String verb = by == null ? "dropped" : "corrected";
     ChangeLog.record(who, first.at, "%s message %s of outbox %s".formatted(verb, id, name));
     for (Part part = first.part; part.hasMore(); ) {
-      Part before = part;
-      part =
-          transactions.run(
-              "Unparking in outbox " + name, t -> release(t, line, first.result, before));
+      part = unparkSome(line, part);
     }
     wake();
     return true;
   }
 
-  private record Released(Result result, @Nullable Part part, Instant at) {}
-
-  private Part release(Transaction transaction, byte[] line, Result result, @Nullable Part before)
-      throws SQLException {
-    OutboxParking parking = new OutboxParking(transaction, name);
-    return result == Result.CHANGED
-        ? parking.release(line, before)
-        : parking.unpark(line, settings.source(), before);
-  }
+  private record Released(@Nullable Part part, Instant at) {}
 
   @Override
   public Pending pending() {

@@ -52,8 +52,7 @@ public final class OutboxKeys {
   /**
    * Parks a key: relays read none of its messages, including later ones, until it is unparked.
    * Messages that a relay has read before are still sent. If that relay ends at the same moment,
-   * such a message may be sent again after the unparking, with a new number if the outbox has key
-   * sequences.
+   * such a message may be sent again after the unparking.
    *
    * @param reason who parks it and why, for other operators
    * @return false, and nothing is changed, if it is parked already

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.engine.outbox.OutboxCodec;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
 import java.sql.Connection;
 import java.time.Duration;
@@ -132,16 +133,19 @@ final class JdbcOutboxTest {
   }
 
   @Test
-  void numberedRowsAreNotUnparkedWithoutKeySequences() throws Exception {
+  void rowsWhoseNumbersWentBackAreUnparkedOnlyWithKeySequences() throws Exception {
     JdbcOutbox numbered = outbox.keySequences("trade-service");
-    append(numbered, message("k", "1"));
+    append(numbered, message("k", "1"), message("k", "2"));
+    append(outbox.keySequences("restored"), message("k", "3"));
     assertTrue(OutboxKeys.in(database, "trades").park("beans.deduct", "k", "fixed"));
     assertEquals(List.of(), readable());
     String token = outbox.parked(10).get(0).token();
     assertThrows(IllegalStateException.class, () -> outbox.unpark(token));
-    assertEquals(1, outbox.pending().parked());
+    assertEquals(
+        List.of(1L, 2L, 1L),
+        outbox.parkedRows(token, 9, 999).stream().map(OutboxRow::number).toList());
     assertTrue(numbered.unpark(token));
-    assertEquals(List.of("1"), readable());
+    assertEquals(List.of("1", "2", "3"), readable());
   }
 
   /** What a relay that has all lanes is given. */

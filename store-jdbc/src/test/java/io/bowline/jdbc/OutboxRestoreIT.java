@@ -156,6 +156,34 @@ final class OutboxRestoreIT {
     }
   }
 
+  @Test
+  @SuppressWarnings("try") // relay and consumer only have to run
+  void aVersionGuardAppliesTheMessagesOfAnUnparkedKey() throws Exception {
+    JdbcOutbox numbered = outbox.keySequences(name);
+    JdbcVersionGuard guard =
+        JdbcVersionGuard.in(fixture.database, name).throughOutbox().waits(Duration.ZERO).open();
+    broker.limitMessages(2_000);
+    append(numbered, "first");
+    Message large = message("a", "large").header("note", "x".repeat(3_000));
+    numbered.inTransaction(connection -> numbered.append(connection, large));
+    append(numbered, "behind");
+    try (OutboxRelay relay = OutboxRelay.of(numbered, bowline.producer(name)).start();
+        ReliableConsumer consumer =
+            bowline
+                .consumer(fixture.topic, name)
+                .deadLetters("dead")
+                .start(guard.handler(fixture::apply))) {
+      Patience.until("it is parked", () -> !outbox.parked(1).isEmpty());
+      broker.limitMessages(20_000);
+      assertTrue(numbered.unpark(outbox.parked(1).get(0).token()));
+      append(numbered, "later");
+      awaitEmpty();
+      awaitHandled();
+      assertEquals(List.of(), stored("dead"));
+      assertEquals("first large behind later ", fixture.reported("a"));
+    }
+  }
+
   private void awaitHandled() throws Exception {
     Patience.until("all are acknowledged", () -> broker.unaccepted(fixture.topic, name) == 0);
   }

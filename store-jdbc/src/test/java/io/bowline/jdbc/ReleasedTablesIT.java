@@ -110,7 +110,7 @@ final class ReleasedTablesIT {
         assertEquals(OutboxTables.LANES, relay.lanes());
       }
       assertEquals(
-          List.of("refused:4", "behind-refused:5", "after-parking:6"), sent(broker, "user-2"));
+          List.of("refused:1", "behind-refused:2", "after-parking:3"), sent(broker, "user-2"));
       assertEquals(List.of("appended-now:5", "sent-1:1"), sent(broker, "user-1").subList(3, 5));
     }
   }

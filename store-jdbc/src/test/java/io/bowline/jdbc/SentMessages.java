@@ -201,8 +201,7 @@ abstract class SentMessages {
     assertEquals(List.of(), waiting());
     assertEquals(List.of("3", "1"), outbox.sent().resend(topic, numbers(1, 3)).waiting());
     assertTrue(outbox.unpark(outbox.parked(9).get(0).token()));
-    assertEquals(
-        List.of(4L, 1L, 2L), waiting().stream().map(OutboxRow::number).toList(), "3 is void");
+    assertEquals(List.of(3L, 1L, 2L), waiting().stream().map(OutboxRow::number).toList());
   }
 
   @Test

@@ -121,8 +121,47 @@ final class UnparkingIT {
   @Test
   void allOfAKeyIsUnparkedByOneCall() throws Exception {
     assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
-    assertNext(read(lane), 0, ROWS);
+    assertNumbered(ROWS);
     assertFalse(outbox.unpark(HexFormat.of().formatHex(line)));
+  }
+
+  private void assertNumbered(int count) {
+    List<OutboxRow> rows = read(lane);
+    assertNext(rows, 0, count);
+    assertEquals(
+        LongStream.rangeClosed(1, count).boxed().toList(),
+        rows.stream().map(OutboxRow::number).toList());
+  }
+
+  private void sql(String update) {
+    new Transactions(database).run("A test", t -> t.update(update + " where outbox = ?", name));
+  }
+
+  @Test
+  void aMessageWithoutANumberGetsOneAndNoneIsSkipped() throws Exception {
+    Message plain = Message.to("beans").key("k").id("m" + ROWS);
+    outbox.inTransaction(connection -> JdbcOutbox.in(database, name).append(connection, plain));
+    append(ROWS + 1, ROWS + 3);
+    assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
+    append(ROWS + 3, ROWS + 4);
+    assertNumbered(ROWS + 4);
+  }
+
+  @Test
+  void aMessageThatIsRefusedAgainIsDroppedWithoutAHole() {
+    assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
+    assertTrue(outbox.park(lane, read(lane).get(0), "still too large"));
+    assertTrue(outbox.drop(HexFormat.of().formatHex(line), "m0", "test"));
+    assertEquals(1, read(lane).get(0).number());
+  }
+
+  /** Such a relay would refuse the number as used, for as long as it runs. */
+  @Test
+  void aMessageThatAReleasedRelayParkedIsMarkedAsSentBefore() {
+    sql("update bowline_outbox_parked set reason = 'too large'");
+    assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
+    assertNumbered(ROWS);
+    assertNext(read(lane).stream().filter(OutboxRow::again).toList(), 0, 1);
   }
 
   @Test

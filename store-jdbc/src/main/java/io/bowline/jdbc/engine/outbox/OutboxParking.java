@@ -4,7 +4,6 @@ package io.bowline.jdbc.engine.outbox;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Lanes;
@@ -12,13 +11,10 @@ import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
-import io.bowline.sequence.SequenceKey;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +31,12 @@ public final class OutboxParking {
   /** The most characters of a reason. */
   private static final int REASON = 1_000;
 
+  /**
+   * Ends each stored reason. Released relays do not write it, and they refuse a number that they
+   * have tried to send, unless its row is marked as sent before.
+   */
+  private static final String END = " ";
+
   private static final String PARK =
       "insert into bowline_outbox_parked (outbox, line_key, lane, topic, key_name, message_id,"
           + " reason, parked_at) values (?, ?, ?, ?, ?, ?, ?, ?)";
@@ -46,7 +48,7 @@ public final class OutboxParking {
   private static final String UNPARK =
       "delete from bowline_outbox_parked where outbox = ? and line_key = ?";
   private static final String STATE =
-      "select lane, parked_at, message_id from bowline_outbox_parked"
+      "select lane, parked_at, message_id, reason from bowline_outbox_parked"
           + " where outbox = ? and line_key = ?";
   private static final String PARKED_ANEW =
       "update bowline_outbox_parked set message_id = ?, reason = ?, parked_at = ?"
@@ -55,12 +57,9 @@ public final class OutboxParking {
       "update bowline_outbox_parked set message_id = ?, parked_at = -abs(parked_at)"
           + " where outbox = ? and line_key = ?";
   private static final String OF_KEY =
-      "select id, key_number from bowline_outbox where outbox = ? and lane = ? and line_key = ?"
-          + " and id > ? order by id";
-  private static final String MESSAGE = "select message from bowline_outbox where id = ?";
+      "select id from bowline_outbox where outbox = ? and lane = ? and line_key = ? order by id";
   private static final String NAMES =
       "select line_key, topic, key_name, message_id from bowline_outbox where id = ?";
-  private static final String NUMBER = "update bowline_outbox set key_number = ? where id = ?";
 
   /** How many rows of a key one transaction unparks: 500. */
   public static final int AT_ONCE = 500;
@@ -176,7 +175,7 @@ public final class OutboxParking {
     int end =
         reason.offsetByCodePoints(
             0, Math.min(REASON / 2, reason.codePointCount(0, reason.length())));
-    return reason.substring(0, end).replace('\0', '?');
+    return reason.substring(0, end).replace('\0', '?') + END;
   }
 
   private void parkAnew(byte[] line, Shown message, String reason) throws SQLException {
@@ -189,21 +188,22 @@ public final class OutboxParking {
    *
    * @param returned the id of the last row that a running unparking has moved back, as {@link
    *     ParkedKeys} describes; 0 if none is running
+   * @param refusesUsedNumber whether a released relay has parked it: see {@link #END}
    */
-  private record State(int lane, long returned) {
+  private record State(int lane, long returned, boolean refusesUsedNumber) {
+    static State of(ResultSet row) throws SQLException {
+      long returned = ParkedKeys.returned(row.getLong(2), row.getString(3));
+      boolean refused = returned == 0 && !row.getString(3).isEmpty();
+      return new State(row.getInt(1), returned, refused && !row.getString(4).endsWith(END));
+    }
+
     boolean isReturning() {
       return returned > 0;
     }
   }
 
   private @Nullable State state(byte[] line) throws SQLException {
-    return transaction
-        .first(
-            STATE,
-            row -> new State(row.getInt(1), ParkedKeys.returned(row.getLong(2), row.getString(3))),
-            outbox,
-            line)
-        .orElse(null);
+    return transaction.first(STATE, State::of, outbox, line).orElse(null);
   }
 
   public List<Parked> parked(int most) throws SQLException {
@@ -214,6 +214,11 @@ public final class OutboxParking {
     return transaction.first(ONE, OutboxParking::parkedKey, outbox, line);
   }
 
+  /** A stored reason as it was given. */
+  static String reason(String stored) {
+    return stored.endsWith(END) ? stored.substring(0, stored.length() - END.length()) : stored;
+  }
+
   private static Parked parkedKey(ResultSet row) throws SQLException {
     long parkedAt = row.getLong(6);
     return new Parked(
@@ -221,7 +226,7 @@ public final class OutboxParking {
         row.getString(2),
         row.getString(3),
         parkedAt < 0 ? "" : row.getString(4),
-        row.getString(5),
+        reason(row.getString(5)),
         Instant.ofEpochMilli(Math.abs(parkedAt)),
         row.getString(4).isEmpty());
   }
@@ -241,24 +246,13 @@ public final class OutboxParking {
    * Moves some rows of a key back into their lane, the oldest first, so that a relay sends them;
    * after the last ones the key is no longer parked. The lane is locked only for this transaction.
    *
-   * @param source the source whose numbers are assigned again to all rows of the key, since the
-   *     number of the refused message was voided, and no number is used twice; null for none
+   * @param source the source of the numbers, for rows that need new ones; null for none
    * @param before the result of the previous transaction; null for the first. If a message was
    *     refused since then, the key stays parked
    */
   public Part unpark(byte[] line, @Nullable String source, @Nullable Part before)
       throws SQLException {
-    return unpark(line, source, true, before);
-  }
 
-  /** Moves some rows back as {@link #unpark} does, but under the numbers that they have. */
-  public Part release(byte[] line, @Nullable Part before) throws SQLException {
-    return unpark(line, null, false, before);
-  }
-
-  private Part unpark(
-      byte[] line, @Nullable String source, boolean renumbers, @Nullable Part before)
-      throws SQLException {
     State parked = state(line);
     if (parked == null) {
       return Part.NOTHING;
@@ -269,23 +263,20 @@ public final class OutboxParking {
     if (still == null || (before != null && before.returned != still.returned)) {
       return Part.NOTHING; // someone else unparked it, or a message was refused again
     }
+    if (before == null) {
+      new ParkedRows(transaction, outbox, line).prepareNumbers(source, still.refusesUsedNumber);
+    }
     int aside = OutboxTables.aside(still.lane);
     int most = AT_ONCE;
-    List<Row> rows = ofKey(aside, line, 0, most);
-    if (!rows.isEmpty() && rows.get(0).id <= still.returned) {
+    List<Long> rows = ofKey(aside, line, most);
+    if (!rows.isEmpty() && rows.get(0) <= still.returned) {
       // A relay of commit 8379868 moves returned rows aside again, so return all at once.
       most = Integer.MAX_VALUE;
-      rows = ofKey(aside, line, 0, most);
+      rows = ofKey(aside, line, most);
     }
-    List<Long> back = rows.stream().map(Row::id).toList();
-    if (source != null) {
-      rows = numbered(still, line, rows, most, source);
-    } else if (renumbers) {
-      refuseNumbers(rows);
-    }
-    new OutboxRows(transaction, outbox).move(back, still.lane);
+    new OutboxRows(transaction, outbox).move(rows, still.lane);
     if (rows.size() == most) {
-      long last = rows.get(rows.size() - 1).id;
+      long last = rows.get(rows.size() - 1);
       transaction.update(RETURNED, Long.toString(last), outbox, line);
       return new Part(true, last);
     }
@@ -293,79 +284,7 @@ public final class OutboxParking {
     return Part.LAST;
   }
 
-  /** Their numbers are lower than a voided one, so no consumer would expect them. */
-  private void refuseNumbers(List<Row> rows) {
-    long numbered = rows.stream().filter(row -> row.number > 0).count();
-    if (numbered > 0) {
-      throw new IllegalStateException(
-          "Unparking a key of outbox "
-              + outbox
-              + ", whose messages have sequence numbers: set the source as for its relays"
-              + " (keySequences)");
-    }
-  }
-
-  /**
-   * @param number negative if the message was sent before under that number, which it keeps
-   */
-  private record Row(long id, long number) {}
-
-  /**
-   * Assigns new numbers to the rows that were moved aside and, within the limit, to later rows of
-   * the key in the lane. The first number is assigned before these are listed: that locks the
-   * counter of the key, so that appends wait and none is missed.
-   *
-   * @return all of them
-   */
-  private List<Row> numbered(State parked, byte[] line, List<Row> aside, int most, String source)
-      throws SQLException {
-    List<Row> before = numberless(behind(parked, line, aside, most));
-    Message one = before.isEmpty() ? null : message(before.get(0).id);
-    if (one == null || one.key().isEmpty()) {
-      return aside;
-    }
-    SequenceKey key = new SequenceKey(one.topic(), one.key().orElseThrow());
-    List<Long> numbers =
-        new ArrayList<>(KeySequenceRows.assigned(transaction, source, List.of(key)));
-    List<Row> rows = behind(parked, line, aside, most);
-    List<Row> renumbered = numberless(rows);
-    if (renumbered.size() > 1) {
-      var more = Collections.nCopies(renumbered.size() - 1, key);
-      numbers.addAll(KeySequenceRows.assigned(transaction, source, more));
-    }
-    try (PreparedStatement update = transaction.prepare(NUMBER)) {
-      for (int i = 0; i < renumbered.size(); i++) {
-        update.setLong(1, numbers.get(i));
-        update.setLong(2, renumbered.get(i).id);
-        update.addBatch();
-      }
-      update.executeBatch();
-    }
-    return rows;
-  }
-
-  /** These rows, and later ones of the key in the lane. */
-  private List<Row> behind(State parked, byte[] line, List<Row> aside, int most)
-      throws SQLException {
-    List<Row> rows = new ArrayList<>(aside);
-    if (rows.size() < most) {
-      long last = rows.isEmpty() ? parked.returned : rows.get(rows.size() - 1).id;
-      rows.addAll(ofKey(parked.lane, line, last, most - rows.size()));
-    }
-    return rows;
-  }
-
-  /** Those that need a new number. */
-  private static List<Row> numberless(List<Row> rows) {
-    return rows.stream().filter(row -> row.number >= 0).toList();
-  }
-
-  private @Nullable Message message(long id) throws SQLException {
-    return transaction.first(MESSAGE, row -> OutboxCodec.decode(row.getBytes(1)), id).orElse(null);
-  }
-
-  private List<Row> ofKey(int lane, byte[] line, long after, int most) throws SQLException {
-    return transaction.limit(
-        OF_KEY, row -> new Row(row.getLong(1), row.getLong(2)), outbox, lane, line, after, most);
+  private List<Long> ofKey(int lane, byte[] line, int most) throws SQLException {
+    return transaction.limit(OF_KEY, row -> row.getLong(1), outbox, lane, line, most);
   }
 }

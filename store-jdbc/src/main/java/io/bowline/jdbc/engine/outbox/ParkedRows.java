@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
+import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
@@ -11,7 +12,9 @@ import io.bowline.sequence.SequenceKey;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +28,8 @@ public final class ParkedRows {
       "select id, key_number, topic, key_name from bowline_outbox" + OF_KEY;
   private static final String MESSAGE = "select message from bowline_outbox where id = ?";
   private static final String REPLACE = "update bowline_outbox set message = ? where id = ?";
+  private static final String NUMBER = "update bowline_outbox set key_number = ? where id = ?";
+  private static final String NOT_SENT = " and key_number >= 0";
   private static final String DELETE = "delete from bowline_outbox where id = ?";
   private static final String LATER = OF_KEY + " and id > ? and key_number > 0";
   private static final String LOWER =
@@ -53,16 +58,6 @@ public final class ParkedRows {
       return new Row(
           row.getLong(1), row.getLong(2), new SequenceKey(row.getString(3), row.getString(4)));
     }
-  }
-
-  /** What became of a refused message. */
-  public enum Result {
-    /** Nothing: the key is not parked for it. */
-    NOT_FOUND,
-    /** It is changed, and the messages of the key can be sent under their numbers. */
-    CHANGED,
-    /** It is changed, but an earlier unparking has renumbered only some messages of the key. */
-    NEEDS_NUMBERS
   }
 
   private Optional<Integer> lane() throws SQLException {
@@ -125,31 +120,82 @@ public final class ParkedRows {
    * Replaces the refused message, or deletes it. Locks the lane, and then the counter of the key.
    *
    * @param by null to delete it
+   * @return false, and nothing is changed, if the key is not parked for it
    */
-  public Result replace(String messageId, @Nullable Message by, @Nullable String source)
+  public boolean replace(String messageId, @Nullable Message by, @Nullable String source)
       throws SQLException {
     Integer lane = lane().orElse(null);
     if (lane == null) {
-      return Result.NOT_FOUND;
+      return false;
     }
     new OutboxLanes(transaction, outbox).lock(lane);
     Row refused = refused(lane, RowKey.shown(messageId));
     if (refused == null) {
-      return Result.NOT_FOUND;
+      return false;
     }
     int aside = OutboxTables.aside(lane);
-    boolean ascending =
-        transaction.number(LOWER, outbox, lane, aside, line, refused.id, refused.number) == 0;
+
     if (by != null) {
       transaction.update(REPLACE, OutboxCodec.encode(by), refused.id);
     } else {
-      if (refused.number > 0 && ascending) {
+      if (refused.number > 0 && !goesBack(lane, refused)) {
         takeBack(refused, source);
         transaction.update(SHIFT, outbox, lane, aside, line, refused.id);
       }
       transaction.update(DELETE, refused.id);
     }
-    return ascending ? Result.CHANGED : Result.NEEDS_NUMBERS;
+    return true;
+  }
+
+  /** Whether a later row has no higher number, as after a restore of the database. */
+  private boolean goesBack(int lane, Row from) throws SQLException {
+    int aside = OutboxTables.aside(lane);
+    return transaction.number(LOWER, outbox, lane, aside, line, from.id, from.number) > 0;
+  }
+
+  /**
+   * Prepares the rows for a relay. They keep their numbers where that is possible, since a version
+   * guard would wait for a skipped one. The caller has locked the lane.
+   *
+   * @param marksFirst whether the first row is marked as sent before under its number
+   */
+  void prepareNumbers(@Nullable String source, boolean marksFirst) throws SQLException {
+    int lane = lane().orElseThrow();
+    List<Row> numbered = rows(" and key_number > 0", 1);
+    boolean wentBack = !numbered.isEmpty() && goesBack(lane, numbered.get(0));
+    if (wentBack && source == null) {
+      throw new IllegalStateException(
+          "Unparking a key of outbox %s, whose messages need new sequence numbers: set the source as for its relays (keySequences)"
+              .formatted(outbox));
+    }
+    if (source != null && (wentBack || !rows(" and key_number = 0", 1).isEmpty())) {
+      renumber(source, !wentBack);
+    } else if (marksFirst && !numbered.isEmpty() && numbered.equals(rows("", 1))) {
+      transaction.update(NUMBER, -numbered.get(0).number, numbered.get(0).id);
+    }
+  }
+
+  /**
+   * Numbers all rows that were not sent before. Appends wait meanwhile, so that none is missed.
+   *
+   * @param reuses whether the first rows get the numbers that the rows have now
+   */
+  private void renumber(String source, boolean reuses) throws SQLException {
+    Message first = message(rows(NOT_SENT, 1).get(0));
+    if (first == null || first.key().isEmpty()) {
+      return;
+    }
+    SequenceKey key = new SequenceKey(first.topic(), first.key().orElseThrow());
+    KeySequenceRows.lock(transaction, source, key);
+    List<Row> rows = rows(NOT_SENT, Integer.MAX_VALUE);
+    List<Long> numbers = new ArrayList<>();
+    rows.stream().filter(row -> reuses && row.number > 0).forEach(row -> numbers.add(row.number));
+    var lacking = Collections.nCopies(rows.size() - numbers.size(), key);
+    numbers.addAll(KeySequenceRows.assigned(transaction, source, lacking));
+    Iterator<Long> next = numbers.iterator();
+    for (List<Row> some : IdList.parts(rows, OutboxParking.AT_ONCE)) {
+      transaction.batch(NUMBER, some, row -> List.of(next.next(), row.id));
+    }
   }
 
   private @Nullable Row refused(int lane, String id) throws SQLException {
