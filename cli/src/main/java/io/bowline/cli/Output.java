@@ -3,6 +3,7 @@ package io.bowline.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.bowline.engine.UserText;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -194,16 +195,6 @@ final class Output {
 
   /** Escapes text of other programs, so that it cannot control the terminal. */
   static String harmless(String text) {
-    StringBuilder shown = new StringBuilder(text.length());
-    text.codePoints()
-        .forEach(
-            c -> {
-              if (Character.isISOControl(c)) {
-                shown.append("\\x%02x".formatted(c));
-              } else {
-                shown.appendCodePoint(c);
-              }
-            });
-    return shown.toString();
+    return UserText.escaped(text);
   }
 }

@@ -9,7 +9,8 @@ public final class UserText {
   private UserText() {}
 
   /**
-   * Cuts a text, marks the cut with an ellipsis, and writes control characters as Unicode escapes.
+   * Cuts a text, marks the cut with an ellipsis, and {@linkplain #escaped escapes} control
+   * characters.
    *
    * @param maxLength how many code points are kept
    */
@@ -19,14 +20,14 @@ public final class UserText {
         : escaped(text);
   }
 
-  /** Writes control characters as Unicode escapes, and null as {@code null}. */
+  /** Writes control characters like {@code \x0a}, and null as {@code null}. */
   public static String escaped(@Nullable Object value) {
     String text = String.valueOf(value);
     StringBuilder shown = new StringBuilder(text.length());
     for (int i = 0; i < text.length(); i++) {
       char next = text.charAt(i);
       if (Character.isISOControl(next)) {
-        shown.append(String.format(Locale.ROOT, "\\u%04x", (int) next));
+        shown.append(String.format(Locale.ROOT, "\\x%02x", (int) next));
       } else {
         shown.append(next);
       }

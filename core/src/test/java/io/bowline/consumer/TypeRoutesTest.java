@@ -46,7 +46,7 @@ class TypeRoutesTest {
     String said = assertThrows(Unprocessable.class, () -> routes.of(unknown)).toString();
     assertTrue(
         said.contains(
-            "'java.lang.ProcessBuilder\\u000a', and there are handlers only for [cancelled,"
+            "'java.lang.ProcessBuilder\\x0a', and there are handlers only for [cancelled,"
                 + " placed]"),
         said);
     assertThrows(Unprocessable.class, () -> routes.of(with(Map.of())));

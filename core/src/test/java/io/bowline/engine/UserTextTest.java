@@ -14,6 +14,6 @@ final class UserTextTest {
 
   @Test
   void controlCharactersAreEscaped() {
-    assertEquals("a\\u000ab", UserText.shown("a\nb", 3));
+    assertEquals("a\\x0ab", UserText.shown("a\nb", 3));
   }
 }
