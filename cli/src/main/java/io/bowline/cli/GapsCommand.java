@@ -86,6 +86,9 @@ final class GapsCommand extends Subcommand.OnStore {
       Table table = new Table("STATE", "LANE", "SOURCE", "EPOCH", "NUMBERS", "FOR", "ID", "KEYS");
       missed.forEach(one -> row(table, one));
       output.print(table);
+      if (missed.stream().anyMatch(one -> isReported(one) && !ReportedGaps.namesAll(one))) {
+        output.remark("KEYS are incomplete: " + ReportedGaps.UNNAMED);
+      }
     }
     if (chains) {
       Table table = new Table("LANE", "SOURCE", "EPOCH", "COMPLETED", "SET ASIDE", "DUPLICATES");

@@ -60,6 +60,10 @@ final class StoreAccess {
     return login().gaps(question);
   }
 
+  boolean isDatabase() {
+    return login().isDatabase();
+  }
+
   /** Opens a database, without using it yet. */
   DataSource database() {
     return login().database();

@@ -6,18 +6,25 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.bowline.Bowline;
 import io.bowline.cli.Shell.Result;
+import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -159,5 +166,49 @@ final class RepairCommandsTest {
     assertEquals(Exit.FINE, run("gap resend", resend).status());
     assertEquals(3, relay().size());
     assertEquals(1, log.all().size());
+  }
+
+  @Test
+  void aGapWithoutKeysIsResentByTimeExceptWhatTheInboxHas() throws Exception {
+    Message order = Message.to("beans").key("user-7").text("1");
+    List<Message> all = new ArrayList<>(Stream.of("done", "a", "b", "c").map(order::id).toList());
+    all.add(Message.to("other").key("user-7").id("of another topic"));
+    outbox.inTransaction(connection -> outbox.append(connection, all));
+    outbox.beat("relay", LEASE);
+    assertEquals(5, relay().size());
+    process(order.id("done"));
+    Stores.missWithoutKeys(gaps, "beans", "service");
+    assertTrue(Shell.run("gaps", address, "beans", "service").err().contains("--since"));
+
+    String resend = "beans service --all --outbox trades --key-sequences trade-service";
+    Result refused = run("gap resend", resend);
+    assertTrue(
+        refused.status() == Exit.FINDINGS && refused.out().contains("--since"), refused::toString);
+    Result early = run("gap resend", resend + " --since 2h --until 1h");
+    assertTrue(
+        early.status() == Exit.FINDINGS && early.out().contains("More were lost"), early::toString);
+    assertEquals(Exit.FINDINGS, run("gap resend", resend + "-typo --since 1h").status());
+    assertEquals(Exit.USAGE, run("gap resend", resend + " --until 1h").status());
+    assertTrue(run("gap resend", resend + " --since 1h --dry-run").out().contains("3 messages"));
+    assertEquals(List.of(), relay());
+
+    assertEquals(Exit.FINE, run("gap resend", resend + " --since 1h").status());
+    assertEquals(
+        List.of("a", "b", "c"), relay().stream().map(sent -> sent.id().orElseThrow()).toList());
+    assertEquals(1, log.all().size());
+  }
+
+  @SuppressWarnings("try") // the consumer only has to run
+  private void process(Message message) {
+    InMemoryBroker broker = InMemoryBroker.named("repair-" + UUID.randomUUID());
+    try (Bowline bowline = Bowline.connect(broker.address());
+        JdbcInbox inbox = JdbcInbox.in(database, "service").open()) {
+      bowline.admin().ensure(TopicSpec.of("beans").groups("service"));
+      bowline.producer("trade-service").open().send(message).join();
+      try (ReliableConsumer consumer =
+          bowline.consumer("beans", "service").start(inbox.handler((one, connection) -> {}))) {
+        Patience.until("it is processed", () -> broker.unaccepted("beans", "service") == 0);
+      }
+    }
   }
 }

@@ -27,8 +27,20 @@ final class Stores {
 
   /** The gap names the numbers of user-7 from 4 up to this one. */
   static void miss(GapStore store, String topic, String group, boolean reported, long last) {
-    Absent absent =
-        new Absent(17, 19, 1_000, true, reported, List.of(new KeyNumbers("user-7", 4, last)));
+    save(
+        store,
+        topic,
+        group,
+        new Absent(17, 19, 1_000, true, reported, List.of(new KeyNumbers("user-7", 4, last))));
+  }
+
+  /** A gap that a member has reported just now, after its restart. */
+  static void missWithoutKeys(GapStore store, String topic, String group) {
+    save(
+        store, topic, group, new Absent(17, 19, System.currentTimeMillis(), true, true, List.of()));
+  }
+
+  private static void save(GapStore store, String topic, String group, Absent absent) {
     ChainState chain =
         new ChainState(
             "trade-service",
@@ -49,15 +61,19 @@ final class Stores {
   static void parkOne(JdbcOutbox outbox) throws Exception {
     outbox.inTransaction(
         connection -> outbox.append(connection, Message.to("beans").key("user-7").text("100")));
+    parkAll(outbox, "too large");
+    outbox.inTransaction(
+        connection -> outbox.append(connection, Message.to("beans").key("user-8").text("100")));
+  }
+
+  static void parkAll(JdbcOutbox outbox, String reason) {
     for (LaneLease lease : outbox.take("relay-1", outbox.lanes(), LEASE)) {
       for (OutboxRow row : outbox.read(lease, 10, 1_000)) {
-        if (!outbox.park(lease, row, "too large")) {
+        if (!outbox.park(lease, row, reason)) {
           throw new IllegalStateException("Lease lost: " + lease);
         }
       }
     }
     outbox.leave("relay-1");
-    outbox.inTransaction(
-        connection -> outbox.append(connection, Message.to("beans").key("user-8").text("100")));
   }
 }

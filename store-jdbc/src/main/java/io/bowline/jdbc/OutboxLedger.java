@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.Names;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.jdbc.engine.outbox.SentRows;
@@ -9,6 +10,7 @@ import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.PurgeThread;
 import io.bowline.jdbc.engine.sql.Transactions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -78,8 +80,7 @@ public final class OutboxLedger {
       throw notResent(
           gap,
           "it names no messages, as is usual for a loss that the broker revealed, or during a"
-              + " restart of the consumer. Find their ids in table bowline_outbox_sent by topic and"
-              + " sent_at, and resend them by id");
+              + " restart of the consumer. Resend by id what was sent at that time");
     }
     if (source != null && !source.equals(gap.source())) {
       throw notResent(gap, "the numbers of this outbox are those of source " + source);
@@ -169,6 +170,26 @@ public final class OutboxLedger {
           resent(some.size() + " messages", t -> new SentRows(t, outbox, dryRun).resend(some)));
     }
     return joined(parts);
+  }
+
+  /**
+   * The ids of the first kept messages of a topic that were sent in a span of time: the candidates
+   * for a gap that does not name its messages. Changes nothing.
+   *
+   * @param from by the database's clock; a message is recorded shortly after its confirm
+   * @param until excluded
+   * @throws IllegalArgumentException if the topic is blank, or {@code most} is negative
+   * @throws JdbcStoreException if the database fails
+   */
+  public List<String> ids(String topic, Instant from, Instant until, int most) {
+    Names.required("topic", topic);
+    if (most < 0) {
+      throw new IllegalArgumentException(
+          "The number of ids to list must not be negative, but it was " + most);
+    }
+    return transactions.run(
+        "Looking for sent messages of outbox " + outbox,
+        t -> new SentRows(t, outbox).between(topic, from, until, most));
   }
 
   private List<String> inOrder(List<String> ids) {

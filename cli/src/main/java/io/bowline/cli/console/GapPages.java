@@ -105,16 +105,28 @@ final class GapPages {
             of.group.link(path).with("store", of.store.index()).with("gap", ReportedGaps.id(gap));
     boolean numbered = gap.cause() == Gap.Cause.UNKNOWN;
     return View.model(
-        "id", ReportedGaps.id(gap),
-        "reported", isReported(gap),
-        "count", count(gap),
-        "source", Shown.name(gap.source()),
-        "lane", gap.lane(),
-        "numbers", numbered && gap.from() > 0 ? gap.from() + " to " + gap.to() : null,
-        "since", Shown.time(gap.since()),
-        "keys", gap.keys().stream().map(numbers -> Shown.name(numbers.toString())).toList(),
-        "resend", gap.keys().isEmpty() ? null : link.apply("/gaps/resend"),
-        "dismiss", link.apply("/gaps/dismiss"));
+        "id",
+        ReportedGaps.id(gap),
+        "reported",
+        isReported(gap),
+        "count",
+        count(gap),
+        "source",
+        Shown.name(gap.source()),
+        "lane",
+        gap.lane(),
+        "numbers",
+        numbered && gap.from() > 0 ? gap.from() + " to " + gap.to() : null,
+        "since",
+        Shown.time(gap.since()),
+        "keys",
+        gap.keys().stream().map(numbers -> Shown.name(numbers.toString())).toList(),
+        "unnamed",
+        ReportedGaps.namesAll(gap) ? null : ReportedGaps.UNNAMED,
+        "resend",
+        ReportedGaps.namesAll(gap) ? link.apply("/gaps/resend") : null,
+        "dismiss",
+        link.apply("/gaps/dismiss"));
   }
 
   private static String count(Gap gap) {

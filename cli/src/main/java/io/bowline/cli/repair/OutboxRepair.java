@@ -9,8 +9,12 @@ import io.bowline.jdbc.Resent;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
+import java.time.Instant;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +27,9 @@ public final class OutboxRepair {
   private static final int SEARCHED = 1_000;
 
   private static final long SEARCHED_BYTES = 16 << 20;
+
+  /** The most sent messages that are compared with an inbox. */
+  private static final int MAX_CANDIDATES = 100_000;
 
   private final JdbcOutbox outbox;
   private final OutboxKeys keys;
@@ -155,6 +162,43 @@ public final class OutboxRepair {
     if (!result.resent().isEmpty()) {
       operator.log(
           "resent %d messages of %s from outbox %s".formatted(result.resent().size(), gap, name));
+    }
+    return result;
+  }
+
+  /**
+   * Resends all messages that may be those of a gap, and logs that.
+   *
+   * @param processed those of some ids that the group is known to have processed
+   * @throws IllegalArgumentException if they are too many, or the gap is of another source
+   */
+  public Resent<String> resendCandidates(
+      Gap gap,
+      String source,
+      Instant from,
+      Instant until,
+      UnaryOperator<List<String>> processed,
+      Operator operator) {
+    if (gap.cause() == Gap.Cause.UNKNOWN && !gap.source().equals(source)) {
+      throw new IllegalArgumentException(
+          "Its source is %s, not %s".formatted(gap.source(), source));
+    }
+    OutboxLedger ledger = operator.dryRun() ? outbox.sent().dryRun() : outbox.sent();
+    List<String> sent = ledger.ids(gap.topic(), from, until, MAX_CANDIDATES + 1);
+    Set<String> ids = new LinkedHashSet<>(sent);
+    for (int at = 0; at < sent.size() && sent.size() <= MAX_CANDIDATES; at += SEARCHED) {
+      processed.apply(sent.subList(at, Math.min(sent.size(), at + SEARCHED))).forEach(ids::remove);
+    }
+    if (ids.size() > OutboxLedger.MOST_AT_ONCE) {
+      throw new IllegalArgumentException(
+          "More than %d messages from %s until %s may be its own: narrow --since and --until"
+              .formatted(OutboxLedger.MOST_AT_ONCE, from, until));
+    }
+    Resent<String> result = ledger.resend(List.copyOf(ids));
+    if (!result.resent().isEmpty()) {
+      operator.log(
+          "resent %d messages of %s until %s for %s from outbox %s"
+              .formatted(result.resent().size(), from, until, gap, name));
     }
     return result;
   }

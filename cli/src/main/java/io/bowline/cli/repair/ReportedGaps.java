@@ -12,6 +12,11 @@ import java.util.zip.CRC32;
 
 /** Names the gaps of a group, and finds them by these names. */
 public final class ReportedGaps {
+  /** What an operator must know of a gap that does not {@linkplain #namesAll name all} messages. */
+  public static final String UNNAMED =
+      "a lost key is known only if one member received an earlier and a later message of it,"
+          + " without a restart. bowline gap resend --since TIME sends again all that may be lost";
+
   private ReportedGaps() {}
 
   /** Names a gap. The id changes with the numbers, so that no other gap is meant. */
@@ -51,5 +56,11 @@ public final class ReportedGaps {
               .formatted(String.join(", ", unknown)));
     }
     return chosen;
+  }
+
+  /** Whether its keys account for all its messages, so that exactly those can be sent again. */
+  public static boolean namesAll(Gap gap) {
+    long named = gap.keys().stream().mapToLong(key -> key.to() - key.from() + 1).sum();
+    return named > 0 && named >= gap.to() - gap.from() + 1;
   }
 }

@@ -11,6 +11,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -49,6 +50,10 @@ public final class SentRows {
   private static final String REMOVE = "delete from bowline_outbox_sent where id in (%s)";
   static final String OLD =
       "select id from bowline_outbox_sent where outbox = ? and sent_at <= ? order by sent_at";
+
+  private static final String BETWEEN =
+      "select message_id from bowline_outbox_sent where outbox = ? and sent_at >= ? and sent_at < ?"
+          + " and topic = ? order by sent_at, id";
 
   private final Transaction transaction;
   private final String outbox;
@@ -105,6 +110,18 @@ public final class SentRows {
     found.addAll(ids(waiting));
     left.removeIf(id -> found.contains(RowKey.shown(id)));
     return new Resent<>(ids(resent), ids(waiting), List.copyOf(left));
+  }
+
+  public List<String> between(String topic, Instant from, Instant until, int most)
+      throws SQLException {
+    return transaction.limit(
+        BETWEEN,
+        row -> row.getString(1),
+        outbox,
+        from.toEpochMilli(),
+        until.toEpochMilli(),
+        RowKey.shown(topic),
+        most);
   }
 
   /** Sorts ids by the order in which they were sent; those that are not kept come last. */
