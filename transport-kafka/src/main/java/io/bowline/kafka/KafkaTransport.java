@@ -131,7 +131,7 @@ final class KafkaTransport implements Transport {
       throw new TransportException(
           Verdict.UNKNOWN,
           "%s failed: none of them answered as a Kafka broker within %s%s. Check the address, the"
-                  .formatted(tried, whole, unresolved(config))
+                  .formatted(tried, Durations.words(whole), unresolved(config))
               + " network, security.protocol, and that a broker runs there.");
     }
   }

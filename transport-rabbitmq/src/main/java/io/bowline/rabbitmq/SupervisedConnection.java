@@ -3,6 +3,7 @@ package io.bowline.rabbitmq;
 
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
 import io.bowline.rabbitmq.RabbitVerdicts.Trouble;
 import io.bowline.retry.Retry;
@@ -74,7 +75,7 @@ final class SupervisedConnection {
     Throwable seen = failure;
     throw ConnectFailures.failure(
         connections.target(),
-        seen == null ? new IOException("no answer within " + patience) : seen);
+        seen == null ? new IOException("no answer within " + Durations.words(patience)) : seen);
   }
 
   /** The open connection, if there is one within this time. An interrupt ends the wait. */

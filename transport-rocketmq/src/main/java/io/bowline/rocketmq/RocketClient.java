@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
 import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
@@ -99,7 +100,7 @@ final class RocketClient {
             "No RocketMQ proxy answered at %s within %s (%s, TLS %s); the address must name the"
                     .formatted(
                         settings.endpoints(),
-                        settings.connectTimeout(),
+                        Durations.words(settings.connectTimeout()),
                         RocketVerdicts.described(cause),
                         settings.sslEnabled() ? "on: ssl=false turns it off" : "off")
                 + " gRPC port of a proxy, 8081 by default",
