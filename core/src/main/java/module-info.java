@@ -43,6 +43,7 @@ module io.bowline.core {
       io.bowline.testkit.memory,
       io.bowline.zookeeper;
   exports io.bowline.message.engine to
+      io.bowline.cli,
       io.bowline.jdbc,
       io.bowline.redis,
       io.bowline.testkit;

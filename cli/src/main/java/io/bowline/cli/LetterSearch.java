@@ -7,12 +7,11 @@ import io.bowline.cli.Whereabouts.State;
 import io.bowline.engine.UserText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.engine.LetterFacts;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.transport.BacklogCursor;
-import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -20,7 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The part of {@code bowline find} that reads one dead-letter topic. */
 final class LetterSearch {
@@ -132,7 +130,7 @@ final class LetterSearch {
       return Optional.empty();
     }
     String at = headers.getOrDefault(DeadLetterHeaders.AT, "");
-    Failure failure = new Failure(letter.id(), group, TopicSearch.replays(letter), at);
+    Failure failure = new Failure(letter.id(), group, LetterFacts.replays(letter), at);
     if (letters.size() >= findings.limit && !letters.containsKey(failure)) {
       hasMore = true;
       return Optional.empty();
@@ -140,16 +138,15 @@ final class LetterSearch {
     String reason = UserText.shown(headers.getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON);
     letters.put(
         failure,
-        new Place(State.DEAD_LETTER, letter.id(), letter.key(), group, time(at), dead, reason));
+        new Place(
+            State.DEAD_LETTER,
+            letter.id(),
+            letter.key(),
+            group,
+            LetterFacts.time(letter).orElse(null),
+            dead,
+            reason));
     return Optional.of(failure);
-  }
-
-  private static @Nullable Instant time(String header) {
-    try {
-      return Instant.parse(header);
-    } catch (DateTimeParseException garbled) {
-      return null;
-    }
   }
 
   /** Reports the letters, after the original topic was read. */

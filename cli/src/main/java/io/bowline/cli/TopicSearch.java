@@ -7,6 +7,7 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
+import io.bowline.message.engine.LetterFacts;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TopicSpec;
@@ -151,15 +152,10 @@ final class TopicSearch {
               message.id(),
               message.key(),
               message.origin(),
-              replays(message),
+              LetterFacts.replays(message),
               message.stamp().map(Stamp::source).orElse(""),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)));
     }
-  }
-
-  static int replays(Received message) {
-    String count = message.headers().getOrDefault(DeadLetterHeaders.REPLAYS, "");
-    return count.matches("[0-9]{1,9}") ? Integer.parseInt(count) : 0;
   }
 
   private void report(Copy copy) {

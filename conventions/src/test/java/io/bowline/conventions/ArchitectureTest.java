@@ -51,6 +51,8 @@ final class ArchitectureTest {
       Map.of(
           "io.bowline.message",
           List.of(
+              "io.bowline.cli..",
+              "io.bowline.replay..",
               "io.bowline.gap..",
               "io.bowline.report..",
               "io.bowline.producer..",

@@ -11,7 +11,6 @@ import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.retry.MessageRows;
 import io.bowline.jdbc.engine.retry.RetrySearch;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlFailure;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
@@ -148,7 +147,7 @@ public final class JdbcMessageSearch {
     try {
       return Optional.of(new Transactions(database, table).run(what, work));
     } catch (UnreadableTable unreadable) {
-      if (SqlFailure.in(unreadable).filter(SqlFailure::isMissingTable).isPresent()) {
+      if (unreadable.isMissing()) {
         return Optional.empty();
       }
       throw unreadable;

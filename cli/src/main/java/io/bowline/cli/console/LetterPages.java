@@ -5,12 +5,11 @@ import io.bowline.cli.console.DeadLetters.Choice;
 import io.bowline.engine.UserText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.engine.LetterFacts;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.DeadLetterSummary.Cause;
 import io.bowline.replay.ReplayBuilder;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -21,7 +20,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** The pages of dead letters: the groups, their causes, a list, and one letter. Thread-safe. */
 final class LetterPages {
@@ -239,21 +237,13 @@ final class LetterPages {
         "id", Shown.name(letter.id()),
         "key", Shown.name(letter.key().orElse(null)),
         "origin", Shown.name(headers.get(DeadLetterHeaders.TOPIC)),
-        "at", failedAt(letter),
+        "at", LetterFacts.time(letter).map(Shown::time).orElse(null),
         "attempts", Shown.name(headers.get(DeadLetterHeaders.ATTEMPTS)),
         "reason",
             UserText.shown(page.shown.text(headers.get(DeadLetterHeaders.REASON)), REASON_CHARS),
         "link",
             new Choice(choice.group(), choice.cause(), null, letter.id())
                 .link("/dead-letters/letter"));
-  }
-
-  private static @Nullable Map<String, Object> failedAt(Received letter) {
-    try {
-      return Shown.time(Instant.parse(letter.headers().getOrDefault(DeadLetterHeaders.AT, "")));
-    } catch (DateTimeParseException foreign) {
-      return null;
-    }
   }
 
   View letter(Page page) {

@@ -83,7 +83,7 @@ final class OutboxPages {
       return new Later(
           outbox.countScheduled(MAX_COUNTED), outbox.overdue(), outbox.scheduled(MAX_SCHEDULED));
     } catch (UnreadableTable failure) {
-      if (Page.lacksTable(failure)) {
+      if (failure.isMissing()) {
         return null;
       }
       throw failure;
@@ -238,8 +238,7 @@ final class OutboxPages {
           Supplier<Plan.Result> change =
               () ->
                   released(
-                      repair.parked(token).equals(key)
-                          && repair.retry(key, source, new Operator(who, false)),
+                      isAsShown(repair, key) && repair.retry(key, source, new Operator(who, false)),
                       "The key is released.");
           String effect =
               "Key %s of topic %s is released: a relay sends its messages in their order."
@@ -264,12 +263,16 @@ final class OutboxPages {
             .formatted(Shown.name(id));
     return request(
         who -> {
-          JdbcOutbox outbox = repair.numbered(repair.refused(token, id), given.optional("source"));
+          Parked key = repair.refused(token, id);
+          JdbcOutbox outbox = repair.numbered(key, given.optional("source"));
           return Plan.of(
                   "Drop",
                   1,
                   effect,
-                  () -> released(outbox.drop(token, id, who), "1 message dropped."))
+                  () ->
+                      released(
+                          isAsShown(repair, key) && outbox.drop(token, id, who),
+                          "1 message dropped."))
               .destroying();
         });
   }
@@ -291,9 +294,17 @@ final class OutboxPages {
                   "Correct and send",
                   1,
                   effect,
-                  () -> released(outbox.correct(token, corrected, who), "1 message corrected."))
+                  () ->
+                      released(
+                          isAsShown(repair, key) && outbox.correct(token, corrected, who),
+                          "1 message corrected."))
               .body(body);
         });
+  }
+
+  /** False if the key was parked again since the dry run, even for the same message. */
+  private static boolean isAsShown(OutboxRepair repair, Parked key) {
+    return repair.parked(key.token()).equals(key);
   }
 
   private static Plan.Request request(Plan.DryRun dryRun) {

@@ -2,9 +2,7 @@
 package io.bowline.cli.console;
 
 import io.bowline.cli.text.Spans;
-import io.bowline.engine.Causes;
 import io.bowline.engine.UnreadableTable;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -32,9 +30,6 @@ final class Page {
 
   /** From then on, a page says that a backend has not answered: 15 s. */
   private static final Duration SLOW = Duration.ofSeconds(15);
-
-  /** The states of SQL for a table that does not exist: PostgreSQL, MariaDB and H2. */
-  private static final Set<String> NO_TABLE = Set.of("42P01", "42S02", "42S03", "42S04");
 
   final Parameters parameters;
   final Shown shown;
@@ -99,16 +94,8 @@ final class Page {
     }
   }
 
-  /** Whether a database failed because it is not used for this purpose. */
-  static boolean lacksTable(Throwable failure) {
-    return Causes.find(failure, SQLException.class)
-        .map(SQLException::getSQLState)
-        .filter(NO_TABLE::contains)
-        .isPresent();
-  }
-
   private void failed(Backend backend, Throwable failure) {
-    if (failure instanceof UnreadableTable table && lacksTable(failure)) {
+    if (failure instanceof UnreadableTable table && table.isMissing()) {
       remarks.add(backend.name() + ": " + shown.text(table.summary()));
     } else {
       doubts++;

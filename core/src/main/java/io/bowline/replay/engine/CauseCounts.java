@@ -2,6 +2,7 @@
 package io.bowline.replay.engine;
 
 import io.bowline.message.Received;
+import io.bowline.message.engine.LetterFacts;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.DeadLetterSummary.Cause;
 import java.time.Instant;
@@ -55,7 +56,7 @@ final class CauseCounts {
             cause -> counts.size() < MAX_COUNTED ? new Count(letter.id()) : null);
     if (count != null) {
       count.letters++;
-      LetterTime.of(letter).ifPresent(count::at);
+      LetterFacts.time(letter).ifPresent(count::at);
     }
   }
 

@@ -3,6 +3,7 @@ package io.bowline.replay.engine;
 
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.engine.LetterFacts;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,11 +48,11 @@ public final class Criteria implements Predicate<Received> {
   public void since(Instant from) {
     add(
         "since " + from,
-        letter -> LetterTime.of(letter).filter(at -> !at.isBefore(from)).isPresent());
+        letter -> LetterFacts.time(letter).filter(at -> !at.isBefore(from)).isPresent());
   }
 
   public void until(Instant to) {
-    add("until " + to, letter -> LetterTime.of(letter).filter(to::isAfter).isPresent());
+    add("until " + to, letter -> LetterFacts.time(letter).filter(to::isAfter).isPresent());
   }
 
   public void topic(String topic) {

@@ -7,6 +7,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
+import io.bowline.message.engine.LetterFacts;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.TopicSpec;
 import java.util.Map;
@@ -79,7 +80,7 @@ public record Selection(
     if (change.onlyToGroup && !headers.getOrDefault(DeadLetterHeaders.DEATHS, "1").equals("1")) {
       return Fate.NO_ORIGIN; // the group may not read that topic, and all others would skip it
     }
-    return replays(letter) < maxReplays ? Fate.REPLAYED : Fate.REPLAYED_TOO_OFTEN;
+    return LetterFacts.replays(letter) < maxReplays ? Fate.REPLAYED : Fate.REPLAYED_TOO_OFTEN;
   }
 
   /** The message for its original topic, without the headers of the dead letter. */
@@ -88,7 +89,7 @@ public record Selection(
     Message message =
         changed(Message.copyOf(letter, origin))
             .withoutHeaders(name -> name.startsWith(DeadLetterHeaders.PREFIX))
-            .header(DeadLetterHeaders.REPLAYS, Integer.toString(replays(letter) + 1))
+            .header(DeadLetterHeaders.REPLAYS, Integer.toString(LetterFacts.replays(letter) + 1))
             .header(DeadLetterHeaders.REPLAY_RUN, run);
     Optional<String> first =
         letter.headers().containsKey(DeadLetterHeaders.REPLAYED_STAMP)
@@ -125,16 +126,6 @@ public record Selection(
   /** The dead letter for the end of the dead-letter topic. */
   Message toTheEnd(Received letter) {
     return Message.copyOf(letter, topic).header(DeadLetterHeaders.REPLAY_RUN, run);
-  }
-
-  /** An unreadable count is treated as missing; this replay writes a correct one. */
-  private static int replays(Received letter) {
-    try {
-      String count = letter.headers().getOrDefault(DeadLetterHeaders.REPLAYS, "0");
-      return Math.max(0, Integer.parseInt(count));
-    } catch (NumberFormatException garbled) {
-      return 0;
-    }
   }
 
   private static Optional<String> stampOfOriginal(Received letter) {

@@ -44,7 +44,12 @@ public record Table(String name, String columns, Script script) {
           "Table %s with columns %s cannot be read at %s (%s): %s"
               .formatted(
                   name, columns, RedactedAddress.of(connection), failure.getMessage(), advice);
-      throw new UnreadableTable(denied ? message : message + WHERE, name, advice, failure);
+      throw new UnreadableTable(
+          denied ? message : message + WHERE,
+          name,
+          advice,
+          SqlFailure.isMissingTable(failure),
+          failure);
     }
   }
 

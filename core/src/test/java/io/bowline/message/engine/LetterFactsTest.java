@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.replay.engine;
+package io.bowline.message.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class LetterTimeTest {
+class LetterFactsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -22,7 +22,7 @@ class LetterTimeTest {
         "+12026-03-01T12:34:56Z"
       })
   void aTimeIsReadAsTheJdkReadsIt(String text) {
-    assertEquals(Optional.of(Instant.parse(text)), LetterTime.parse(text));
+    assertEquals(Optional.of(Instant.parse(text)), LetterFacts.parse(text));
   }
 
   @ParameterizedTest
@@ -38,6 +38,6 @@ class LetterTimeTest {
         "2026-03-01T12:34:56.1234567890Z"
       })
   void aGarbledTimeIsNone(String text) {
-    assertEquals(Optional.empty(), LetterTime.parse(text));
+    assertEquals(Optional.empty(), LetterFacts.parse(text));
   }
 }

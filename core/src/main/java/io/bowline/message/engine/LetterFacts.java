@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.replay.engine;
+package io.bowline.message.engine;
 
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
@@ -10,21 +10,31 @@ import java.time.ZoneOffset;
 import java.util.Optional;
 
 /**
- * Reads when a letter was dead-lettered. The form that Bowline writes is read directly, since
+ * Reads the headers of a dead letter. The form of times that Bowline writes is read directly, since
  * {@link Instant#parse} took a fifth of the time of a summary. Pure.
  */
-final class LetterTime {
+public final class LetterFacts {
   /** A 0 stands for any digit. The fraction may be shorter or absent, and a Z follows. */
   private static final String FORM = "0000-00-00T00:00:00.000000000";
 
   private static final int FRACTION = FORM.indexOf('.');
 
-  private LetterTime() {}
+  private LetterFacts() {}
 
-  /** Empty if another client wrote no such time. */
-  static Optional<Instant> of(Received letter) {
+  /** How often a message was replayed; an unreadable count is treated as missing. */
+  public static int replays(Received letter) {
+    try {
+      String count = letter.headers().getOrDefault(DeadLetterHeaders.REPLAYS, "0");
+      return Math.max(0, Integer.parseInt(count));
+    } catch (NumberFormatException garbled) {
+      return 0;
+    }
+  }
+
+  /** When it was dead-lettered; empty if another client wrote no such time. */
+  public static Optional<Instant> time(Received letter) {
     return Optional.ofNullable(letter.headers().get(DeadLetterHeaders.AT))
-        .flatMap(LetterTime::parse);
+        .flatMap(LetterFacts::parse);
   }
 
   static Optional<Instant> parse(String text) {
