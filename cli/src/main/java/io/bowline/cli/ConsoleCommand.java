@@ -146,7 +146,8 @@ final class ConsoleCommand extends Subcommand.OnBroker {
       Bowline connected = access.connect();
       return () -> connected;
     } catch (Unreachable away) {
-      output.remark(away.getMessage() + ". The console keeps trying.");
+      output.remark(String.valueOf(away.getMessage()));
+      output.remark("The console keeps trying to connect.");
       return access::connect;
     }
   }

@@ -17,6 +17,7 @@ import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.retrystore.StoredKey;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
@@ -28,12 +29,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The console, on a broker and an H2 in memory. */
 final class ConsoleTest {
@@ -141,6 +146,19 @@ final class ConsoleTest {
   }
 
   @Test
+  void theAuditSaysWhenItLacksTopicsOrCannotBeDone() {
+    send(letter("a", "why"));
+    try (ConsoleVisit console = console(broker.address(), "beans")) {
+      console.open("/").says("Audit Unverified", "not all topics");
+      console.open("/audit").says("not all topics");
+    }
+    broker.kill();
+    try (ConsoleVisit console = console(broker.address(), "beans", "--timeout=1s")) {
+      console.open("/", "Cut off", "Audit – not known");
+    }
+  }
+
+  @Test
   void aConfirmationChangesOnlyTheCountedLettersAndOnlyOnce() {
     send(letter("a", "no account"), letter("b", "no account"), letter("c", "timeout"));
     try (ConsoleVisit console = changing(broker.address())) {
@@ -163,6 +181,80 @@ final class ConsoleTest {
               .allMatch(one -> one.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)));
       assertFalse(console.open("/dead-letters").says("2 dead letters").text().contains("settled"));
       assertEquals(1, log.all().stream().filter(line -> line.endsWith("started")).count());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"replay", "discard"})
+  void aConfirmationLeavesALetterThatHasFailedAgain(String action) {
+    send(letter("a", "no account"));
+    try (ConsoleVisit console = changing(broker.address())) {
+      Answer causes = console.open("/dead-letters");
+      Answer stale =
+          console.submit(causes.target("/dead-letters/" + action), "").says("1 message?");
+      console
+          .confirm(console.submit(causes.target("/dead-letters/replay"), ""))
+          .says("1 message replayed");
+      send(letter("a", "no account").header(DeadLetterHeaders.REPLAYS, "1"));
+      console.confirm(stale).says("0 messages", "You confirmed 1 message");
+      assertEquals(List.of("body of a"), bodies("beans"));
+      console.open("/dead-letters").says("1 dead letter");
+    }
+  }
+
+  @Test
+  void theMarkOfADiscardedLetterIsNeitherALetterNorAGroup() {
+    send(IntStream.range(0, 1_010).mapToObj(i -> letter("m" + i, "why")).toArray(Message[]::new));
+    try (ConsoleVisit console = changing(broker.address())) {
+      console.confirm(console.submit("/dead-letters/discard?topic=dead&group=service&id=m7", ""));
+      assertTrue(
+          broker.stored("dead").stream()
+              .anyMatch(
+                  one -> "service.settled".equals(one.headers().get(DeadLetterHeaders.GROUP))));
+      Answer index = console.open("/dead-letters").says("1,009 dead letters");
+      assertFalse(index.text().contains("settled"), index::text);
+    }
+  }
+
+  @Test
+  void aConfirmationLeavesAStoredKeyThatHasChanged() {
+    try (StoringGroup group = new StoringGroup(store)) {
+      group.store("anna", "bad", "bad too");
+      try (ConsoleVisit console = changing(InMemoryBroker.named(group.topic).address())) {
+        String retry = "/keys/retry?group=billing&key=anna&topic=" + group.topic;
+        Answer stale = console.submit(retry, "").says("Retry 2 messages?");
+        assertTrue(group.keys.skip("anna", "anna-1"));
+        awaitParked(group, key -> key.messageId().equals("anna-2"));
+        console.confirm(stale).says("The change failed", "waits for another message");
+
+        stale = console.submit(retry, "").says("Retry 1 message?");
+        group.reason = "another reason";
+        assertTrue(group.keys.retry("anna"));
+        awaitParked(group, key -> key.reason().contains("another reason"));
+        console.confirm(stale).says("The change failed", "was tried again");
+        assertEquals(List.of(), log.all());
+      }
+    }
+  }
+
+  private static void awaitParked(StoringGroup group, Predicate<StoredKey> as) {
+    Patience.until(
+        "the key is parked again",
+        () -> group.keys.find("anna").filter(StoredKey::isParked).filter(as).isPresent());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"retry", "correct", "drop"})
+  void aConfirmationLeavesAKeyOfAnOutboxThatWasParkedAgain(String action) throws Exception {
+    JdbcSchema.of(database).create();
+    Stores.parkOne(outbox);
+    try (ConsoleVisit console = changing(broker.address())) {
+      Answer key = console.open(console.open("/outbox").target("/outbox/key"));
+      Answer stale = console.submit(key.target("/outbox/" + action), "source=trade-service&body=7");
+      assertTrue(outbox.unpark(outbox.parked(1).get(0).token()));
+      Stores.parkAll(outbox, "still too large");
+      console.confirm(stale).says("has changed since the dry run");
+      assertEquals(2, outbox.parked(9).size());
     }
   }
 
@@ -297,7 +389,8 @@ final class ConsoleTest {
       assertEquals("127.0.0.1", console.link.getHost());
       Stream.of(
               console.send("GET /", ""),
-              console.send("GET /?token=0", ""),
+              console.sendVerbatim("GET /?token=0", ""),
+              console.sendVerbatim("GET /", "", console.cookie),
               console.send("GET /", "", console.cookie + "0"),
               console.send(
                   "GET /", "", console.cookie, "Host: other.example:" + console.link.getPort()),
@@ -312,6 +405,19 @@ final class ConsoleTest {
 
       String policy = console.open("/").header("Content-Security-Policy");
       assertTrue(policy.startsWith("default-src 'none'") && !policy.contains("unsafe"), policy);
+    }
+  }
+
+  @Test
+  void theCookieAndAllLinksStayBelowARandomPath() {
+    send(letter("a", "why"));
+    try (ConsoleVisit console = changing(broker.address());
+        ConsoleVisit other = console(broker.address())) {
+      String path = console.setCookie.replaceFirst(".*; Path=([^;]*).*", "$1");
+      assertTrue(path.matches("/[0-9a-f]{24}/") && !other.setCookie.contains(path), path);
+      Pattern elsewhere = Pattern.compile("(href|src|action)=\"(?!#|" + path + ")");
+      Stream.concat(SECTIONS.stream().map(console::open), Stream.of(firstLetter(console)))
+          .forEach(page -> assertFalse(elsewhere.matcher(page.body()).find(), page::body));
     }
   }
 

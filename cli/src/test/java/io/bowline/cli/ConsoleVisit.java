@@ -27,6 +27,11 @@ final class ConsoleVisit implements AutoCloseable {
   final URI link;
   final String cookie;
   final String origin;
+
+  /** The header that sets the cookie. */
+  final String setCookie;
+
+  private final String root;
   private final Thread command;
 
   /** A response, with its status line and headers as the head. */
@@ -42,7 +47,7 @@ final class ConsoleVisit implements AutoCloseable {
 
     /** The first target of a link or a form that has this path. */
     String target(String path) {
-      return unescaped(first("(?:href|action)=\"(" + path + "\\?[^\"]*)\"", body));
+      return unescaped(first("(?:href|action)=\"/\\w+(" + path + "\\?[^\"]*)\"", body));
     }
 
     Answer says(String... parts) {
@@ -73,8 +78,10 @@ final class ConsoleVisit implements AutoCloseable {
     assertTrue(command.isAlive(), err::toString);
     link = URI.create(out.toString().strip());
     origin = "Origin: http://" + link.getAuthority();
-    cookie =
-        "Cookie: " + first("([^;]*)", send("GET /?" + link.getQuery(), "").header("Set-Cookie"));
+    Answer admitted = sendVerbatim("GET /?" + link.getQuery(), "");
+    setCookie = admitted.header("Set-Cookie");
+    cookie = "Cookie: " + first("([^;]*)", setCookie);
+    root = first("(.*)/", admitted.header("Location"));
   }
 
   private static String first(String regex, String text) {
@@ -94,8 +101,13 @@ final class ConsoleVisit implements AutoCloseable {
         .replace("&amp;", "&");
   }
 
-  /** By a socket, since HTTP clients do not allow another Host header. */
+  /** Sends a request whose path is below the root of the pages. */
   Answer send(String request, String form, String... headers) {
+    return sendVerbatim(request.replaceFirst(" ", " " + root), form, headers);
+  }
+
+  /** By a socket, since HTTP clients do not allow another Host header. */
+  Answer sendVerbatim(String request, String form, String... headers) {
     List<String> lines = new ArrayList<>(List.of(request + " HTTP/1.1", "Connection: close"));
     lines.addAll(List.of(headers));
     if (lines.stream().noneMatch(line -> line.startsWith("Host:"))) {
@@ -132,7 +144,7 @@ final class ConsoleVisit implements AutoCloseable {
   Answer submit(String target, String form) {
     Answer answer = send("POST " + target, form, cookie, origin);
     assertEquals(303, answer.status(), answer::text);
-    return open(answer.header("Location"));
+    return open(answer.header("Location").substring(root.length()));
   }
 
   Answer confirm(Answer question) {

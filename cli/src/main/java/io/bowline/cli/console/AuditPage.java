@@ -42,7 +42,7 @@ final class AuditPage {
   }
 
   /** What could not be verified never counts as passed. */
-  private static Map<String, Object> verdict(AuditReport report, boolean allTopics) {
+  static Map<String, Object> verdict(AuditReport report, boolean allTopics) {
     long failed =
         report.findings(Finding.Status.FAIL).stream().filter(one -> !one.isFine()).count();
     long open =
@@ -52,7 +52,11 @@ final class AuditPage {
         loses
             ? "Can lose"
             : failed > 0 ? "Warnings" : open > 0 || !allTopics ? "Unverified" : "Passed";
-    String detail = failed + " failed" + (open == 0 ? "" : ", " + open + " unverified");
+    String detail =
+        failed
+            + " failed"
+            + (open == 0 ? "" : ", " + open + " unverified")
+            + (allTopics ? "" : ", not all topics");
     return Tile.of(
         "Audit",
         "/audit",

@@ -34,7 +34,7 @@ public final class Console implements AutoCloseable {
   private Console(HttpServer server, ConsoleSettings settings) {
     this.server = server;
     this.guard = new Guard(server.getAddress().getPort());
-    this.site = new Site(settings);
+    this.site = new Site(settings, guard.root());
   }
 
   /**
@@ -75,12 +75,10 @@ public final class Console implements AutoCloseable {
   private Response answer(HttpExchange exchange) throws IOException {
     try {
       if (guard.admitLink(exchange)) {
-        return Response.redirect(new Link("/"));
+        return Response.redirect(guard.root(), new Link("/"));
       }
       return site.answer(
-          exchange.getRequestMethod(),
-          exchange.getRequestURI().getRawPath(),
-          new Parameters(exchange));
+          exchange.getRequestMethod(), guard.page(exchange), new Parameters(exchange));
     } catch (Refusal refusal) {
       return Response.of(refusal.status(), "text/plain", refusal.getMessage() + "\n");
     } catch (RuntimeException unexpected) {

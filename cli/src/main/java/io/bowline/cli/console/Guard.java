@@ -16,17 +16,43 @@ import java.util.stream.Stream;
  */
 final class Guard {
   private static final int TOKEN_BYTES = 32;
+  private static final int ROOT_CHARS = 24;
+  private static final String COOKIE = "bowline-console=";
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private final String token = secret();
   private final int port;
 
-  /** Cookies do not distinguish ports, and several consoles may run. */
-  private final String cookie;
+  /**
+   * Begins the path of every page. Browsers send a cookie to all ports of a host, but only below
+   * its path, which other servers cannot guess.
+   */
+  private final String root = "/" + secret().substring(0, ROOT_CHARS);
 
   Guard(int port) {
     this.port = port;
-    this.cookie = "bowline-console-" + port;
+  }
+
+  String root() {
+    return root;
+  }
+
+  /**
+   * The path of an admitted request below the {@link #root}.
+   *
+   * @throws Refusal if it is elsewhere
+   */
+  String page(HttpExchange exchange) {
+    String path = exchange.getRequestURI().getRawPath();
+    if (!path.startsWith(root + "/")) {
+      throw unknown();
+    }
+    return path.substring(root.length());
+  }
+
+  private static Refusal unknown() {
+    return new Refusal(
+        403, "Open the link that bowline console printed. Each start has a new one.");
   }
 
   /** A value that cannot be guessed. */
@@ -63,14 +89,13 @@ final class Guard {
     if (reads && query != null && matches("token=" + token, query)) {
       exchange
           .getResponseHeaders()
-          .set("Set-Cookie", cookie + "=" + token + "; Path=/; HttpOnly; SameSite=Strict");
+          .set("Set-Cookie", COOKIE + token + "; Path=" + root + "/; HttpOnly; SameSite=Strict");
       return true;
     }
     if (headers.getOrDefault("Cookie", List.of()).stream()
         .flatMap(line -> Stream.of(line.split(";", -1)))
-        .noneMatch(pair -> matches(cookie + "=" + token, pair.strip()))) {
-      throw new Refusal(
-          403, "Open the link that bowline console printed. Each start has a new one.");
+        .noneMatch(pair -> matches(COOKIE + token, pair.strip()))) {
+      throw unknown();
     }
     // A page on another local port counts as the same site, so it would get the cookie sent.
     String site = headers.getFirst("Sec-Fetch-Site");

@@ -244,8 +244,16 @@ final class KeyPages {
                   throw new IllegalStateException(
                       "Key %s waits for another message by now: look at it again".formatted(key));
                 }
+                if (found.isParked() && !failure(now).equals(failure(found))) {
+                  throw new IllegalStateException(
+                      "Key %s was tried again meanwhile: look at it again".formatted(key));
+                }
                 return run.apply(new Operator(who, false));
               });
         });
+  }
+
+  private static List<Object> failure(StoredKey key) {
+    return List.of(key.due(), key.attempts(), key.reason());
   }
 }

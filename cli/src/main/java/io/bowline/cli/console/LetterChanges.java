@@ -16,15 +16,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays, corrects and discards dead letters. A change takes only the ids that its dry run has
- * seen, so letters that arrive meanwhile stay. Thread-safe.
+ * Replays, corrects and discards dead letters. A change takes only the letters that its dry run has
+ * seen, so those that arrive or fail again meanwhile stay. Thread-safe.
  */
 final class LetterChanges {
   /** The most letters of one confirmation, since their ids are kept in memory. */
@@ -46,6 +45,38 @@ final class LetterChanges {
   }
 
   private record Outcome(long letters, String done, List<String> warnings) {}
+
+  /** The letters that a dry run took. */
+  private static final class Selected {
+    private final Set<Failure> taken = new HashSet<>();
+    private int lastMark;
+    @Nullable String reason;
+
+    /** A message keeps its id when it fails again, but not its time and its number of replays. */
+    private record Failure(String id, int mark) {}
+
+    private static int mark(Received letter) {
+      Map<String, String> headers = letter.headers();
+      return Objects.hash(
+          headers.get(DeadLetterHeaders.AT), headers.get(DeadLetterHeaders.REPLAYS));
+    }
+
+    /** A dry run asks about each letter just before it takes it. */
+    boolean note(Received letter) {
+      lastMark = mark(letter);
+      reason = reason == null ? letter.headers().get(DeadLetterHeaders.REASON) : reason;
+      return true;
+    }
+
+    void take(String id) {
+      taken.add(new Failure(id, lastMark));
+    }
+
+    ReplayBuilder in(ReplayBuilder all) {
+      return all.ids(taken.stream().map(Failure::id).collect(Collectors.toSet()))
+          .where(letter -> taken.contains(new Failure(letter.id(), mark(letter))));
+    }
+  }
 
   LetterChanges(DeadLetters letters) {
     this.letters = letters;
@@ -87,16 +118,10 @@ final class LetterChanges {
   }
 
   private Plan plan(Choice choice, String who, String verb, String effect, Run run) {
-    Set<String> ids = new HashSet<>();
-    AtomicReference<@Nullable String> reason = new AtomicReference<>();
-    Predicate<Received> noteReason =
-        letter -> {
-          reason.compareAndSet(null, letter.headers().get(DeadLetterHeaders.REASON));
-          return true;
-        };
+    Selected seen = new Selected();
     Outcome dry =
         letters.read(
-            choice, all -> run.on(all.where(noteReason).dryRun().limit(MAX_LETTERS), ids::add));
+            choice, all -> run.on(all.where(seen::note).dryRun().limit(MAX_LETTERS), seen::take));
     int count = (int) dry.letters;
     List<String> warnings = new ArrayList<>(dry.warnings);
     if (count == MAX_LETTERS) {
@@ -106,10 +131,9 @@ final class LetterChanges {
     Supplier<Plan.Result> change =
         () ->
             result(
-                letters.change(choice, all -> run.on(all.ids(ids).limit(count).by(who), id -> {})),
+                letters.change(choice, all -> run.on(seen.in(all).limit(count).by(who), id -> {})),
                 count);
-    return Plan.of(verb, count, effect + selection(choice, reason.get()), change)
-        .warnings(warnings);
+    return Plan.of(verb, count, effect + selection(choice, seen.reason), change).warnings(warnings);
   }
 
   /** The id of a cause means nothing to a reader, so the reason of its first letter is shown. */

@@ -112,7 +112,7 @@ final class Monitor implements AutoCloseable {
   String report(Page page) {
     String failure = trouble;
     if (failure != null) {
-      page.cutOff(broker.backend, failure + " — trying again.");
+      page.cutOff(broker.backend, failure.replaceFirst("\\.?$", ". Trying again."));
       return "cut off";
     }
     return started.isDone() ? "connected" : "connecting";

@@ -31,8 +31,8 @@ record Response(int status, Map<String, String> headers, byte[] body) {
         status, Map.of("Content-Type", type + "; charset=utf-8"), text.getBytes(UTF_8));
   }
 
-  static Response redirect(Link to) {
-    return new Response(303, Map.of("Location", to.target()), new byte[0]);
+  static Response redirect(String root, Link to) {
+    return new Response(303, Map.of("Location", root + to.target()), new byte[0]);
   }
 
   void send(HttpExchange exchange) throws IOException {

@@ -22,13 +22,18 @@ final class Site implements AutoCloseable {
   private final Templates templates = new Templates();
   private final Map<String, Function<Page, View>> pages = new HashMap<>();
   private final Map<String, Function<Parameters, Plan.Request>> actions = new HashMap<>();
+  private final String root;
   private final Shown shown;
   private final Broker broker;
   private final Stores stores;
   private final Monitor monitor;
   private final @Nullable Changes changes;
 
-  Site(ConsoleSettings settings) {
+  /**
+   * @param root precedes the path of every link
+   */
+  Site(ConsoleSettings settings, String root) {
+    this.root = root;
     shown = new Shown(settings.withoutSecrets());
     broker = new Broker(shown.address(settings.address()), settings.connect());
     stores = new Stores(settings.stores(), shown);
@@ -118,6 +123,7 @@ final class Site implements AutoCloseable {
     Changes allowed = allowed();
     Function<Parameters, Plan.Request> action = actions.get(path);
     return Response.redirect(
+        root,
         action == null ? allowed.confirm(parameters) : allowed.propose(action.apply(parameters)));
   }
 
@@ -129,6 +135,8 @@ final class Site implements AutoCloseable {
     Map<String, Object> model = page.model();
     model.putAll(
         View.model(
+            "root",
+            root,
             "title",
             view.title(),
             "broker",
