@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import apache.rocketmq.v2.AckMessageEntry;
+import apache.rocketmq.v2.AckMessageRequest;
+import apache.rocketmq.v2.AckMessageResponse;
+import apache.rocketmq.v2.AckMessageResultEntry;
 import apache.rocketmq.v2.Broker;
 import apache.rocketmq.v2.Code;
+import apache.rocketmq.v2.Digest;
+import apache.rocketmq.v2.DigestType;
+import apache.rocketmq.v2.Encoding;
 import apache.rocketmq.v2.ExponentialBackoff;
 import apache.rocketmq.v2.HeartbeatRequest;
 import apache.rocketmq.v2.HeartbeatResponse;
+import apache.rocketmq.v2.Message;
 import apache.rocketmq.v2.MessageQueue;
 import apache.rocketmq.v2.MessageType;
 import apache.rocketmq.v2.MessagingServiceGrpc.MessagingServiceImplBase;
@@ -23,6 +31,7 @@ import apache.rocketmq.v2.SendMessageResponse;
 import apache.rocketmq.v2.SendResultEntry;
 import apache.rocketmq.v2.Settings;
 import apache.rocketmq.v2.Status;
+import apache.rocketmq.v2.SystemProperties;
 import apache.rocketmq.v2.TelemetryCommand;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,6 +39,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.apache.rocketmq.shaded.com.google.protobuf.Duration;
 import org.apache.rocketmq.shaded.grpc.netty.NettyServerBuilder;
@@ -37,9 +47,8 @@ import org.apache.rocketmq.shaded.io.grpc.Server;
 import org.apache.rocketmq.shaded.io.grpc.stub.StreamObserver;
 
 /**
- * As much of a proxy as a producer and an idle consumer need, made of the client's own generated
- * classes: it answers a send as a test says, or not at all, and keeps the requests that came. Each
- * topic exists.
+ * As much of a proxy as a producer and a consumer need, made of the client's own generated classes:
+ * it answers as a test says, and keeps the requests that came. Each topic exists.
  */
 final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable {
   private final Server server;
@@ -47,6 +56,9 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
   private volatile Function<SendMessageRequest, Optional<Code>> answer =
       request -> Optional.of(Code.OK);
   private volatile Code receiveAnswer = Code.MESSAGE_NOT_FOUND;
+  private final AtomicReference<List<String>> undelivered = new AtomicReference<>(List.of());
+  private final List<AckMessageRequest> acknowledgements = new CopyOnWriteArrayList<>();
+  private volatile Function<String, Optional<Code>> ackAnswer = handle -> Optional.of(Code.OK);
 
   FakeProxy() throws IOException {
     server =
@@ -68,6 +80,21 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
   /** From now on this is the answer to a receive. */
   void answersReceives(Code code) {
     receiveAnswer = code;
+  }
+
+  /** The next receive returns an empty message for each of these receipt handles. */
+  void deliversOnce(List<String> handles) {
+    undelivered.set(handles);
+  }
+
+  /** From now on this is the answer for an acknowledged handle; if empty, its request fails. */
+  void answersAcknowledgements(Function<String, Optional<Code>> how) {
+    ackAnswer = how;
+  }
+
+  /** The requests to acknowledge, in the order of arrival. */
+  List<AckMessageRequest> acknowledgements() {
+    return List.copyOf(acknowledgements);
   }
 
   /** What was asked to be sent, in the order of arrival. */
@@ -140,7 +167,52 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
   @Override
   public void receiveMessage(
       ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> to) {
-    reply(to, ReceiveMessageResponse.newBuilder().setStatus(status(receiveAnswer)).build());
+    List<String> handles = undelivered.getAndSet(List.of());
+    for (String handle : handles) {
+      SystemProperties.Builder properties =
+          SystemProperties.newBuilder()
+              .setMessageId(Views.newId().toString())
+              .setMessageGroup("L0")
+              .setBodyEncoding(Encoding.IDENTITY)
+              .setBodyDigest(Digest.newBuilder().setType(DigestType.CRC32).setChecksum("0"))
+              .setDeliveryAttempt(1)
+              .setReceiptHandle(handle);
+      Message.Builder message =
+          Message.newBuilder()
+              .setTopic(request.getMessageQueue().getTopic())
+              .setSystemProperties(properties);
+      to.onNext(ReceiveMessageResponse.newBuilder().setMessage(message).build());
+    }
+    Code code = handles.isEmpty() ? receiveAnswer : Code.OK;
+    reply(to, ReceiveMessageResponse.newBuilder().setStatus(status(code)).build());
+  }
+
+  @Override
+  public void ackMessage(AckMessageRequest request, StreamObserver<AckMessageResponse> to) {
+    acknowledgements.add(request);
+    AckMessageResponse.Builder response = AckMessageResponse.newBuilder();
+    for (AckMessageEntry entry : request.getEntriesList()) {
+      Optional<Code> code = ackAnswer.apply(entry.getReceiptHandle());
+      if (code.isEmpty()) {
+        to.onError(new IOException("as the test says"));
+        return;
+      }
+      response.addEntries(
+          AckMessageResultEntry.newBuilder()
+              .setMessageId(entry.getMessageId())
+              .setReceiptHandle(entry.getReceiptHandle())
+              .setStatus(status(code.get())));
+    }
+    List<Status> results =
+        response.getEntriesList().stream()
+            .map(AckMessageResultEntry::getStatus)
+            .distinct()
+            .toList();
+    reply(
+        to,
+        response
+            .setStatus(results.size() == 1 ? results.get(0) : status(Code.MULTIPLE_RESULTS))
+            .build());
   }
 
   @Override
