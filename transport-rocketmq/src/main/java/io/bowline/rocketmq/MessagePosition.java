@@ -32,6 +32,7 @@ record MessagePosition(String queue, long offset, String messageId) {
   /** The topic kind in the handles of messages that are not from a retry topic. */
   private static final String NO_RETRY = "0";
 
+  private static final Pattern QUEUE = Pattern.compile("\\d{1,9}");
   private static final Pattern OFFSET = Pattern.compile("\\d{1,18}");
 
   /** The revive queue in the handles of ordered groups. */
@@ -45,7 +46,9 @@ record MessagePosition(String queue, long offset, String messageId) {
     String id = view.getMessageId().toString();
     String handle = view instanceof MessageViewImpl known ? known.getReceiptHandle() : "";
     String[] parts = handle.split(" ", -1);
-    if (parts.length < 8 || !parts[6].matches("\\d{1,9}") || !OFFSET.matcher(parts[7]).matches()) {
+    if (parts.length < 8
+        || !QUEUE.matcher(parts[6]).matches()
+        || !OFFSET.matcher(parts[7]).matches()) {
       return new Popped(new MessagePosition(id, 0, id), handle, false, 0);
     }
     boolean retry = !parts[4].equals(NO_RETRY);
@@ -84,7 +87,7 @@ record MessagePosition(String queue, long offset, String messageId) {
   /** The queue's number, or 0 if unknown. */
   int queueNumber() {
     String number = queue.substring(queue.lastIndexOf('/') + 1);
-    return number.matches("\\d{1,9}") ? Integer.parseInt(number) : 0;
+    return QUEUE.matcher(number).matches() ? Integer.parseInt(number) : 0;
   }
 
   @Override
