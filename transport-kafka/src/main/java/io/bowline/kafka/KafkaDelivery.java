@@ -12,6 +12,11 @@ import org.jspecify.annotations.Nullable;
 /** A delivered record. Key and headers are decoded by the first thread that reads them. */
 final class KafkaDelivery implements Delivery {
   private final ConsumerRecord<byte[], byte[]> record;
+
+  /** Copied from the record, which has left the processor's cache by the time it is settled. */
+  private final int lane;
+
+  private final long offset;
   private final long generation;
   private final int attempt;
   private volatile @Nullable Map<String, String> headers;
@@ -26,6 +31,8 @@ final class KafkaDelivery implements Delivery {
 
   KafkaDelivery(ConsumerRecord<byte[], byte[]> record, long generation, int attempt) {
     this.record = record;
+    this.lane = record.partition();
+    this.offset = record.offset();
     this.generation = generation;
     this.attempt = attempt;
   }
@@ -37,7 +44,7 @@ final class KafkaDelivery implements Delivery {
 
   @Override
   public int lane() {
-    return record.partition();
+    return lane;
   }
 
   @Override
@@ -125,7 +132,7 @@ final class KafkaDelivery implements Delivery {
   }
 
   long offset() {
-    return record.offset();
+    return offset;
   }
 
   /** The assignment of the partition during which the record was handed out. */

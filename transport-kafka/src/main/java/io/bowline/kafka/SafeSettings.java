@@ -208,6 +208,8 @@ final class SafeSettings {
     if (!settings.containsKey("fetch.min.bytes")) { // otherwise the user wants fetches to wait
       settings.putIfAbsent("fetch.max.wait.ms", millis(FETCH_WAIT));
     }
+    // The system sizes it. With the client's 64 KiB the broker waits while records are handed out.
+    settings.putIfAbsent("receive.buffer.bytes", -1);
     settings.putIfAbsent("max.poll.records", Math.min(MAX_POLL_RECORDS, spec.maxUnsettled()));
     // For their sender, messages of an aborted transaction were never sent.
     settings.putIfAbsent("isolation.level", "read_committed");

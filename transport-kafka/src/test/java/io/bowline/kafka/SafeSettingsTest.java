@@ -80,6 +80,7 @@ final class SafeSettingsTest {
     "linger.ms,5",
     "compression.type,lz4",
     "max.poll.records,10",
+    "receive.buffer.bytes,65536",
     "request.timeout.ms,5000",
     "security.protocol,PLAINTEXT",
     "sasl.mechanism,PLAIN",
