@@ -82,8 +82,12 @@ public final class JdbcInbox implements AutoCloseable {
   /**
    * A handler for {@code startBatches} and {@code startBatchesAcrossKeys}: all messages of a batch
    * in one transaction, except those that were processed before. One statement records them. If one
-   * fails, the whole batch is rolled back. Concurrent batches do not deadlock on the inbox's rows;
-   * lock rows of your own in a fixed order if several keys share them.
+   * fails, the whole batch is rolled back. Batches lock the inbox's rows in a fixed order; do the
+   * same with rows of your own that several keys share.
+   *
+   * <p>On MariaDB and MySQL one deadlock remains: if two transactions wait for a message of a third
+   * that rolls back. The one that loses is repeated before its handler is called. MySQL also
+   * repeats a batch that shares messages with one that was recorded in the same millisecond.
    */
   public BatchHandler batchHandler(InboxBatchHandler work) {
     Objects.requireNonNull(work);

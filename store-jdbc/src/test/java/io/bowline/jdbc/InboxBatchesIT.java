@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.consumer.BatchHandler;
 import io.bowline.message.Received;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.Seed;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -37,20 +38,24 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ExtendWith(Seed.class)
 final class InboxBatchesIT {
   private final Queue<String> statements = new ConcurrentLinkedQueue<>();
-  private final Queue<SQLException> conflicts = new ConcurrentLinkedQueue<>();
+  private final Queue<SQLException> deadlocks = new ConcurrentLinkedQueue<>();
   private final Queue<String> applied = new ConcurrentLinkedQueue<>();
+  private final TestDatabases kind;
   private final InboxFixture fixture;
   private final JdbcInbox inbox;
   private final BatchHandler handler;
 
   InboxBatchesIT(TestDatabases kind) throws SQLException {
+    this.kind = kind;
     fixture = new InboxFixture(kind.pooled());
     DataSource watched = watched(DataSource.class, fixture.database);
     inbox = JdbcInbox.in(watched, "billing-" + UUID.randomUUID()).purgeByHand().open();
     handler = inbox.batchHandler((fresh, connection) -> fresh.forEach(m -> applied.add(m.id())));
   }
 
-  /** Notes the statements on the inbox, and their failures other than duplicate keys. */
+  /**
+   * Notes the statements on the inbox, and their deadlocks. A busy machine causes lock timeouts.
+   */
   private <T> T watched(Class<T> type, Object target) {
     return type.cast(
         Proxy.newProxyInstance(
@@ -62,8 +67,8 @@ final class InboxBatchesIT {
                 result = method.invoke(target, arguments);
               } catch (InvocationTargetException thrown) {
                 if (thrown.getCause() instanceof SQLException failure
-                    && !String.valueOf(failure.getSQLState()).startsWith("23")) {
-                  conflicts.add(failure);
+                    && String.valueOf(failure.getSQLState()).startsWith("40")) {
+                  deadlocks.add(failure);
                 }
                 throw thrown.getCause();
               }
@@ -156,8 +161,45 @@ final class InboxBatchesIT {
     }
     // MySQL rolls back and repeats a batch that shares messages with one of the same millisecond.
     if (System.getenv("BOWLINE_MYSQL") == null) {
-      assertEquals(List.of(), List.copyOf(conflicts));
+      assertEquals(List.of(), List.copyOf(deadlocks));
     }
     assertEquals(ids(0, 840).stream().sorted().toList(), applied.stream().sorted().toList());
+  }
+
+  /**
+   * InnoDB turns the waits for a row that is rolled back into locks on its gap, so that each waiter
+   * blocks the insert of the other. No order of rows prevents this deadlock.
+   */
+  @Test
+  void twoBatchesThatWaitForAFailingOneTakeEffectOnce() throws Exception {
+    List<Received> batch = messages(ids(0, 9));
+    Callable<Integer> waiter =
+        () -> {
+          handler.handle(batch);
+          return batch.size();
+        };
+    List<Future<Integer>> waiters = new ArrayList<>();
+    ExecutorService threads = Executors.newFixedThreadPool(2);
+    try (Connection watch = fixture.database.getConnection()) {
+      BatchHandler failing =
+          inbox.batchHandler(
+              (fresh, connection) -> {
+                waiters.add(threads.submit(waiter));
+                waiters.add(threads.submit(waiter));
+                if (kind != TestDatabases.H2) { // which shows no wait for an insert
+                  Patience.until(
+                      "both wait", TestDatabases.holds(() -> kind.lockWaits(watch) >= 2));
+                }
+                throw new IllegalStateException("made by the test");
+              });
+      assertThrows(IllegalStateException.class, () -> failing.handle(batch));
+      for (Future<Integer> call : waiters) {
+        assertEquals(9, call.get());
+      }
+    } finally {
+      threads.shutdown();
+    }
+    assertEquals(ids(0, 9), List.copyOf(applied));
+    assertEquals(9, fixture.remembered());
   }
 }

@@ -64,7 +64,7 @@ final class RetryStoreLocksIT {
             try (Connection watch = database.getConnection()) {
               Patience.until(
                   "the second call waits or has ended",
-                  TestDatabases.holds(() -> result.isDone() || waitsForALock(watch)));
+                  TestDatabases.holds(() -> result.isDone() || kind.lockWaits(watch) > 0));
             }
           });
       try {
@@ -73,16 +73,6 @@ final class RetryStoreLocksIT {
         assertTrue(ended.unknown(), ended::toString);
       }
       return result.get(Patience.limit().toSeconds(), TimeUnit.SECONDS);
-    }
-
-    private boolean waitsForALock(Connection watch) throws SQLException {
-      String waiting =
-          switch (kind) {
-            case POSTGRESQL -> "select count(*) from pg_locks where not granted";
-            case MARIADB -> "show global status like 'Innodb_row_lock_current_waits'";
-            case H2 -> "select count(blocker_id) from information_schema.sessions";
-          };
-      return !ask(watch, waiting).equals("0");
     }
   }
 

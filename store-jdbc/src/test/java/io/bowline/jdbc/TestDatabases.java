@@ -7,6 +7,7 @@ import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Map;
@@ -60,6 +61,21 @@ public enum TestDatabases {
     try (Connection connection = source().getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(sql);
+    }
+  }
+
+  /** How many statements of the whole server wait for a lock. */
+  int lockWaits(Connection watch) throws SQLException {
+    String waiting =
+        switch (this) {
+          case POSTGRESQL -> "select count(*) from pg_locks where not granted";
+          case MARIADB -> "show global status like 'Innodb_row_lock_current_waits'";
+          case H2 -> "select count(blocker_id) from information_schema.sessions";
+        };
+    try (Statement statement = watch.createStatement();
+        ResultSet row = statement.executeQuery(waiting)) {
+      row.next();
+      return row.getInt(row.getMetaData().getColumnCount());
     }
   }
 
