@@ -33,9 +33,9 @@ public final class Benchmarks {
     }
     if (args.length > 0 && args[0].equals("headline")) {
       Headline.of(Benchmarks.class).renew(List.of(args).subList(1, args.length));
-      return;
+    } else {
+      new Benchmarks(Options.parse(args), System.out).run();
     }
-    new Benchmarks(Options.parse(args), System.out).run();
     // Clients may have left threads that are no daemons.
     System.exit(0);
   }

@@ -79,7 +79,7 @@ final class BenchmarksIT {
 
   @Test
   void effectsAreMeasured() throws Exception {
-    String printed = BenchmarksTest.printed("effects", "none");
+    String printed = BenchmarksTest.printed("effects", "all");
     List<String> all = ways(printed);
     assertEquals("plain threads, a transaction per message", all.get(0), printed);
     assertEquals("Bowline's inbox, across keys", all.get(3), printed);

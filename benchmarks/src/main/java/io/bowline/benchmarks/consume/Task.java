@@ -9,7 +9,8 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** The task of a reader: read a topic as a group. Thread-safe. */
 final class Task {
-  private static final Duration CHECK_INTERVAL = Duration.ofNanos(200_000);
+  /** Short beside a turn, and long enough for the checks to take no processor from the reader. */
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(2);
 
   /** The topic and the group. */
   final Source source;

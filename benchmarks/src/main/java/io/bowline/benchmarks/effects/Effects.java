@@ -16,19 +16,24 @@ public final class Effects {
 
   private Effects() {}
 
-  /** Measures on all stores. */
+  /** Measures from Kafka if that broker is chosen, and on all stores unless only it is. */
   public static void run(Options options, PrintStream out) throws Exception {
     out.printf("%n## Effects once%n");
+    ScenarioRunner runner = new ScenarioRunner(options, out, "effects/s");
+    if (options.brokers().contains("kafka")) {
+      runner.play(() -> new KafkaInboxScenario(options.time()));
+    }
+    if (options.brokers().equals(List.of("kafka"))) {
+      return;
+    }
     List<ScenarioRunner.Opener> openers =
         List.of(
-            () -> new KafkaInboxScenario(options.time()),
             () -> InboxScenario.onPostgres(0),
             () -> InboxScenario.onPostgres(FEW_READS),
             () -> InboxScenario.onMariaDb(0),
             () -> InboxScenario.onMariaDb(FEW_READS),
             RedisScenario::new,
             () -> new PurgeScenario(oldRows(options)));
-    ScenarioRunner runner = new ScenarioRunner(options, out, "effects/s");
     for (ScenarioRunner.Opener opener : openers) {
       runner.play(opener);
     }

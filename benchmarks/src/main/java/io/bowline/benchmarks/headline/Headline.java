@@ -6,6 +6,8 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toList;
 
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.Servers;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -13,13 +15,20 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Measures the headline figures, and writes them into the results, their chart and the README. */
 public final class Headline {
-  /** Unless the command line says otherwise. After less, clients and servers are not compiled. */
-  private static final String ROUNDS = "--seconds 3 --rounds 5 --warm-ups 4";
+  /** Unless the command line says otherwise. */
+  private static final String ROUNDS = "--rounds 5";
+
+  /** Each is started once, so that it is warm for later runs. */
+  private static final Map<String, Supplier<BrokerServer>> BROKERS =
+      Map.of("kafka", Servers::kafka, "rabbitmq", Servers::rabbitmq, "rocketmq", Servers::rocketmq);
 
   private final Path root;
   private final Runner runner;
@@ -49,8 +58,16 @@ public final class Headline {
     command.addAll(List.of("-Duser.language=en", "-Duser.country=US"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), program.getName()));
     command.addAll(arguments);
-    Process run =
-        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    ProcessBuilder builder =
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+    BROKERS.forEach(
+        (name, broker) -> {
+          if (arguments.contains(name)) {
+            String variable = "BOWLINE_" + name.toUpperCase(Locale.ROOT) + "_ADDRESS";
+            builder.environment().put(variable, broker.get().address());
+          }
+        });
+    Process run = builder.start();
     String printed = new String(run.getInputStream().readAllBytes(), UTF_8);
     run.waitFor();
     System.out.print(printed);
@@ -103,8 +120,9 @@ public final class Headline {
 
   private static List<String> arguments(List<Row> rows, List<String> options) {
     String run = rows.get(0).source().run();
+    // The smallest first, since its many messages warm the broker up.
     String sizes =
-        rows.stream().map(row -> Integer.toString(row.size())).distinct().collect(joining(","));
+        rows.stream().map(Row::size).distinct().sorted().map(String::valueOf).collect(joining(","));
     String only = rows.stream().map(row -> row.source().only()).collect(joining("|"));
     return Stream.of(
             List.of((ROUNDS + " " + run).split(" ")),

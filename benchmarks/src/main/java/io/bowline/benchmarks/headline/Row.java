@@ -15,12 +15,9 @@ import java.util.regex.Pattern;
  */
 record Row(String name, String work, String baseline, Source source, int size, boolean inReadme) {
   private static final String BARE = "the bare client";
-  private static final String ALONE = "the transaction without it";
   private static final String HANDLERS = "Bowline, 64 handlers";
-  private static final String SEND_KAFKA = "send kafka";
-  private static final String CONSUME_KAFKA = "consume kafka";
-  private static final String EFFECTS = "effects none";
-  private static final String OUTBOX = "outbox none";
+  private static final String SEND_KAFKA = "send kafka --seconds 2 --warm-ups 4";
+  private static final String CONSUME_KAFKA = "consume kafka --seconds 2 --warm-ups 2";
   private static final Source SEND =
       new Source(SEND_KAFKA, "pipelined, linger 5", "bare", "Bowline");
   private static final Source SEND_ALL =
@@ -36,15 +33,11 @@ record Row(String name, String work, String baseline, Source source, int size, b
               "send-rabbitmq",
               "`send` to RabbitMQ",
               BARE,
-              new Source("send rabbitmq", "pipelined, window 1,000", "bare", "Bowline"),
-              1024,
-              false),
-          new Row(
-              "send-rocketmq",
-              "`send` to RocketMQ",
-              "the bare client, in order",
               new Source(
-                  "send rocketmq", "pipelined, 1,000 message groups", "bare, in order", "Bowline"),
+                  "send rabbitmq --seconds 2 --warm-ups 5",
+                  "pipelined, window 1,000",
+                  "bare",
+                  "Bowline"),
               1024,
               false),
           new Row(
@@ -67,7 +60,10 @@ record Row(String name, String work, String baseline, Source source, int size, b
               "consuming from RabbitMQ, 64 empty handlers",
               "the bare client, acknowledging 100 at once",
               new Source(
-                  "consume rabbitmq", "nothing to do", "bare, ack multiple per 100", HANDLERS),
+                  "consume rabbitmq --seconds 1 --warm-ups 2",
+                  "nothing to do",
+                  "bare, ack multiple per 100",
+                  HANDLERS),
               1024,
               true),
           new Row(
@@ -75,7 +71,10 @@ record Row(String name, String work, String baseline, Source source, int size, b
               "consuming from RocketMQ, 64 empty handlers",
               "`PushConsumer`, without order",
               new Source(
-                  "consume rocketmq", "nothing to do", "PushConsumer, without order", HANDLERS),
+                  "consume rocketmq --seconds 3 --warm-ups 5",
+                  "nothing to do",
+                  "PushConsumer, without order",
+                  HANDLERS),
               1024,
               false),
           new Row(
@@ -83,47 +82,18 @@ record Row(String name, String work, String baseline, Source source, int size, b
               "Kafka to PostgreSQL: inbox, batches across keys",
               "a transaction per message, no deduplication",
               new Source(
-                  EFFECTS,
+                  "effects kafka --seconds 2 --warm-ups 4",
                   "From Kafka to PostgreSQL",
                   "plain threads, a transaction per message",
                   "Bowline's inbox, across keys"),
               0,
-              true),
-          new Row(
-              "inbox",
-              "the inbox on PostgreSQL, 2 statements",
-              ALONE,
-              new Source(
-                  EFFECTS,
-                  "Inbox on PostgreSQL, a transaction of 2",
-                  "the transaction alone",
-                  "Bowline's inbox"),
-              0,
-              false),
-          new Row(
-              "append",
-              "appending to the outbox, 2 statements",
-              ALONE,
-              new Source(
-                  OUTBOX,
-                  "Appending on PostgreSQL, a transaction of 2",
-                  "the transaction alone",
-                  "with Bowline's outbox"),
-              0,
-              false),
-          new Row(
-              "drain",
-              "draining the outbox to Kafka",
-              "a naive, unordered poller",
-              new Source(
-                  OUTBOX, "Draining from PostgreSQL to Kafka", "naive poller, no order", "Bowline"),
-              0,
-              false));
+              true));
 
   /**
    * Where a benchmark prints a figure.
    *
-   * @param run its arguments; rows with the same are measured together
+   * @param run its side, its broker, and as many warm-ups as its rates need to stop rising; rows
+   *     with the same are measured together
    * @param table how the title of its table begins
    */
   record Source(String run, String table, String yardstick, String contestant) {

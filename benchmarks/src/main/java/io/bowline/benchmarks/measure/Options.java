@@ -59,7 +59,7 @@ public record Options(
       """
       benchmarks/run [send|consume|uneven|retries|effects|outbox|letters] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
-      benchmarks/run headline [row ...] [--seconds 3] [--rounds 5] [--warm-ups 4]
+      benchmarks/run headline [row ...] [--seconds n] [--rounds 5] [--warm-ups n]
       benchmarks/run jmh [what JMH takes]\
       """;
 

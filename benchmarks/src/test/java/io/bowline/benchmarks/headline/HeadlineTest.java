@@ -65,7 +65,7 @@ final class HeadlineTest {
   @Test
   void aFailedBenchmarkIsReportedAndChangesNothing() throws IOException {
     Headline headline = new Headline(copy, arguments -> "");
-    assertThrows(IllegalStateException.class, () -> headline.renew(List.of("drain")));
+    assertThrows(IllegalStateException.class, () -> headline.renew(List.of("consume")));
     assertThrows(IllegalArgumentException.class, () -> headline.renew(List.of("no-such-row")));
     for (String file : FILES) {
       assertEquals(
