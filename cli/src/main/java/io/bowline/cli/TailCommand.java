@@ -7,9 +7,12 @@ import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Received;
+import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -62,6 +65,12 @@ final class TailCommand extends Subcommand.OnBroker {
   @Option(names = "--key", paramLabel = "KEY", description = "Prints only messages with this key.")
   private @Nullable String key;
 
+  @Option(
+      names = "--tag",
+      paramLabel = "PATTERN",
+      description = "Prints only matching tags: * is one word, # any number. Repeatable.")
+  private List<String> tags = new ArrayList<>();
+
   @Option(names = "--full", description = "Also prints ids, headers and lanes, on several lines.")
   private boolean full;
 
@@ -83,6 +92,7 @@ final class TailCommand extends Subcommand.OnBroker {
   public Integer call() {
     WrongUsage.requireWithin("--count", count, 1, Long.MAX_VALUE);
     WrongUsage.requireWithin("--bytes", bytes, 0, Integer.MAX_VALUE);
+    String[] patterns = patterns();
     if (group == null && access.kind().equals("rabbitmq")) {
       access.prefer("queues.expire", EXPIRE_MILLIS);
     }
@@ -93,6 +103,7 @@ final class TailCommand extends Subcommand.OnBroker {
       ReliableConsumer consumer =
           bowline
               .consumer(topic, reader)
+              .tags(patterns)
               .concurrency(1)
               .onGap(gap -> output.remark("LOST: " + gap))
               .start(message -> take(message, stop));
@@ -100,6 +111,16 @@ final class TailCommand extends Subcommand.OnBroker {
       consumer.close();
       output.remark(leftBehind(reader));
       return Exit.of(enough);
+    }
+  }
+
+  private String[] patterns() {
+    try {
+      return (tags.isEmpty() ? TagFilter.ALL : TagFilter.of(tags))
+          .patterns()
+          .toArray(String[]::new);
+    } catch (IllegalArgumentException wrong) {
+      throw new WrongUsage("--tag: " + wrong.getMessage());
     }
   }
 

@@ -69,6 +69,16 @@ final class BrokerCommandsTest {
   }
 
   @Test
+  void tailPrintsOnlyMatchingTags() {
+    Shell.run("send", address, "beans", "100", "--key", "k", "--tag", "user.new");
+    Shell.run("send", address, "beans", "200", "--key", "k", "--tag", "order.paid");
+    Result tail = Shell.run("tail", address, "beans", "--tag", "order.*", "--count", "1");
+    assertEquals("k\t200", tail.out().strip());
+    Result wrong = Shell.run("tail", address, "beans", "--tag", "order*");
+    assertEquals(Exit.USAGE, wrong.status(), wrong.err());
+  }
+
+  @Test
   void theBodyComesFromTheStandardInput() {
     Result sent = new Shell().input("from stdin").execute("send", address, "beans", "--id", "id-1");
     assertEquals(Exit.FINE, sent.status(), sent.err());

@@ -28,6 +28,7 @@ import io.bowline.retry.Retry;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.transport.Connected;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.List;
@@ -77,6 +78,7 @@ public final class ConsumerBuilder {
   private final Connected broker;
   private final String topic;
   private final String group;
+  private TagFilter tags = TagFilter.ALL;
   private int concurrency = DEFAULT_CONCURRENCY;
   private @Nullable Boolean virtualThreads;
   private int maxMessages = DEFAULT_MAX_MESSAGES;
@@ -116,6 +118,25 @@ public final class ConsumerBuilder {
     this.broker = broker;
     this.topic = Names.required("topic", topic);
     this.group = Names.required("group", group);
+  }
+
+  /**
+   * Handles only messages whose {@linkplain Received#tag tag} matches one of these patterns; all by
+   * default. A pattern is words separated by dots, where {@code *} stands for one word and {@code
+   * #} for any number: {@code order.*}. Messages without a tag pass only {@code #}. Dead letters
+   * that this group replays pass every filter; on RocketMQ that needs {@code onlyToGroup()}.
+   *
+   * <p>Other messages are acknowledged for the whole group, also while its members have different
+   * filters, and a later filter does not bring them back. Where the broker can, it leaves them out,
+   * and numbers are not checked; with {@link #onGap}, {@link #gapStore} or {@link #sentLog} the
+   * consumer filters instead. Not for a version guard.
+   *
+   * @throws IllegalArgumentException if there is no pattern, or one is blank, has more than 255
+   *     bytes, blanks at an end, a {@code |}, a control character, or a wildcard within a word
+   */
+  public ConsumerBuilder tags(String... patterns) {
+    this.tags = TagFilter.of(List.of(patterns));
+    return this;
   }
 
   /**
@@ -540,7 +561,7 @@ public final class ConsumerBuilder {
       assembly.requireRemembered(memory);
     }
     if (handler instanceof OfOneGroup bound) {
-      assembly.requireStorable(bound);
+      assembly.requireAllVersions(bound);
     }
     Runnable leave = handler instanceof OfOneGroup bound ? bound.serve(topic, group) : () -> {};
     ReceiveEngine consumer;
@@ -569,8 +590,10 @@ public final class ConsumerBuilder {
   }
 
   private ConsumerSettings settings() {
+    boolean needsAll = gapListener != null || gapStore != null || sentLog != null;
+    TagFilter filter = needsAll ? tags.inConsumer() : tags;
     return new ConsumerSettings(
-        new SubscriptionSpec(topic, group, maxMessages, maxSpan, commitInterval),
+        new SubscriptionSpec(topic, group, maxMessages, maxSpan, commitInterval, filter),
         concurrency,
         virtualThreads,
         maxBytes,

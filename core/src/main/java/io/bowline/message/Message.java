@@ -146,10 +146,10 @@ public final class Message {
   }
 
   /**
-   * Sets the tag: the routing key on an existing exchange of RabbitMQ, the tag on RocketMQ, and
-   * everywhere the header {@value #TAG}. Use words separated by dots, such as {@code
-   * order.created}. A send is rejected if the broker cannot carry the tag, or if it routes by the
-   * tag and no queue takes the message.
+   * Sets the tag, by which groups filter: the routing key on an existing exchange of RabbitMQ, the
+   * tag on RocketMQ, and everywhere the header {@value #TAG}. Use words separated by dots, such as
+   * {@code order.created}. A send is rejected if the broker cannot carry the tag, or if it routes
+   * by the tag and no queue takes the message.
    *
    * @throws IllegalArgumentException if the tag is blank
    */

@@ -133,6 +133,15 @@ public interface Subscription extends AutoCloseable {
   }
 
   /**
+   * Whether the broker leaves out messages by their tags, for the {@link SubscriptionSpec#tags
+   * filter} of this member or of an earlier one. Numbers are not checked then. Never changes; false
+   * by default.
+   */
+  default boolean filtersAtBroker() {
+    return false;
+  }
+
+  /**
    * Announces, before the first {@link #poll}, that this member only looks and will settle nothing,
    * as in a dry run. It should then leave the group's position as it is, also after a loss. Does
    * nothing by default.

@@ -3,6 +3,7 @@ package io.bowline.transport;
 
 import io.bowline.engine.Names;
 import java.time.Duration;
+import java.util.Objects;
 
 /**
  * What a member of a group reads.
@@ -19,9 +20,15 @@ import java.time.Duration;
  * @param commitInterval how long an accepted message may wait for its commit while deliveries
  *     arrive, on the same brokers. What was not committed is redelivered after a crash. No effect
  *     on brokers that acknowledge each message by itself
+ * @param tags what this member wants; a transport may deliver other tags too
  */
 public record SubscriptionSpec(
-    String topic, String group, int maxUnsettled, int maxSpan, Duration commitInterval) {
+    String topic,
+    String group,
+    int maxUnsettled,
+    int maxSpan,
+    Duration commitInterval,
+    TagFilter tags) {
   /** The default {@link #maxSpan}: 100,000 messages. */
   public static final int DEFAULT_MAX_SPAN = 100_000;
 
@@ -38,6 +45,12 @@ public record SubscriptionSpec(
     this(topic, group, maxUnsettled, maxSpan, DEFAULT_COMMIT_INTERVAL);
   }
 
+  /** For all tags. */
+  public SubscriptionSpec(
+      String topic, String group, int maxUnsettled, int maxSpan, Duration commitInterval) {
+    this(topic, group, maxUnsettled, maxSpan, commitInterval, TagFilter.ALL);
+  }
+
   /**
    * Checks the parts.
    *
@@ -47,6 +60,7 @@ public record SubscriptionSpec(
   public SubscriptionSpec {
     Names.required("topic", topic);
     Names.required("group", group);
+    Objects.requireNonNull(tags, "tags");
     if (maxUnsettled < 1) {
       throw new IllegalArgumentException(
           "maxUnsettled must be at least 1, but it was " + maxUnsettled);

@@ -64,6 +64,13 @@ public @interface BowlineListener {
    */
   String[] types() default {};
 
+  /**
+   * Patterns of the tags that its group handles, such as {@code "order.*"}; all by default. Other
+   * messages are acknowledged without a call: see {@link io.bowline.consumer.ConsumerBuilder#tags}.
+   * All methods with the same topic and group need the same patterns.
+   */
+  String[] tags() default {};
+
   /** The topic for messages that cannot be processed; without it they block their key. */
   String deadLetters() default "";
 

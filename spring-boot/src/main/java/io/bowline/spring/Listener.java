@@ -86,6 +86,7 @@ final class Listener {
       }
       List<Listener> listeners = new ArrayList<>();
       for (List<Member> members : sharing.values()) {
+        members.forEach(one -> requireSameTags(one, members.get(0)));
         if (members.stream().allMatch(one -> isLike(one, members.get(0)))) {
           members.forEach(one -> listeners.add(new Listener(List.of(one))));
         } else {
@@ -107,6 +108,15 @@ final class Listener {
           Arrays.stream(method.listener().types()).map(type -> texts.of(method, type)).toList();
       return new Member(
           method, settings, new ListenerArguments(method, settings.inbox(), sources.get()), types);
+    }
+  }
+
+  /** A member acknowledges for the whole group what its filter does not pass. */
+  private static void requireSameTags(Member member, Member first) {
+    if (!member.settings.tags().equals(first.settings.tags())) {
+      throw member.method.refused(
+          "it shares group %s with %s, whose tags differ, so each would drop messages of the other: give each method its own group, or both the same tags"
+              .formatted(first.settings.declared().group(), first.method));
     }
   }
 

@@ -30,6 +30,19 @@ record ListenerConsumers(
     listeners.stream()
         .filter(one -> one.settings().retryStore().isUsed())
         .forEach(this::requireStorable);
+    listeners.stream()
+        .filter(one -> !one.settings().tags().passesAll())
+        .flatMap(one -> one.methods().stream())
+        .forEach(ListenerConsumers::requireNoGuard);
+  }
+
+  private static void requireNoGuard(ListenerMethod filtered) {
+    if (filtered.hasDependency(JdbcVersionGuard.class)) {
+      throw filtered.refused(
+          "it has tags, but its bean has a version guard, which also awaits the versions with other"
+              + " tags. Check Received.tag() in the guard's handler instead, or move the guard to"
+              + " another bean");
+    }
   }
 
   private void requireStorable(Listener listener) {

@@ -50,6 +50,8 @@ record ListenerProperties(
    * Settings of a listener; null where they are not set.
    *
    * @param autoStartup Whether it starts with the application. Default: true.
+   * @param tags Patterns of the tags that are handled, where * is one word and # any number. Other
+   *     messages are acknowledged. Default: all.
    * @param concurrency Most messages that are handled at once. Default: 16, or fewer with an inbox.
    * @param deadLetters Topic for messages that cannot be processed; empty for none.
    * @param inbox Whether the method runs in a transaction that also records the message. Default:
@@ -71,6 +73,7 @@ record ListenerProperties(
    */
   record Settings(
       @Nullable Boolean autoStartup,
+      @Nullable List<String> tags,
       @Nullable Integer concurrency,
       @Nullable String deadLetters,
       @Nullable Boolean inbox,

@@ -4,10 +4,14 @@ package io.bowline.spring;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.retry.Retry;
+import io.bowline.transport.TagFilter;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
@@ -24,6 +28,7 @@ final class ListenerSettings {
   /**
    * What annotations say, with placeholders filled in.
    *
+   * @param tags empty if not said
    * @param deadLetters empty if not said
    * @param concurrency 0 if not said
    */
@@ -32,6 +37,7 @@ final class ListenerSettings {
       String broker,
       String topic,
       String group,
+      Set<String> tags,
       String deadLetters,
       int concurrency,
       boolean inbox) {
@@ -52,6 +58,9 @@ final class ListenerSettings {
           texts.of(method, listener.broker()),
           topic,
           group,
+          Arrays.stream(listener.tags())
+              .map(tag -> texts.of(method, tag))
+              .collect(Collectors.toSet()),
           texts.of(method, listener.deadLetters()),
           listener.concurrency(),
           listener.inbox());
@@ -100,6 +109,23 @@ final class ListenerSettings {
     return get(one -> one.concurrency(), declared.concurrency == 0 ? null : declared.concurrency);
   }
 
+  /**
+   * The filter of its group.
+   *
+   * @throws IllegalStateException if a pattern is wrong
+   */
+  TagFilter tags() {
+    try {
+      return get(one -> one.tags(), declared.tags.isEmpty() ? null : List.copyOf(declared.tags))
+          .map(TagFilter::of)
+          .orElse(TagFilter.ALL);
+    } catch (IllegalArgumentException wrong) {
+      throw new IllegalStateException(
+          "The tags of listener %s are wrong: %s".formatted(declared.id, wrong.getMessage()),
+          wrong);
+    }
+  }
+
   boolean skipsUnknownTypes() {
     return get(one -> one.unknownTypes()).equals(Optional.of(ListenerProperties.UnknownTypes.SKIP));
   }
@@ -129,6 +155,7 @@ final class ListenerSettings {
   void applyTo(ConsumerBuilder builder) {
     try {
       applyFailures(builder);
+      builder.tags(tags().patterns().toArray(String[]::new));
       concurrency().ifPresent(builder::concurrency);
       get(one -> one.rateLimit()).ifPresent(builder::rateLimit);
       get(one -> one.stuckAfter()).ifPresent(builder::stuckAfter);

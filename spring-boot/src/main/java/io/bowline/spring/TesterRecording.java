@@ -2,6 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.consumer.HandleContext;
+import io.bowline.engine.FilteringConsumer;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
 import io.bowline.message.Received;
@@ -120,12 +121,14 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
   }
 
   /** How many messages that were sent or begun here a group has not finished here. */
-  synchronized long unfinished(String topic, String group) {
+  synchronized long unfinished(String topic, String group, FilteringConsumer filter) {
     if (overflowed) {
       return 0;
     }
     Set<Handling> known = new HashSet<>(begun.keySet());
-    sent(topic).forEach(message -> known.add(new Handling(topic, group, message.id())));
+    sent(topic).stream()
+        .filter(message -> filter.wants(message.tag().orElse(null)))
+        .forEach(message -> known.add(new Handling(topic, group, message.id())));
     return known.stream()
         .filter(one -> one.topic.equals(topic) && one.group.equals(group))
         .filter(one -> !begun.getOrDefault(one, false))

@@ -4,6 +4,7 @@ package io.bowline.spring;
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.FilteringConsumer;
 import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
@@ -162,7 +163,8 @@ final class TesterWaits implements ConsumerCustomizer {
 
   /** By the recording, without those in the retry store. */
   private long unfinished(ReliableConsumer consumer) {
-    return recording.unfinished(consumer.topic(), consumer.group())
+    FilteringConsumer filter = consumer instanceof FilteringConsumer own ? own : tag -> true;
+    return recording.unfinished(consumer.topic(), consumer.group(), filter)
         - stored(consumer).map(keys -> keys.summary().messages()).orElse(0L);
   }
 

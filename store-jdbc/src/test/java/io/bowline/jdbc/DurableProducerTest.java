@@ -93,6 +93,17 @@ final class DurableProducerTest {
   }
 
   @Test
+  void aTagSurvivesTheFile() throws Exception {
+    try (DurableProducer first = producer().open(DurableProducerTest::away)) {
+      first.send(message(0).tag("order.paid"));
+    }
+    try (DurableProducer second = open()) {
+      awaitSent(second);
+    }
+    assertEquals("order.paid", broker.stored(TOPIC).get(0).tag());
+  }
+
+  @Test
   void aBrokerThatIsAwayAtTheStartIsFound() throws Exception {
     broker.kill();
     try (DurableProducer producer = open()) {

@@ -320,6 +320,18 @@ final class JdbcVersionGuardTest {
   }
 
   @Test
+  void aConsumerWithAFilterOfTagsIsRefused() {
+    try (Bowline bowline = Bowline.connect("memory://" + broker)) {
+      bowline.admin().ensure(TopicSpec.of(fixture.topic).groups("billing"));
+      ConsumerBuilder consumer = bowline.consumer(fixture.topic, "billing").tags("order.*");
+      Handler guarded = guard().open().handler(fixture::apply);
+      String said =
+          assertThrows(IllegalStateException.class, () -> consumer.start(guarded)).toString();
+      assertTrue(said.contains("Check Received.tag()"), said);
+    }
+  }
+
+  @Test
   void invalidSettingsAreRefused() {
     assertThrows(IllegalArgumentException.class, () -> JdbcVersionGuard.in(fixture.database, " "));
     JdbcVersionGuardBuilder builder = guard();

@@ -71,6 +71,22 @@ final class ScheduledRelayTest {
   }
 
   @Test
+  void appendedAndScheduledMessagesKeepTheirTags() throws Exception {
+    fixture.outbox.inTransaction(
+        connection -> {
+          fixture.outbox.append(connection, ScheduleFixture.message("k-1").tag("order.new"));
+          fixture.outbox.schedule(
+              connection, ScheduleFixture.message("k-2").tag("order.due"), PAST);
+          return true;
+        });
+    relay().start();
+    Patience.until("both are sent", () -> sent().size() == 2);
+    assertEquals(
+        List.of("order.new", "order.due"),
+        broker.stored("beans").stream().map(Outgoing::tag).toList());
+  }
+
+  @Test
   void anOverdueMessageShowsInHealthAndMetricsUntilItIsSent() throws Exception {
     fixture.schedule(PAST, List.of("k-1", "k-2"));
     try (Connection connection = fixture.begin()) {

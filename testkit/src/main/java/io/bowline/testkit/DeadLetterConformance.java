@@ -41,6 +41,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -71,6 +72,8 @@ public abstract class DeadLetterConformance extends Conformance {
 
   /** More than a replay writes back if it can leave them where they are. */
   private static final int MANY = 1_100;
+
+  private static final String TAG = "order.paid";
 
   /** For subclasses. */
   protected DeadLetterConformance() {}
@@ -104,7 +107,12 @@ public abstract class DeadLetterConformance extends Conformance {
   /** Sends five messages for each of six keys, which all fail: "0" to "29", key i mod 6. */
   private Setup deadLetters() {
     Setup setup = setup();
-    env().send("shop", NUMBERED.messages(setup.topic, 0, KEYS * OF_A_KEY));
+    env()
+        .send(
+            "shop",
+            NUMBERED.messages(setup.topic, 0, KEYS * OF_A_KEY).stream()
+                .map(message -> message.tag(TAG))
+                .toList());
     allDie(setup, KEYS * OF_A_KEY);
     return setup;
   }
@@ -145,8 +153,18 @@ public abstract class DeadLetterConformance extends Conformance {
    * after.
    */
   private List<String> handled(Setup setup, int count) {
+    return handled(setup, count, message -> true);
+  }
+
+  private List<String> handled(Setup setup, int count, Predicate<Received> counted) {
     ConcurrentLinkedQueue<String> texts = new ConcurrentLinkedQueue<>();
-    ReliableConsumer consumer = setup.consumer(message -> texts.add(message.text()));
+    ReliableConsumer consumer =
+        setup.consumer(
+            message -> {
+              if (counted.test(message)) {
+                texts.add(message.text());
+              }
+            });
     try {
       env().await(count + " to be handled", () -> texts.size() >= count, texts::size);
       boolean more = env().holdsWithin(soon().dividedBy(3), () -> texts.size() > count);
@@ -160,11 +178,15 @@ public abstract class DeadLetterConformance extends Conformance {
   @Test
   final void aReplayBringsAllBackOnceAndInTheOrderOfTheirKeys() {
     Setup setup = deadLetters();
-    ReplayReport report = run(replay(setup).all());
+    ReplayReport report = run(replay(setup).where(DeadLetterConformance::isTagged));
     assertEquals(Map.of(Fate.REPLAYED, (long) KEYS * OF_A_KEY), report.counts(), report::toString);
-    List<String> texts = handled(setup, KEYS * OF_A_KEY);
+    List<String> texts = handled(setup, KEYS * OF_A_KEY, DeadLetterConformance::isTagged);
     NUMBERED.assertInOrder(texts);
     assertEquals(KEYS * OF_A_KEY, texts.stream().distinct().count());
+  }
+
+  private static boolean isTagged(Received message) {
+    return message.tag().equals(Optional.of(TAG));
   }
 
   @Test

@@ -48,7 +48,8 @@ final class BrokenTransportsTest {
             BrokenSettlements.class,
             BrokenReads.class,
             BrokenSharing.class,
-            BrokenBacklogs.class)
+            BrokenBacklogs.class,
+            BrokenSelections.class)
         .flatMap(chapter -> Arrays.stream(chapter.getDeclaredClasses()))
         .filter(type -> type.isAnnotationPresent(CaughtBy.class));
   }

@@ -2,11 +2,14 @@
 package io.bowline.rabbitmq;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.GetResponse;
 import io.bowline.Bowline;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.BatchResult;
@@ -14,12 +17,17 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.testkit.Patience;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TagFilter;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tags as routing keys, on exchanges that Bowline did not create. */
@@ -82,6 +90,74 @@ final class RabbitTagsIT {
         producer.send(Message.to(exchange).key("k").tag(tag)).handle((receipt, e) -> e).join();
     assertEquals(Outcome.REJECTED, ((SendException) failure).outcome());
     assertTrue(String.valueOf(failure.getMessage()).contains(reason), failure.getMessage());
+  }
+
+  private ConsumerBuilder group() {
+    return bowline.consumer(exchange, "g");
+  }
+
+  private long queued() {
+    return bowline.admin().backlog(exchange, "g").messages();
+  }
+
+  @Test
+  void aNewGroupIsBoundByItsTagsAndMissesNoOthers() throws IOException {
+    env.plain().exchangeDeclare(exchange, "topic", true);
+    plainQueue("#");
+    group().tags("order.*").start(handled::add).close();
+    String[] tags = {"order.a", "order.b", "order.c", "order.d", "user.new", "order.e"};
+    assertEquals(List.of(), send(tags).unconfirmed());
+    Patience.until("its tags are queued", () -> queued() >= 5);
+    assertEquals(5, queued());
+
+    ReliableConsumer unfiltered = group().start(handled::add);
+    assertEquals(List.of(), send("user.old").unconfirmed());
+
+    awaitTags("order.a", "order.b", "order.c", "order.d", "order.e", "user.old");
+    assertEquals(List.of(), unfiltered.gaps());
+  }
+
+  private boolean filtersAtBroker(String pattern) {
+    SubscriptionSpec spec =
+        new SubscriptionSpec(exchange, "g", 10, 10, Duration.ZERO, TagFilter.of(List.of(pattern)));
+    try (Subscription member = env.transport().subscribe(spec, new RabbitEnvironment.Diary())) {
+      return member.filtersAtBroker();
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void membersOnlyAddBindingsAndAnIdleGroupWithoutFilterChecksNumbersAgain() throws IOException {
+    env.plain().exchangeDeclare(exchange, "topic", true);
+    plainQueue("#");
+    assertTrue(filtersAtBroker("order.*"));
+    assertTrue(filtersAtBroker("user.*"));
+    assertTrue(filtersAtBroker("order.*"));
+    assertEquals(List.of(), send("mail.sent", "order.paid", "user.new").unconfirmed());
+    Patience.until("its tags are queued", () -> queued() >= 2);
+    assertTrue(filtersAtBroker("#"), "the backlog lacks a message");
+
+    ReliableConsumer unfiltered = group().start(handled::add);
+    awaitTags("order.paid", "user.new");
+    unfiltered.close();
+
+    Patience.until("its queue has no consumer", () -> !filtersAtBroker("#"));
+    assertFalse(filtersAtBroker("order.*"), "an existing group keeps all tags");
+    assertEquals(List.of(), send("mail.sent").unconfirmed());
+    Patience.until("it is queued", () -> queued() == 1);
+  }
+
+  @Test
+  @Tag("long")
+  void theTagsOfAGroupAreBoundOnADirectExchangeForOtherClients() throws IOException {
+    env.plain().exchangeDeclare(exchange, "direct", true);
+    group().start(handled::add).close();
+    group().tags("paid").start(handled::add);
+
+    assertEquals(List.of(), send("created").unconfirmed());
+    env.plain().basicPublish(exchange, "paid", null, new byte[0]);
+
+    awaitTags("paid");
   }
 
   @Test

@@ -96,10 +96,14 @@ final class Clients {
 
   /** A member of a group that reads one topic; a receive waits this long. */
   SimpleConsumer consumer(
-      ClientConfiguration configuration, String group, String topic, Duration await)
+      ClientConfiguration configuration,
+      String group,
+      String topic,
+      FilterExpression tags,
+      Duration await)
       throws ClientException {
     Map<String, FilterExpression> topics = new ConcurrentHashMap<>();
-    topics.put(topic, FilterExpression.SUB_ALL);
+    topics.put(topic, tags);
     if (channels == null) {
       return builders
           .newSimpleConsumerBuilder()

@@ -4,6 +4,7 @@ package io.bowline.rocketmq;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
 import io.bowline.transport.KeyStoreFile;
+import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.Closeable;
@@ -20,6 +21,7 @@ import org.apache.rocketmq.client.apis.ClientConfigurationBuilder;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.StaticSessionCredentialsProvider;
+import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.apache.rocketmq.client.java.exception.NotFoundException;
@@ -167,11 +169,11 @@ final class RocketClient {
    * A member of a group. The client's first request only has the time that each receive has in
    * addition to its waiting time, so it is repeated until the connect timeout.
    */
-  SimpleConsumer consumer(String topic, String group) {
+  SimpleConsumer consumer(String topic, String group, TagFilter tags) {
     Duration left = settings.connectTimeout();
     while (true) {
       try {
-        return joined(topic, group);
+        return joined(topic, group, RocketTags.expression(tags));
       } catch (TransportException e) {
         left = left.minus(CONSUMER_REQUEST);
         if (e.getCause() == null
@@ -184,10 +186,12 @@ final class RocketClient {
     }
   }
 
-  private SimpleConsumer joined(String topic, String group) {
+  private SimpleConsumer joined(String topic, String group, FilterExpression tags) {
     return within(
         "joining group " + group + " for topic " + topic,
-        () -> clients.consumer(configuration(CONSUMER_REQUEST), group, topic, settings.await()));
+        () ->
+            clients.consumer(
+                configuration(CONSUMER_REQUEST), group, topic, tags, settings.await()));
   }
 
   private ClientConfiguration configuration(Duration requestTimeout) {

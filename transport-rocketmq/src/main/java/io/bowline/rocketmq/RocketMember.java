@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
  * @param consumer the client's consumer
  * @param topic the topic that it reads
  * @param group the group's name, for messages
+ * @param filtered whether the broker leaves out unwanted tags
  * @param settings the options
  * @param warnings limits the warnings of all members of the transport
  * @param correctGroup called each time the broker does not know the group, and once if a message
@@ -27,6 +28,7 @@ record RocketMember(
     SimpleConsumer consumer,
     SubscribedTopic topic,
     String group,
+    boolean filtered,
     RocketSettings settings,
     OncePerMinute warnings,
     Runnable correctGroup) {

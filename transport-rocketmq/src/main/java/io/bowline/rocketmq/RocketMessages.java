@@ -205,9 +205,6 @@ final class RocketMessages {
   RocketDelivery read(Content content, MessagePosition place, int attempt, SubscribedTopic topic) {
     Map<String, String> headers = new LinkedHashMap<>();
     Map<String, String> beside = new HashMap<>();
-    if (content.tag != null) {
-      beside.put(TAG, content.tag);
-    }
     if (!content.keys.isEmpty()) {
       beside.put(KEYS, String.join(" ", content.keys));
     }
@@ -223,6 +220,10 @@ final class RocketMessages {
           beside.put(name, value); // other clients may use this name, and a copy keeps it
         }
       }
+    }
+    String tag = RocketTags.FOR_ALL.equals(content.tag) ? headers.get(TAG_HEADER) : content.tag;
+    if (tag != null) {
+      beside.put(TAG, tag);
     }
     String group = content.group;
     String key = key(properties.get(KEY), group);

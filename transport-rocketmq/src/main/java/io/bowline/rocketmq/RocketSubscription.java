@@ -253,10 +253,13 @@ final class RocketSubscription implements Subscription {
     return !ours && read.key() == null && popped.ordered() ? read.inQueueOrder() : read;
   }
 
-  /** Reports a loss if the first message of a queue's batch is not at the group's position. */
+  /**
+   * Reports a loss if the first message of a queue's batch is not at the group's position, unless a
+   * filter may have left out the others.
+   */
   private void checkSkipped(MessagePosition.Popped first) {
     MessagePosition place = first.place();
-    if (first.from() < place.offset()) {
+    if (first.from() < place.offset() && !member.filtered()) {
       report(QueueLosses.retention(member.topic(), place.queue(), first.from(), place.offset()));
     }
   }
@@ -407,6 +410,11 @@ final class RocketSubscription implements Subscription {
   @Override
   public Duration lateness() {
     return USUAL_LATENESS.plus(member.invisible());
+  }
+
+  @Override
+  public boolean filtersAtBroker() {
+    return member.filtered();
   }
 
   @Override

@@ -2,12 +2,17 @@
 package io.bowline.rocketmq;
 
 import io.bowline.engine.UserText;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
+import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the tag that RocketMQ stores with a message. */
+/** Converts tags and filters to RocketMQ's. */
 final class RocketTags {
+  /** The tag at the broker of what every filter must pass; a header has the sender's tag. */
+  static final String FOR_ALL = "bowline-all";
 
   private RocketTags() {}
 
@@ -17,6 +22,9 @@ final class RocketTags {
    * @throws TransportException REFUSED if RocketMQ cannot carry it
    */
   static @Nullable String written(Outgoing message) {
+    if (message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)) {
+      return FOR_ALL;
+    }
     String tag = message.tag();
     if (tag == null || isAllowed(tag)) {
       return tag;
@@ -34,6 +42,17 @@ final class RocketTags {
   static boolean inherited(Outgoing message) {
     return message.raw().filter(raw -> raw.properties().containsKey(RocketMessages.TAG)).isPresent()
         && !message.copiesTagHeader();
+  }
+
+  /** Whether the broker applies a filter: its expressions have no wildcards. */
+  static boolean areFiltered(TagFilter filter) {
+    return filter.atBroker() && filter.isExact();
+  }
+
+  static FilterExpression expression(TagFilter filter) {
+    return areFiltered(filter)
+        ? new FilterExpression(String.join("||", filter.patterns()) + "||" + FOR_ALL)
+        : FilterExpression.SUB_ALL;
   }
 
   private static boolean isAllowed(String tag) {

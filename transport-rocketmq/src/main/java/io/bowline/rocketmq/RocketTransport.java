@@ -130,10 +130,17 @@ final class RocketTransport implements Transport {
     String group = RocketNames.group(spec.group());
     SubscribedTopic subscribed = new SubscribedTopic(spec.topic(), lanes(spec.topic()));
     admin.prepare(topic, group);
-    SimpleConsumer consumer = client.consumer(topic, group);
+    SimpleConsumer consumer = client.consumer(topic, group, spec.tags());
     Runnable correction = () -> correct(topic, group);
     RocketMember member =
-        new RocketMember(consumer, subscribed, spec.group(), settings, warnings, correction);
+        new RocketMember(
+            consumer,
+            subscribed,
+            spec.group(),
+            RocketTags.areFiltered(spec.tags()),
+            settings,
+            warnings,
+            correction);
     int threads = Math.min(settings.receivers(), spec.maxUnsettled());
     int batch = Math.min(RocketSettings.MAX_BATCH, spec.maxUnsettled() / threads);
     Receivers.Plan plan = new Receivers.Plan(threads, batch, client.receiveWithin());

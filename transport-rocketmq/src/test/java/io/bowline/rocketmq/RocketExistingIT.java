@@ -24,6 +24,7 @@ import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TagFilter;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import java.time.Duration;
@@ -134,6 +135,25 @@ final class RocketExistingIT {
 
       assertFalse(member.handsOutInTurns());
       assertEquals(1, got.stream().map(Delivery::lane).distinct().count(), "lanes of one key");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void theBrokerLeavesOutOtherTagsOfAClassicProducer() throws Exception {
+    classic.group(group, false, 16);
+    for (String tag : List.of("created", "paid", "created", "shipped")) {
+      classic.send(topic, tag.getBytes(UTF_8), Map.of("UNIQ_KEY", "A1", "TAGS", tag), 0);
+    }
+    TagFilter filter = TagFilter.of(List.of("paid", "shipped"));
+    SubscriptionSpec spec = new SubscriptionSpec(topic, group, 100, 100, Duration.ZERO, filter);
+    try (Transport transport = new RocketTransportProvider().open(Patience.config(ADDRESS));
+        Subscription member = transport.subscribe(spec, Reading.ANY_LANE)) {
+      List<Delivery> got = Reading.receive(member, some -> some.size() >= 2);
+
+      assertEquals(
+          List.of("paid", "shipped"),
+          got.stream().map(one -> one.asReceived().tag().orElse("")).sorted().toList());
     }
   }
 

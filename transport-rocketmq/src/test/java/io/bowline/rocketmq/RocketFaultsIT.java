@@ -16,6 +16,7 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TagFilter;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
@@ -264,7 +265,8 @@ final class RocketFaultsIT {
     way.freeze();
     long before = way.connections();
     CompletableFuture<SimpleConsumer> joining =
-        CompletableFuture.supplyAsync(() -> client.consumer(RocketNames.topic(topic), "reader"));
+        CompletableFuture.supplyAsync(
+            () -> client.consumer(RocketNames.topic(topic), "reader", TagFilter.ALL));
     way.awaitConnections(before + 2, Patience.limit()); // its first try had no answer
     way.forward();
     joining.join().close();

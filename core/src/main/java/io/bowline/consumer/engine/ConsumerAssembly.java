@@ -150,11 +150,19 @@ public final class ConsumerAssembly {
   }
 
   /**
-   * Fails if the handler waits for later messages of a key, which would be stored behind it.
+   * Fails if the handler waits for other messages of a key, which would be filtered out, or stored
+   * behind it.
    *
    * @throws IllegalStateException with the reason
    */
-  public void requireStorable(OfOneGroup handler) {
+  public void requireAllVersions(OfOneGroup handler) {
+    if (handler.reorders() && !settings.subscription().tags().passesAll()) {
+      throw new IllegalStateException(
+          who()
+              + " is not started: a version guard waits for every version of a key, also for those"
+              + " whose tags are filtered out. Check Received.tag() in the guard's handler instead,"
+              + " or use an inbox");
+    }
     if (handler.reorders() && settings.retryStore() != null) {
       throw new IllegalStateException(
           who()

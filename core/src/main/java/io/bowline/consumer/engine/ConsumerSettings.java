@@ -82,6 +82,12 @@ public record ConsumerSettings(
     return subscription.topic();
   }
 
+  /** Whether a message passes the filter of tags. */
+  boolean wants(Received message) {
+    return subscription.tags().passes(message.tag().orElse(null))
+        || ReplayRestriction.isReplayOf(group(), message);
+  }
+
   public String group() {
     return subscription.group();
   }

@@ -80,6 +80,7 @@ final class PollLoop implements LaneAssignments.Settler {
   private final Subscription subscription;
   private final PollWait pollWait;
   private final boolean seesGaps;
+  private final boolean filters;
   private final @Nullable WatermarkLog sent;
   private final OncePerMinute warnings = new OncePerMinute();
   private final RunnableMessages runnable;
@@ -133,6 +134,7 @@ final class PollLoop implements LaneAssignments.Settler {
     this.subscription = transport.subscribe(settings.subscription(), lanes);
     this.pollWait = new PollWait(subscription.handsOutAfterSettling());
     this.seesGaps = subscription.holdsLanesAlone();
+    this.filters = !settings.subscription().tags().passesAll();
     gaps.begin(subscription);
     SentLog log = settings.sentLog();
     this.sent = log == null ? null : new WatermarkLog(log, shared.threads::execute);
@@ -265,6 +267,8 @@ final class PollLoop implements LaneAssignments.Settler {
         } else if (ReplayRestriction.excludes(settings.group(), message)) {
           log.debug("{} was replayed for another group than {}", message, settings.group());
           arrived(delivery, message).finish(); // its number counts, so that no gap is reported
+        } else if (filters && !settings.wants(message)) {
+          arrived(delivery, message).filterOut();
         } else {
           messages.add(arrived(delivery, message));
         }

@@ -9,6 +9,7 @@ import io.bowline.consumer.engine.failure.DeadLetterSender;
 import io.bowline.consumer.engine.failure.ParkedKeys;
 import io.bowline.consumer.engine.gap.ConsumerGaps;
 import io.bowline.consumer.engine.stored.LongRetries;
+import io.bowline.engine.FilteringConsumer;
 import io.bowline.engine.Names;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
@@ -16,6 +17,7 @@ import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.engine.StoringConsumer;
+import io.bowline.transport.TagFilter;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -37,7 +39,7 @@ import org.slf4j.event.Level;
  * A consumer and its polling thread. If a subscription fails, the consumer leaves and joins the
  * group again, after a back-off, until it is closed: it never stops silently.
  */
-public final class ReceiveEngine implements ReliableConsumer, StoringConsumer {
+public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, FilteringConsumer {
   private static final Logger log = LoggerFactory.getLogger(ReceiveEngine.class);
   private static final Retry REJOIN =
       Retry.forever().backoff(Duration.ofMillis(500), Duration.ofSeconds(30));
@@ -100,7 +102,12 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer {
     try {
       shared.copies().forEach(this::requireTopic);
       PollLoop loop = new PollLoop(transport, settings, shared, gaps);
-      log.info("Consumer {} of {} started", settings.group(), settings.topic());
+      TagFilter tags = settings.subscription().tags();
+      log.info(
+          "Consumer {} of {} started{}",
+          settings.group(),
+          settings.topic(),
+          tags.passesAll() ? "" : ", for the tags " + tags);
       shared.threads().every(shared.monitor().period(), shared.monitor()::check);
       if (shared.backlog().isWanted() || shared.meters().on()) {
         shared.backlog().begin(closing);
@@ -235,6 +242,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer {
   @Override
   public String group() {
     return settings.group();
+  }
+
+  @Override
+  public boolean wants(@Nullable String tag) {
+    return settings.subscription().tags().passes(tag);
   }
 
   @Override

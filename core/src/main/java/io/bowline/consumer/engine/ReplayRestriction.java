@@ -5,7 +5,7 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.transport.TopicSpec;
 
-/** Recognises a message that was replayed to one group only. Pure. */
+/** Recognises for which groups a message was replayed. Pure. */
 final class ReplayRestriction {
   private ReplayRestriction() {}
 
@@ -29,5 +29,15 @@ final class ReplayRestriction {
             .stamp()
             .filter(stamp -> stamp.source().equals(TopicSpec.replayGroup(addressee)))
             .isPresent();
+  }
+
+  /** Whether it is a replayed dead letter of this group. */
+  static boolean isReplayOf(String group, Received message) {
+    return message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)
+        && message
+            .stamp()
+            .filter(stamp -> stamp.source().equals(TopicSpec.replayGroup(group)))
+            .isPresent()
+        && !message.stampMismatched();
   }
 }

@@ -94,6 +94,10 @@ public final class GapTracker {
     detector = new GapDetector(settings.topic(), settings.group(), subscription.lateness());
     awaited = new LossesAwaitingNumbers(losses, subscription.lateness().toMillis());
     compacts = subscription::compacts;
+    if (subscription.filtersAtBroker()) {
+      logFilter();
+      return;
+    }
     boolean inTurns = !subscription.holdsLanesAlone() && subscription.handsOutInTurns();
     if (inTurns && claims != null) {
       turns = new RotatingLanes(subscription, detector, claims, held);
@@ -108,6 +112,19 @@ public final class GapTracker {
           settings.topic(),
           inTurns ? ". They are with a gapStore that all members use" : "");
     }
+  }
+
+  private void logFilter() {
+    boolean wanted = settings.listener() != null || claims != null;
+    log.atLevel(wanted ? Level.WARN : Level.INFO)
+        .log(
+            "Group {} of {}: lost messages are NOT detected by their numbers, since the broker {}",
+            settings.group(),
+            settings.topic(),
+            wanted
+                ? "has left out other tags for earlier members. Detection begins when the group"
+                    + " is started without a backlog and without other members"
+                : "leaves out other tags. With onGap or a gapStore, the consumer filters instead");
   }
 
   /** Whether processed messages are saved before they are acknowledged. */

@@ -34,6 +34,7 @@ public final class ConsumerMeters implements AutoCloseable {
   private final Counter lanesAssigned;
   private final Counter lanesRevoked;
   private final Counter lanesLost;
+  private final Counter filtered;
   private @Nullable Counter stored;
   private @Nullable OldestMessageAge age;
 
@@ -62,6 +63,9 @@ public final class ConsumerMeters implements AutoCloseable {
     shed =
         meters.counter(
             "bowline.consumer.shed", "Messages acknowledged after their copy was parked", tags);
+    filtered =
+        meters.counter(
+            "bowline.consumer.filtered", "Messages acknowledged since their tag is unwanted", tags);
     redelivered =
         meters.counter("bowline.consumer.redelivered", "Arrivals that are not the first one", tags);
     lanesAssigned = lanes("assigned");
@@ -177,6 +181,10 @@ public final class ConsumerMeters implements AutoCloseable {
   public void acknowledged(InFlightMessage inFlight) {
     if (inFlight.stored && stored != null) {
       stored.increment();
+      return;
+    }
+    if (inFlight.filtered) {
+      filtered.increment();
       return;
     }
     boolean diverted = inFlight.shedding == InFlightMessage.Shedding.SHED && !inFlight.failedLast;

@@ -95,6 +95,9 @@ public final class InFlightMessage {
   /** Its queue waits for an answer of the retry store. */
   public boolean awaitsStore;
 
+  /** Its tag did not pass the filter. */
+  public boolean filtered;
+
   /** It is a watermark, which no handler sees. */
   public boolean skipped;
 
@@ -191,6 +194,12 @@ public final class InFlightMessage {
       follower.report();
     }
     end();
+  }
+
+  /** It is done without a handler, since its tag is unwanted. */
+  public void filterOut() {
+    filtered = true;
+    finish();
   }
 
   private void report() {

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.engine.Names;
+import io.bowline.engine.UserText;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@linkplain io.bowline.message.Message#tag(String) tags} that a group wants. Its consumers
+ * apply it themselves, so a transport may ignore it. Immutable and thread-safe.
+ *
+ * <p>A pattern is words separated by dots, where {@code *} stands for one word and {@code #} for
+ * any number of words, including none. A message without a tag passes only {@code #}.
+ */
+public final class TagFilter {
+  /** Passes every message. */
+  public static final TagFilter ALL = new TagFilter(List.of("#"), false);
+
+  private static final int MAX_PATTERN_BYTES = 255;
+
+  private final List<String> patterns;
+  private final List<String[]> words;
+  private final boolean atBroker;
+
+  private TagFilter(List<String> patterns, boolean atBroker) {
+    this.patterns = patterns;
+    this.words = patterns.stream().map(TagFilter::words).toList();
+    this.atBroker = atBroker;
+  }
+
+  /**
+   * Passes the tags that match any of these patterns, and lets the broker drop the others.
+   *
+   * @throws IllegalArgumentException if there is no pattern, or one is blank, has more than 255
+   *     bytes, blanks at an end, a {@code |}, a control character, or a wildcard within a word
+   */
+  public static TagFilter of(Collection<String> patterns) {
+    if (patterns.isEmpty()) {
+      throw new IllegalArgumentException("A filter needs at least one pattern; # passes all tags");
+    }
+    List<String> sorted = patterns.stream().map(TagFilter::checked).distinct().sorted().toList();
+    return sorted.contains("#") ? ALL : new TagFilter(sorted, true);
+  }
+
+  private static String checked(String pattern) {
+    String objection = objection(Names.required("pattern of tags", pattern));
+    if (objection != null) {
+      throw new IllegalArgumentException(
+          "Pattern of tags '%s': %s".formatted(UserText.escaped(pattern), objection));
+    }
+    return pattern;
+  }
+
+  private static @Nullable String objection(String pattern) {
+    if (pattern.getBytes(UTF_8).length > MAX_PATTERN_BYTES) {
+      return "the longest that every broker takes has " + MAX_PATTERN_BYTES + " bytes";
+    }
+    if (pattern.contains("|")) {
+      return "give each alternative as a pattern of its own, without |";
+    }
+    if (!pattern.strip().equals(pattern) || pattern.chars().anyMatch(Character::isISOControl)) {
+      return "remove control characters, and the blanks at its ends";
+    }
+    for (String word : words(pattern)) {
+      if (word.length() > 1 && hasWildcard(word)) {
+        return "* and # stand for whole words between dots, as in order.*";
+      }
+    }
+    return null;
+  }
+
+  private static boolean hasWildcard(String text) {
+    return text.contains("*") || text.contains("#");
+  }
+
+  private static String[] words(String text) {
+    return text.split("\\.", -1);
+  }
+
+  /** This filter for a group that must be delivered every message, in order to detect losses. */
+  public TagFilter inConsumer() {
+    return new TagFilter(patterns, false);
+  }
+
+  /**
+   * Whether the broker may leave out other tags and watermarks. It must still deliver a dead letter
+   * that is {@linkplain io.bowline.message.DeadLetterHeaders#REPLAY_FOR replayed to the group}, and
+   * the subscription must {@linkplain Subscription#filtersAtBroker report it}.
+   */
+  public boolean atBroker() {
+    return atBroker;
+  }
+
+  /** The patterns, sorted. */
+  public List<String> patterns() {
+    return patterns;
+  }
+
+  /** Whether every message passes. */
+  public boolean passesAll() {
+    return patterns.equals(ALL.patterns);
+  }
+
+  /** Whether each pattern is a whole tag, without wildcards. */
+  public boolean isExact() {
+    return patterns.stream().noneMatch(TagFilter::hasWildcard);
+  }
+
+  /** Whether a message with this tag passes; null for one without a tag. */
+  public boolean passes(@Nullable String tag) {
+    if (tag == null) {
+      return passesAll();
+    }
+    String[] given = words(tag);
+    for (String[] pattern : words) {
+      if (matches(pattern, given)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Only the last {@code #} is retried with more words, so the time is at most quadratic. */
+  private static boolean matches(String[] pattern, String[] tag) {
+    int at = 0;
+    int afterAny = -1;
+    int anyUpTo = 0;
+    for (int word = 0; word < tag.length; ) {
+      if (at < pattern.length && pattern[at].equals("#")) {
+        afterAny = ++at;
+        anyUpTo = word;
+      } else if (at < pattern.length
+          && (pattern[at].equals("*") || pattern[at].equals(tag[word]))) {
+        at++;
+        word++;
+      } else if (afterAny >= 0) {
+        at = afterAny;
+        word = ++anyUpTo;
+      } else {
+        return false;
+      }
+    }
+    while (at < pattern.length && pattern[at].equals("#")) {
+      at++;
+    }
+    return at == pattern.length;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof TagFilter that
+        && patterns.equals(that.patterns)
+        && atBroker == that.atBroker;
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(patterns, atBroker);
+  }
+
+  @Override
+  public String toString() {
+    return patterns.toString();
+  }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Health;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.gap.InMemoryGapStore;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.replay.ReplayBuilder;
+import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.transport.TopicSpec;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests which messages a group gets. */
+abstract class SelectingConformance extends CopyingConformance {
+  /** More than a broker searches for one request, and than these consumers hold. */
+  private static final int LONG_RUN = 3_000;
+
+  /** A running consumer, and the tags that it has handled. */
+  private record Reader(ReliableConsumer consumer, List<String> tags) {}
+
+  private ConsumerBuilder consumer(Place place) {
+    return new ConsumerBuilder(env().connected(), place.topic(), place.group());
+  }
+
+  private Reader start(ConsumerBuilder builder) {
+    List<String> tags = new CopyOnWriteArrayList<>();
+    ReliableConsumer consumer = builder.start(message -> tags.add(tagOf(message)));
+    env().atEnd(consumer::close);
+    return new Reader(consumer, tags);
+  }
+
+  private static String tagOf(Received message) {
+    return message.tag().orElse("");
+  }
+
+  /** Sends messages of one key; an empty tag stands for none. */
+  private void send(Place place, List<String> tags) {
+    Message plain = Message.to(place.topic()).key("k");
+    env().send("shop", tags.stream().map(tag -> tag.isEmpty() ? plain : plain.tag(tag)).toList());
+  }
+
+  private void assertHandled(Reader reader, String... tags) {
+    env().await(List.of(tags).toString(), () -> reader.tags.size() >= tags.length, reader::tags);
+    assertEquals(List.of(tags), reader.tags);
+    assertEquals(List.of(), reader.consumer.gaps());
+  }
+
+  private void awaitBacklog(String topic, String group, long messages) {
+    env()
+        .await(
+            "a backlog of " + messages,
+            () -> env().transport().admin().backlog(topic, group).messages() == messages,
+            () -> env().transport().admin().backlog(topic, group));
+  }
+
+  @Test
+  final void aGroupHandlesOnlyItsTagsAndMissesNoOthers() {
+    Place place = env().place(1, 2);
+    send(
+        place,
+        List.of(
+            "user.new", "order.paid", "", "order", "order.paid.late", "user.old", "order.paid"));
+
+    Reader exact = start(consumer(place).tags("order.paid", "user.old"));
+    Reader checking =
+        start(
+            consumer(place.of(place.groups().get(1)))
+                .tags("order.paid")
+                .gapStore(new InMemoryGapStore()));
+
+    assertHandled(exact, "order.paid", "user.old", "order.paid");
+    assertHandled(checking, "order.paid", "order.paid");
+    place.groups().forEach(group -> awaitBacklog(place.topic(), group, 0));
+    Stream.of(exact, checking).parallel().forEach(reader -> reader.consumer.close());
+  }
+
+  @Test
+  @Tag("long")
+  final void aLongRunOfOtherTagsIsPassedAndAcknowledged() {
+    Place place = env().place(1, 2);
+    List<String> tags = new ArrayList<>(Collections.nCopies(2 * LONG_RUN, "user.new"));
+    tags.set(LONG_RUN, "order.paid");
+    send(place, tags);
+
+    for (int i = 0; i < 2; i++) {
+      String group = place.groups().get(i);
+      ConsumerBuilder small = consumer(place.of(group)).maxInMemory(100, 1 << 20).maxSpan(200);
+      Reader reader = start(small.tags(i == 0 ? "order.paid" : "order.*"));
+      assertHandled(reader, "order.paid");
+      awaitBacklog(place.topic(), group, 0);
+      Health health = reader.consumer.health();
+      assertEquals(Health.Status.UP, health.status(), health::reason);
+      assertHandled(reader, "order.paid");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  final void aReplayToTheGroupKeepsItsTagAndPassesAChangedFilter() {
+    Place place = env().place(1);
+    String dead = place.topic() + "-dead";
+    String letters = TopicSpec.replayGroup(place.group());
+    env().transport().admin().ensure(TopicSpec.of(dead).lanes(1).groups(letters));
+    send(place, List.of("order.paid"));
+    ReliableConsumer failing =
+        consumer(place)
+            .tags("order.paid")
+            .deadLetters(dead)
+            .start(
+                message -> {
+                  throw new Unprocessable("not today");
+                });
+    env().atEnd(failing::close);
+    awaitBacklog(dead, letters, 1);
+    failing.close();
+
+    Reader changed = start(consumer(place).tags("user.new"));
+    send(place, List.of("order.paid", "user.new"));
+    assertHandled(changed, "user.new");
+    new ReplayBuilder(env().connected(), dead, place.group())
+        .quiet(soon())
+        .all()
+        .onlyToGroup()
+        .run(fixture().patience());
+
+    assertHandled(changed, "user.new", "order.paid");
+  }
+}

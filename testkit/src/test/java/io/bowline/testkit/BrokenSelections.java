@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import io.bowline.message.Message;
+import io.bowline.testkit.BrokenKit.CaughtBy;
+import io.bowline.testkit.Forwarding.Reading;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.LaneListener;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TagFilter;
+import io.bowline.transport.Transport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Transports that give a group the wrong messages, one defect each. */
+final class BrokenSelections {
+  private BrokenSelections() {}
+
+  /** A transport whose broker filters. */
+  private abstract static class Filtering extends BrokenKit {
+    abstract boolean drops(TagFilter filter, @Nullable String tag);
+
+    abstract boolean admits(TagFilter filter);
+
+    @Override
+    Subscription broken(SubscriptionSpec spec, LaneListener lanes, Transport healthy) {
+      TagFilter filter = spec.tags();
+      return new Reading(healthy.subscribe(spec, lanes)) {
+        @Override
+        public boolean filtersAtBroker() {
+          return admits(filter);
+        }
+
+        @Override
+        public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
+          List<Delivery> passed = new ArrayList<>(healthy.poll(max, room, timeout));
+          passed.removeIf(one -> drops(filter, one.headers().get(Message.TAG)) && accept(one));
+          return passed;
+        }
+      };
+    }
+  }
+
+  @CaughtBy("aGroupHandlesOnlyItsTagsAndMissesNoOthers")
+  static final class FiltersSecretly extends Filtering {
+    @Override
+    boolean drops(TagFilter filter, @Nullable String tag) {
+      return !filter.passes(tag);
+    }
+
+    @Override
+    boolean admits(TagFilter filter) {
+      return false;
+    }
+  }
+
+  @CaughtBy({
+    "aLongRunOfOtherTagsIsPassedAndAcknowledged",
+    "aReplayToTheGroupKeepsItsTagAndPassesAChangedFilter"
+  })
+  static final class ComparesOnlyWholeTags extends Filtering {
+    @Override
+    boolean drops(TagFilter filter, @Nullable String tag) {
+      return filter.atBroker() && (tag == null || !filter.patterns().contains(tag));
+    }
+
+    @Override
+    boolean admits(TagFilter filter) {
+      return filter.atBroker();
+    }
+  }
+}
