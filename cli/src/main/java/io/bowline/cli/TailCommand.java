@@ -3,6 +3,7 @@ package io.bowline.cli;
 
 import io.bowline.Bowline;
 import io.bowline.cli.text.Spans;
+import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.id.UuidV7Ids;
@@ -11,6 +12,7 @@ import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,7 +31,8 @@ import picocli.CommandLine.Parameters;
     },
     footer = {
       "",
-      "Kafka and RocketMQ begin with the oldest message, RabbitMQ with the next one.",
+      "By default Kafka and RocketMQ begin with the oldest message, RabbitMQ with the next one.",
+      "A --group that has read before ignores --newest and --since.",
       "At the end it prints how to delete the group.",
       "",
       "  bowline tail kafka://localhost:9092 beans.deduct --count 10",
@@ -71,6 +74,16 @@ final class TailCommand extends Subcommand.OnBroker {
       description = "Prints only matching tags: * is one word, # any number. Repeatable.")
   private List<String> tags = new ArrayList<>();
 
+  @Option(names = "--newest", description = "Skips the messages that exist.")
+  private boolean newest;
+
+  @Option(
+      names = "--since",
+      paramLabel = "TIME",
+      converter = LetterChoice.Time.class,
+      description = "Begins at 2026-03-01T12:00Z, or 2h ago with 2h. Not on RabbitMQ.")
+  private @Nullable Instant since;
+
   @Option(names = "--full", description = "Also prints ids, headers and lanes, on several lines.")
   private boolean full;
 
@@ -92,6 +105,9 @@ final class TailCommand extends Subcommand.OnBroker {
   public Integer call() {
     WrongUsage.requireWithin("--count", count, 1, Long.MAX_VALUE);
     WrongUsage.requireWithin("--bytes", bytes, 0, Integer.MAX_VALUE);
+    if (newest && since != null) {
+      throw new WrongUsage("Give either --newest or --since");
+    }
     String[] patterns = patterns();
     if (group == null && access.kind().equals("rabbitmq")) {
       access.prefer("queues.expire", EXPIRE_MILLIS);
@@ -101,8 +117,7 @@ final class TailCommand extends Subcommand.OnBroker {
       String reader = group == null ? PREFIX + UuidV7Ids.system().next() : own(bowline, group);
       lastMessage = System.nanoTime();
       ReliableConsumer consumer =
-          bowline
-              .consumer(topic, reader)
+          withStart(bowline.consumer(topic, reader))
               .tags(patterns)
               .concurrency(1)
               .onGap(gap -> output.remark("LOST: " + gap))
@@ -112,6 +127,13 @@ final class TailCommand extends Subcommand.OnBroker {
       output.remark(leftBehind(reader));
       return Exit.of(enough);
     }
+  }
+
+  private ConsumerBuilder withStart(ConsumerBuilder consumer) {
+    if (since != null) {
+      return consumer.from(since);
+    }
+    return newest ? consumer.fromNewest() : consumer;
   }
 
   private String[] patterns() {

@@ -16,6 +16,7 @@ import io.bowline.transport.Verdict;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -76,6 +77,26 @@ final class BrokerCommandsTest {
     assertEquals("k\t200", tail.out().strip());
     Result wrong = Shell.run("tail", address, "beans", "--tag", "order*");
     assertEquals(Exit.USAGE, wrong.status(), wrong.err());
+  }
+
+  @Test
+  void tailBeginsAtTheNewestMessageOrAtATime() {
+    Shell.run("send", address, "beans", "100", "--key", "k");
+    assertEquals(
+        "", Shell.run("tail", address, "beans", "--group", "a", "--newest", "--idle", "1ms").out());
+    String soon = Instant.now().plusSeconds(50).toString();
+    assertEquals("", Shell.run("tail", address, "beans", "--since", soon, "--idle", "1ms").out());
+    Shell.run("send", address, "beans", "200", "--key", "k");
+    assertEquals(
+        "k\t100",
+        Shell.run("tail", address, "beans", "--since", "1h", "--count", "1").out().strip());
+    assertEquals(
+        "k\t200",
+        Shell.run("tail", address, "beans", "--group", "a", "--newest", "--count", "1")
+            .out()
+            .strip());
+    assertEquals(
+        Exit.USAGE, Shell.run("tail", address, "beans", "--newest", "--since", "1h").status());
   }
 
   @Test

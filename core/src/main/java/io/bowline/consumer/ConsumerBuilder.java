@@ -7,6 +7,7 @@ import io.bowline.backlog.BacklogPolicy;
 import io.bowline.consumer.engine.Bounds;
 import io.bowline.consumer.engine.ConsumerAssembly;
 import io.bowline.consumer.engine.ConsumerSettings;
+import io.bowline.consumer.engine.GroupStart;
 import io.bowline.consumer.engine.ReceiveEngine;
 import io.bowline.consumer.engine.RedeliveryWindow;
 import io.bowline.consumer.engine.gap.GapSettings;
@@ -31,8 +32,10 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +82,7 @@ public final class ConsumerBuilder {
   private final String topic;
   private final String group;
   private TagFilter tags = TagFilter.ALL;
+  private @Nullable GroupStart from;
   private int concurrency = DEFAULT_CONCURRENCY;
   private @Nullable Boolean virtualThreads;
   private int maxMessages = DEFAULT_MAX_MESSAGES;
@@ -136,6 +140,29 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder tags(String... patterns) {
     this.tags = TagFilter.of(List.of(patterns));
+    return this;
+  }
+
+  /**
+   * Lets a new group skip the messages that exist when it first starts; by default it begins with
+   * the oldest. A group with a position in the topic continues there, so restarts, further members
+   * and added lanes skip nothing. {@code ensure} gives a position to the groups that it names,
+   * except on Kafka; there a group loses it after {@code offsets.retention.minutes} without
+   * members. On RocketMQ the start fails without {@code namesrv}.
+   */
+  public ConsumerBuilder fromNewest() {
+    this.from = new GroupStart(Optional.empty());
+    return this;
+  }
+
+  /**
+   * Lets a new group begin with the first message of each lane from this time on: by the messages'
+   * timestamps on Kafka, by the broker's clock on RocketMQ. It replaces {@link #fromNewest}, which
+   * says when a group is new. The start fails if the time is more than a minute in the future, and
+   * on RabbitMQ, which keeps no earlier messages.
+   */
+  public ConsumerBuilder from(Instant time) {
+    this.from = new GroupStart(Optional.of(time));
     return this;
   }
 
@@ -594,6 +621,7 @@ public final class ConsumerBuilder {
     TagFilter filter = needsAll ? tags.inConsumer() : tags;
     return new ConsumerSettings(
         new SubscriptionSpec(topic, group, maxMessages, maxSpan, commitInterval, filter),
+        from,
         concurrency,
         virtualThreads,
         maxBytes,

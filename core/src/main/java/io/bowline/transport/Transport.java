@@ -2,7 +2,9 @@
 package io.bowline.transport;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -102,6 +104,25 @@ public interface Transport extends AutoCloseable {
    * @throws TransportException REFUSED if the topic does not exist or the group may not read it
    */
   Subscription subscribe(SubscriptionSpec spec, LaneListener lanes);
+
+  /**
+   * Gives a new group its position in all lanes of a topic, before its first member subscribes. A
+   * group with a position in any lane is left as it is, so lanes that are added later are read from
+   * their oldest message. Calls at the same time must skip nothing that is sent after the first of
+   * them has returned.
+   *
+   * @param time the group starts with the first message of each lane from this time on, which is
+   *     not before 1970; if empty, after the newest message
+   * @return whether the group was new
+   * @throws TransportException REFUSED if the broker cannot start a group there, as by default, or
+   *     the topic does not exist; UNKNOWN if the broker did not answer
+   */
+  default boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "This transport cannot choose where group %s of topic %s starts: leave out fromNewest() and from(time)"
+            .formatted(spec.group(), spec.topic()));
+  }
 
   /** Administration of the broker. */
   BrokerAdmin admin();

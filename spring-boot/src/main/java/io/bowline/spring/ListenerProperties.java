@@ -52,6 +52,8 @@ record ListenerProperties(
    * @param autoStartup Whether it starts with the application. Default: true.
    * @param tags Patterns of the tags that are handled, where * is one word and # any number. Other
    *     messages are acknowledged. Default: all.
+   * @param from Where a group without a position starts: oldest, newest, or a time such as
+   *     2026-03-01T12:00Z. Default: oldest.
    * @param concurrency Most messages that are handled at once. Default: 16, or fewer with an inbox.
    * @param deadLetters Topic for messages that cannot be processed; empty for none.
    * @param inbox Whether the method runs in a transaction that also records the message. Default:
@@ -74,6 +76,7 @@ record ListenerProperties(
   record Settings(
       @Nullable Boolean autoStartup,
       @Nullable List<String> tags,
+      @Nullable String from,
       @Nullable Integer concurrency,
       @Nullable String deadLetters,
       @Nullable Boolean inbox,

@@ -6,6 +6,8 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.retry.Retry;
 import io.bowline.transport.TagFilter;
 import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -155,6 +157,7 @@ final class ListenerSettings {
   void applyTo(ConsumerBuilder builder) {
     try {
       applyFailures(builder);
+      get(one -> one.from()).ifPresent(from -> applyStart(builder, from.strip()));
       builder.tags(tags().patterns().toArray(String[]::new));
       concurrency().ifPresent(builder::concurrency);
       get(one -> one.rateLimit()).ifPresent(builder::rateLimit);
@@ -169,6 +172,21 @@ final class ListenerSettings {
       throw new IllegalStateException(
           "A value in bowline.listener or bowline.listeners.%s is wrong: %s"
               .formatted(declared.id, wrong.getMessage()),
+          wrong);
+    }
+  }
+
+  private static void applyStart(ConsumerBuilder builder, String from) {
+    try {
+      if (from.equalsIgnoreCase("newest")) {
+        builder.fromNewest();
+      } else if (!from.equalsIgnoreCase("oldest")) {
+        builder.from(OffsetDateTime.parse(from).toInstant());
+      }
+    } catch (DateTimeParseException wrong) {
+      throw new IllegalArgumentException(
+          "from is '%s': write oldest, newest, or a time such as 2026-03-01T12:00Z, in YAML within quotes"
+              .formatted(from),
           wrong);
     }
   }

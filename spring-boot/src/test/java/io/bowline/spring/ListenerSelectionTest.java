@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.testkit.Patience;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,5 +55,40 @@ final class ListenerSelectionTest {
     new Billing(Users.class).isRefused("whose tags differ");
     new Billing(Guarded.class).isRefused("its bean has a version guard");
     new Billing(Orders.class).with("wanted=order*").isRefused("The tags of listener billing");
+  }
+
+  static class Audit extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = "audit")
+    void on(String body) {
+      seen().add(body);
+    }
+  }
+
+  private static void assertNewGroupGets(String from, String... expected) {
+    Billing billing =
+        new Billing(Audit.class)
+            .with("bowline.listener.auto-startup=false", "bowline.listeners.audit.from=" + from);
+    billing.run(
+        context -> {
+          billing.send(Billing.order("old"));
+          context.getBean(ListenerRegistry.class).start("audit");
+          Patience.until(
+              "it runs",
+              () -> !context.getBean(ListenerRegistry.class).consumers("audit").isEmpty());
+          billing.send(Billing.order("new"));
+          Patience.until("it arrives", () -> billing.seen().contains("new"));
+          assertEquals(List.of(expected), billing.seen());
+        });
+  }
+
+  @Test
+  void aNewGroupStartsWhereItsPropertySays() {
+    assertNewGroupGets("newest", "new");
+    assertNewGroupGets("oldest", "old", "new");
+    assertNewGroupGets("2020-03-01T12:00Z", "old", "new");
+    new Billing(Audit.class).with("bowline.listener.from=latest").isRefused("write oldest, newest");
+    new Billing(Audit.class)
+        .with("bowline.listener.from=2999-01-01T00:00Z")
+        .isRefused("in the future");
   }
 }

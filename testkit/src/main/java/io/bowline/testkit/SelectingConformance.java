@@ -2,20 +2,28 @@
 package io.bowline.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.Member;
 import io.bowline.transport.TopicSpec;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -135,5 +143,66 @@ abstract class SelectingConformance extends CopyingConformance {
         .run(fixture().patience());
 
     assertHandled(changed, "user.new", "order.paid");
+  }
+
+  /** A group that {@code ensure} has not named, of a topic whose first messages are counted. */
+  private Place newGroup(Place place, int stored) {
+    awaitBacklog(place.topic(), place.group(), stored);
+    return place.of(place.group() + "-new");
+  }
+
+  @Test
+  final void onlyANewGroupStartsAtTheNewestMessage() {
+    Place place = env().place(2);
+    env().store(place, 0, "old");
+    Place fresh = newGroup(place, 1);
+
+    assertTrue(env().transport().startGroup(fresh.spec(), Optional.empty()));
+    env().transport().admin().ensure(new TopicSpec(place.topic(), 2, fresh.groups()));
+    env().store(place, 0, "new");
+    env().store(place, 1, "first of its lane");
+    awaitBacklog(place.topic(), place.group(), 3);
+    assertFalse(env().transport().startGroup(fresh.spec(), Optional.empty()));
+
+    awaitBacklog(place.topic(), fresh.group(), 2);
+  }
+
+  @Test
+  @Tag("long")
+  final void skippedMessagesAreNoGapAndARestartSkipsNoMore() {
+    Place place = env().place(1);
+    Message message = Message.to(place.topic()).key("k");
+    GapStore store = new InMemoryGapStore();
+    try (ReliableProducer producer = new ProducerBuilder(env().connected(), "shop").open()) {
+      producer.send(message.tag("old")).join();
+      Place fresh = newGroup(place, 1);
+      start(consumer(fresh).fromNewest().gapStore(store)).consumer.close();
+      producer.send(message.tag("while away")).join();
+
+      Reader again = start(consumer(fresh).fromNewest().gapStore(store));
+      producer.send(message.tag("later")).join();
+
+      assertHandled(again, "while away", "later");
+    }
+  }
+
+  /** Takes the clocks of broker and test to differ by less than a quarter of a second. */
+  @Test
+  @Tag("long")
+  final void aNewGroupStartsAtATime() {
+    Place place = env().place(2);
+    env().store(place, 0, "old");
+    env().store(place, 1, "old and last of its lane");
+    Instant time = Instant.now().plusMillis(250);
+    env().await("the time", () -> Instant.now().isAfter(time.plusMillis(250)), Instant::now);
+    env().store(place, 0, "new");
+    Place fresh = newGroup(place, 3);
+
+    assertTrue(env().transport().startGroup(fresh.spec(), Optional.of(time)));
+
+    env().store(place, 1, "later");
+    Member member = env().worker(fresh);
+    env().awaitTexts(member, "new", "later");
+    assertEquals(2, member.texts().size(), () -> member.texts().toString());
   }
 }

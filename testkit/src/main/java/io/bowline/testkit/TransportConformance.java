@@ -61,7 +61,8 @@ import org.junit.jupiter.api.Test;
  * <p>Each test uses its own names, so that one broker serves the whole class. Some tests pause or
  * kill the broker, so nothing else may use it at the same time. A test that needs several unsettled
  * deliveries of a lane sends before it subscribes, and holds at most six. The tests for sending,
- * settling, sharing, backlogs, copies and filters are in the superclasses of this class.
+ * settling, sharing, backlogs, copies, filters and new groups are in the superclasses of this
+ * class.
  */
 @SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public abstract class TransportConformance extends SelectingConformance {

@@ -4,6 +4,7 @@ package io.bowline.testkit;
 import io.bowline.message.Message;
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import io.bowline.testkit.Forwarding.Reading;
+import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Subscription;
@@ -11,8 +12,10 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.Transport;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +74,44 @@ final class BrokenSelections {
     @Override
     boolean admits(TagFilter filter) {
       return filter.atBroker();
+    }
+  }
+
+  /** A transport that starts groups wrongly. */
+  private abstract static class Starting extends BrokenKit {
+    abstract boolean start(Transport healthy, SubscriptionSpec spec);
+
+    @Override
+    Transport broken(Transport healthy) {
+      return new Forwarding(healthy) {
+        @Override
+        public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+          return start(healthy, spec);
+        }
+      };
+    }
+  }
+
+  @CaughtBy({"onlyANewGroupStartsAtTheNewestMessage", "aNewGroupStartsAtATime"})
+  static final class StartsAtTheOldest extends Starting {
+    @Override
+    boolean start(Transport healthy, SubscriptionSpec spec) {
+      return healthy.startGroup(spec, Optional.of(Instant.EPOCH));
+    }
+  }
+
+  @CaughtBy({
+    "onlyANewGroupStartsAtTheNewestMessage",
+    "skippedMessagesAreNoGapAndARestartSkipsNoMore"
+  })
+  static final class SkipsAtEachStart extends Starting {
+    @Override
+    boolean start(Transport healthy, SubscriptionSpec spec) {
+      boolean isNew = healthy.startGroup(spec, Optional.empty());
+      try (Subscription member = healthy.subscribe(spec, new IgnoringListener())) {
+        member.poll(100, Duration.ZERO).forEach(member::accept);
+      }
+      return isNew;
     }
   }
 }

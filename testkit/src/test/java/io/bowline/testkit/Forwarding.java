@@ -10,6 +10,7 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +37,11 @@ class Forwarding implements Transport {
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
     return healthy.subscribe(spec, lanes);
+  }
+
+  @Override
+  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+    return healthy.startGroup(spec, time);
   }
 
   @Override

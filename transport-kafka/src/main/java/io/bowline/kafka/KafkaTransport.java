@@ -18,6 +18,7 @@ import io.bowline.transport.Verdict;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +28,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -256,6 +258,15 @@ final class KafkaTransport implements Transport {
             config.connectTimeout(),
             "Looking up the cluster's id");
     return new TopicWatch(cluster, topic.topicId(), requests::topic, consuming);
+  }
+
+  @Override
+  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+    requireOpen("Starting group " + spec.group());
+    int count = admin.partitions(spec.topic());
+    Supplier<Consumer<byte[], byte[]>> members =
+        () -> made(config, settings, () -> new KafkaConsumer<>(settings.consumer(spec, count)));
+    return new FirstCommits(client, spec, config.connectTimeout(), members).store(count, time);
   }
 
   @Override

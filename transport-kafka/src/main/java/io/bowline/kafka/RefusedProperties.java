@@ -51,7 +51,8 @@ final class RefusedProperties {
               "auto.offset.reset",
               Set.of("none"),
               "any reset skips or repeats messages silently; Bowline starts a new group with the"
-                  + " oldest message and reports lost positions"),
+                  + " oldest message, unless its consumer has fromNewest() or from(time), and"
+                  + " reports lost positions"),
           only(
               "allow.auto.create.topics",
               Set.of("false"),

@@ -3,11 +3,14 @@ package io.bowline.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Connected;
@@ -25,7 +28,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -33,6 +38,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -281,5 +287,47 @@ final class KafkaReadingIT {
 
     @Override
     public void lost(Set<Integer> lanes) {}
+  }
+
+  private boolean startAtNewest(String of) {
+    return transport.startGroup(new SubscriptionSpec(of, group, 100), Optional.empty());
+  }
+
+  @Test
+  @Tag("long")
+  void aPartitionThatIsAddedAfterTheStartOfAGroupIsReadWhole() {
+    transport.admin().ensure(TopicSpec.of(topic).lanes(1));
+    store(0, "old");
+    assertTrue(startAtNewest(topic));
+    PlainKafka.get(kafka.admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(2))).all());
+    try (KafkaProducer<byte[], byte[]> plain = kafka.producer(Map.of())) {
+      PlainKafka.write(plain, new ProducerRecord<>(topic, 1, null, "added".getBytes(UTF_8)));
+    }
+    assertFalse(startAtNewest(topic));
+    try (Subscription subscription = subscribe()) {
+      assertEquals(List.of("added"), texts(read(subscription, 1)));
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aGroupWithMembersOnAnotherTopicStartsAtTheNewestMessage() {
+    String other = PlainKafka.name();
+    transport.admin().ensure(TopicSpec.of(topic).lanes(1));
+    transport.admin().ensure(TopicSpec.of(other).lanes(1));
+    store(0, "old");
+    try (Bowline bowline = Patience.connect(Servers.kafka().address())) {
+      CompletableFuture<String> joined = new CompletableFuture<>();
+      bowline.consumer(other, group).start(message -> joined.complete(message.text()));
+      bowline.producer("shop").open().send(Message.to(other).text("any")).join();
+      PlainKafka.await(joined::isDone);
+
+      CompletableFuture<String> first = new CompletableFuture<>();
+      bowline.consumer(topic, group).fromNewest().start(message -> first.complete(message.text()));
+      store(0, "new");
+
+      PlainKafka.await(first::isDone);
+      assertEquals("new", first.join());
+    }
   }
 }

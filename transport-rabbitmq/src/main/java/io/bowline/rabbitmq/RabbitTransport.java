@@ -14,6 +14,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -152,6 +153,21 @@ final class RabbitTransport implements Transport {
     // With all keys, since the filters of the other members are unknown.
     List<QueueKind> queues = groups.ensure(spec.topic(), spec.group(), topic, true);
     new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags()).extend(queues.get(0));
+  }
+
+  @Override
+  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+    if (time.isPresent()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Group %s of topic %s cannot start at %s: RabbitMQ keeps no messages for a group before its queues exist. Use fromNewest(), or create the group earlier by ensure"
+              .formatted(spec.group(), spec.topic(), time.get()));
+    }
+    // The subscription creates missing queues, which begin with the next message.
+    int lanes = lanes(spec.topic());
+    RabbitNames.check(spec.topic(), spec.group());
+    return settings.mapping().ofGroup(spec.topic(), spec.group()).isEmpty()
+        && groups.missing(spec.topic(), spec.group(), lanes).size() == lanes;
   }
 
   @Override

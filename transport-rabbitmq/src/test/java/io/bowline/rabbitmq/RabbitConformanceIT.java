@@ -6,6 +6,7 @@ import io.bowline.testkit.PlainClient;
 import io.bowline.testkit.ServerFixture;
 import io.bowline.testkit.TransportConformance;
 import io.bowline.testkit.servers.Servers;
+import java.util.Map;
 import java.util.Optional;
 
 final class RabbitConformanceIT extends TransportConformance {
@@ -17,5 +18,10 @@ final class RabbitConformanceIT extends TransportConformance {
         return Optional.of(new PlainRabbit(config()));
       }
     };
+  }
+
+  @Override
+  protected Map<String, String> impossible() {
+    return Map.of("aNewGroupStartsAtATime", "a queue has no messages from before its creation");
   }
 }

@@ -4,6 +4,7 @@ package io.bowline.rabbitmq;
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.TransportConformance;
 import io.bowline.testkit.servers.LocalRabbit;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
@@ -32,5 +33,10 @@ final class RabbitOldestConformanceIT extends TransportConformance {
     if (oldest != null) {
       oldest.close();
     }
+  }
+
+  @Override
+  protected Map<String, String> impossible() {
+    return Map.of("aNewGroupStartsAtATime", "a queue has no messages from before its creation");
   }
 }

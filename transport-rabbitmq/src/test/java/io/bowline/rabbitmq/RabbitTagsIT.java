@@ -4,6 +4,7 @@ package io.bowline.rabbitmq;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.GetResponse;
@@ -20,8 +21,10 @@ import io.bowline.testkit.Patience;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
+import io.bowline.transport.TransportException;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tags as routing keys, on exchanges that Bowline did not create. */
+/** What groups and queues get from exchanges that Bowline did not create. */
 final class RabbitTagsIT {
   private final RabbitEnvironment env = new RabbitEnvironment();
   private final String exchange = env.topic();
@@ -115,6 +118,14 @@ final class RabbitTagsIT {
 
     awaitTags("order.a", "order.b", "order.c", "order.d", "order.e", "user.old");
     assertEquals(List.of(), unfiltered.gaps());
+  }
+
+  @Test
+  void aStartAtATimeIsRefusedWithTheReason() {
+    ConsumerBuilder consumer = group().from(Instant.EPOCH);
+    String said =
+        assertThrows(TransportException.class, () -> consumer.start(handled::add)).toString();
+    assertTrue(said.contains("keeps no messages for a group before its queues exist"), said);
   }
 
   private boolean filtersAtBroker(String pattern) {

@@ -83,8 +83,8 @@ final class GroupSetup {
     store(broker, config);
     if (!elsewhere) {
       log.info(
-          "Group {} is new at {}, and starts with the oldest message. If it should not be new,"
-              + " check its name",
+          "Group {} is new at {}, and by default starts with the oldest message. If it should not"
+              + " be new, check its name",
           group,
           broker);
     }

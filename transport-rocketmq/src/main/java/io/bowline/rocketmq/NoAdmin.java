@@ -10,7 +10,9 @@ import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -48,6 +50,14 @@ final class NoAdmin implements TopicAdmin {
           group,
           topic);
     }
+  }
+
+  @Override
+  public boolean start(String topic, String group, Optional<Instant> time) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "The proxy at %s cannot choose where group %s of topic %s starts: add namesrv=host:9876 to the address"
+            .formatted(settings.endpoints(), group, topic));
   }
 
   @Override

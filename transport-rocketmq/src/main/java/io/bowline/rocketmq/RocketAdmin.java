@@ -12,6 +12,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -221,14 +222,14 @@ final class RocketAdmin implements TopicAdmin {
     }
   }
 
-  private static void pause() {
+  static void pause() {
     try {
       if (new CountDownLatch(1).await(POLL.toMillis(), TimeUnit.MILLISECONDS)) {
         throw new IllegalStateException("A latch opened without a countdown");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting for a topic", e);
+      throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting for RocketMQ", e);
     }
   }
 
@@ -278,6 +279,13 @@ final class RocketAdmin implements TopicAdmin {
           topic,
           group);
     }
+  }
+
+  @Override
+  public boolean start(String topic, String group, Optional<Instant> time) {
+    return ask(
+        "Storing the start of group " + group + " in topic " + topic,
+        admin -> new FirstPositions(admin, topic, group).store(brokersOf(topic), time));
   }
 
   /** The watch does not use {@link #ask}: a broker that does not answer it delays no other call. */

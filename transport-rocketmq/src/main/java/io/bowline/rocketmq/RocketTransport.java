@@ -22,6 +22,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -178,6 +179,12 @@ final class RocketTransport implements Transport {
             correcting.remove(group);
           }
         });
+  }
+
+  @Override
+  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+    lanes(spec.topic()); // refuses a missing topic
+    return admin.start(RocketNames.topic(spec.topic()), RocketNames.group(spec.group()), time);
   }
 
   @Override

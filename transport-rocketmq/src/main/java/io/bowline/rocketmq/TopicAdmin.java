@@ -6,6 +6,7 @@ import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -17,6 +18,9 @@ interface TopicAdmin extends BrokerAdmin, AutoCloseable {
 
   /** Ensures that a group exists, is ordered, and starts with the oldest message. */
   void prepare(String topic, String group);
+
+  /** Implements {@link io.bowline.transport.Transport#startGroup}. */
+  boolean start(String topic, String group, Optional<Instant> time);
 
   /** Starts to look for a member's retries and losses at the brokers, until its news are closed. */
   void watch(RocketMember member, RocketMessages messages, GroupNews news);

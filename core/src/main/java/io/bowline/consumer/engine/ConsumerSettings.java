@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a consumer, as its builder collected them.
  *
+ * @param start null if a new group starts with the oldest message
  * @param concurrency the most messages at work at once
  * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
  * @param maxBytes the most bytes of messages in memory
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ConsumerSettings(
     SubscriptionSpec subscription,
+    @Nullable GroupStart start,
     int concurrency,
     @Nullable Boolean virtualThreads,
     long maxBytes,

@@ -101,6 +101,10 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   private @Nullable PollLoop first() {
     try {
       shared.copies().forEach(this::requireTopic);
+      GroupStart start = settings.start();
+      if (start != null) {
+        start.apply(transport, settings.subscription(), shared.machine().clock().instant());
+      }
       PollLoop loop = new PollLoop(transport, settings, shared, gaps);
       TagFilter tags = settings.subscription().tags();
       log.info(

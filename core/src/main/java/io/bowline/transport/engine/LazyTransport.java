@@ -12,6 +12,8 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
@@ -136,6 +138,11 @@ public final class LazyTransport implements Transport {
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
     return opened().subscribe(spec, lanes);
+  }
+
+  @Override
+  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+    return opened().startGroup(spec, time);
   }
 
   @Override

@@ -19,6 +19,7 @@ import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -102,6 +103,13 @@ final class MemoryTransport implements Transport {
         "Subscribing to " + spec.topic(),
         () ->
             new MemorySubscription(this, broker.existing(spec.topic()).group(spec.group()), lanes));
+  }
+
+  @Override
+  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+    return answered(
+        "Starting group " + spec.group(),
+        () -> broker.existing(spec.topic()).start(spec.group(), time));
   }
 
   @Override

@@ -2,10 +2,12 @@
 package io.bowline.testkit.memory;
 
 import io.bowline.transport.Outgoing;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 
@@ -25,6 +27,21 @@ final class Topic {
    */
   Group group(String name) {
     return groups.computeIfAbsent(name, fresh -> new Group(lanes));
+  }
+
+  /** Creates a group with the messages from this time on, or with none; false if it exists. */
+  boolean start(String name, Optional<Instant> time) {
+    if (groups.containsKey(name)) {
+      return false;
+    }
+    long first = time.map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
+    for (GroupLane lane : group(name).lanes) {
+      lane.messages()
+          .takeWhile(stored -> stored.timestamp() < first)
+          .toList()
+          .forEach(stored -> lane.forget(stored.offset()));
+    }
+    return true;
   }
 
   /** Stores a message and returns its offset; empty if the lane is full. */

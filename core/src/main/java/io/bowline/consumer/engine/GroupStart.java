@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.Transport;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Where a new group starts, if not at the oldest message.
+ *
+ * @param time empty for the newest message
+ */
+public record GroupStart(Optional<Instant> time) {
+  private static final Logger log = LoggerFactory.getLogger(GroupStart.class);
+
+  /** How far the clock that chose the time may be ahead. */
+  private static final Duration SKEW = Duration.ofMinutes(1);
+
+  /**
+   * Stores the positions of the group, unless it has some. Call it only before the first join: if a
+   * running group loses its positions, it must not skip messages.
+   */
+  void apply(Transport transport, SubscriptionSpec spec, Instant now) {
+    if (time.filter(now.plus(SKEW)::isBefore).isPresent()) {
+      throw new IllegalStateException(
+          "Consumer %s of %s is not started: it is to start at %s, which is in the future. Check the time and its zone"
+              .formatted(spec.group(), spec.topic(), time.get()));
+    }
+    String where = time.map(Instant::toString).orElse("the newest message");
+    if (transport.startGroup(
+        spec, time.map(at -> at.isBefore(Instant.EPOCH) ? Instant.EPOCH : at))) {
+      log.info(
+          "Group {} is new on topic {}, and starts at {}: earlier messages are skipped",
+          spec.group(),
+          spec.topic(),
+          where);
+    } else {
+      log.info(
+          "Group {} has a position in topic {}, of earlier members or of ensure, and continues"
+              + " there instead of at {}",
+          spec.group(),
+          spec.topic(),
+          where);
+    }
+  }
+}
