@@ -9,6 +9,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.gap.ChainState;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.message.Message;
@@ -64,6 +65,14 @@ abstract class SelectingConformance extends CopyingConformance {
     assertEquals(List.of(), reader.consumer.gaps());
   }
 
+  /** Unlike a consumer's list of gaps, the store has a suspicion as soon as it is closed. */
+  private static void assertNothingMissing(GapStore store, Place place) {
+    List<ChainState> chains =
+        store.read(place.topic(), place.group()).values().stream().flatMap(List::stream).toList();
+    assertFalse(chains.isEmpty(), "no numbers were checked");
+    chains.forEach(chain -> assertEquals(List.of(), chain.missing()));
+  }
+
   private void awaitBacklog(String topic, String group, long messages) {
     env()
         .await(
@@ -78,19 +87,18 @@ abstract class SelectingConformance extends CopyingConformance {
     send(
         place,
         List.of(
-            "user.new", "order.paid", "", "order", "order.paid.late", "user.old", "order.paid"));
+            "order.paid", "user.new", "", "order", "order.paid.late", "user.old", "order.paid"));
 
+    GapStore store = new InMemoryGapStore();
+    Place other = place.of(place.groups().get(1));
     Reader exact = start(consumer(place).tags("order.paid", "user.old"));
-    Reader checking =
-        start(
-            consumer(place.of(place.groups().get(1)))
-                .tags("order.paid")
-                .gapStore(new InMemoryGapStore()));
+    Reader checking = start(consumer(other).tags("order.paid").gapStore(store));
 
     assertHandled(exact, "order.paid", "user.old", "order.paid");
     assertHandled(checking, "order.paid", "order.paid");
     place.groups().forEach(group -> awaitBacklog(place.topic(), group, 0));
     Stream.of(exact, checking).parallel().forEach(reader -> reader.consumer.close());
+    assertNothingMissing(store, other);
   }
 
   @Test
@@ -183,6 +191,8 @@ abstract class SelectingConformance extends CopyingConformance {
       producer.send(message.tag("later")).join();
 
       assertHandled(again, "while away", "later");
+      again.consumer.close();
+      assertNothingMissing(store, fresh);
     }
   }
 

@@ -11,6 +11,8 @@ import com.rabbitmq.client.GetResponse;
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.GapStore;
+import io.bowline.gap.InMemoryGapStore;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.BatchResult;
@@ -27,6 +29,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -113,11 +116,13 @@ final class RabbitTagsIT {
     Patience.until("its tags are queued", () -> queued() >= 5);
     assertEquals(5, queued());
 
-    ReliableConsumer unfiltered = group().start(handled::add);
+    GapStore store = new InMemoryGapStore();
+    ReliableConsumer unfiltered = group().gapStore(store).start(handled::add);
     assertEquals(List.of(), send("user.old").unconfirmed());
 
     awaitTags("order.a", "order.b", "order.c", "order.d", "order.e", "user.old");
-    assertEquals(List.of(), unfiltered.gaps());
+    unfiltered.close();
+    assertEquals(Map.of(), store.read(exchange, "g"), "numbers were checked");
   }
 
   @Test
