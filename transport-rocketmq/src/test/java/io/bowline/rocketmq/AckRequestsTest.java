@@ -74,8 +74,9 @@ final class AckRequestsTest {
         .toList();
   }
 
-  /** Closing sends whatever is still to be acknowledged. */
-  private List<List<String>> requestedInAll() {
+  /** Waits for so many requests, then closes, which sends whatever is still to be acknowledged. */
+  private List<List<String>> requestedInAll(int expected) {
+    awaitRequests(expected);
     member.close();
     return requested();
   }
@@ -83,7 +84,7 @@ final class AckRequestsTest {
   @Test
   void oneRequestAcknowledgesAWholeBatchInOrder() {
     accept(3, 1, 0, 2);
-    assertEquals(List.of(HANDLES), requestedInAll());
+    assertEquals(List.of(HANDLES), requestedInAll(1));
     AckMessageRequest request = fake.acknowledgements().get(0);
     assertEquals("group", request.getGroup().getName());
     assertEquals("topic", request.getTopic().getName());
@@ -94,7 +95,7 @@ final class AckRequestsTest {
     accept(0, 1, 3);
     awaitRequests(1);
     accept(2);
-    assertEquals(List.of(HANDLES.subList(0, 2), HANDLES.subList(2, 4)), requestedInAll());
+    assertEquals(List.of(HANDLES.subList(0, 2), HANDLES.subList(2, 4)), requestedInAll(2));
   }
 
   @Test
@@ -107,7 +108,7 @@ final class AckRequestsTest {
                     ? Code.INTERNAL_SERVER_ERROR
                     : Code.OK));
     accept(0, 1, 2, 3);
-    assertEquals(List.of(HANDLES, List.of(HANDLES.get(2))), requestedInAll());
+    assertEquals(List.of(HANDLES, List.of(HANDLES.get(2))), requestedInAll(2));
   }
 
   @Test
@@ -116,9 +117,8 @@ final class AckRequestsTest {
     fake.answersAcknowledgements(
         handle -> first.getAndSet(false) ? Optional.empty() : Optional.of(Code.OK));
     accept(0, 1, 2, 3);
-    awaitRequests(2);
     List<String> repeated =
-        requestedInAll().stream().skip(1).flatMap(List::stream).sorted().toList();
+        requestedInAll(2).stream().skip(1).flatMap(List::stream).sorted().toList();
     assertEquals(HANDLES, repeated);
   }
 }
