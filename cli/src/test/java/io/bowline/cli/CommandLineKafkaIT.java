@@ -10,15 +10,23 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
 import io.bowline.cli.Shell.Result;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -120,6 +128,44 @@ final class CommandLineKafkaIT {
   }
 
   @Test
+  void aBinaryKeyIsFoundInTheLaneOfItsBytes() throws Exception {
+    byte[] key = {(byte) 0xff, 0};
+    String text = "0xff00";
+    KafkaTools.send(address, topic, 1 - Lanes.of(text, 2), key);
+    Result found = Shell.run(patient("find", address, topic, "--key=" + text));
+    assertTrue(found.status() == Exit.FINE && found.out().contains("STORED"), found::toString);
+  }
+
+  @Test
+  @Tag("long")
+  void findIsIncompleteIfRetentionHasRemovedUnreadMessagesOrLetters() throws Exception {
+    KafkaTools.commit(address, topic, "service", 0);
+    KafkaTools.commit(address, dead, "service.replay", 0);
+    Map<String, String> failed =
+        Map.of(DeadLetterHeaders.TOPIC, topic, DeadLetterHeaders.GROUP, "service");
+    String key =
+        Stream.iterate("a", one -> one + "a")
+            .filter(one -> Lanes.of(one, 2) == 0)
+            .findFirst()
+            .orElseThrow();
+    try (Bowline bowline = Patience.connect(address);
+        ReliableProducer shop = bowline.producer("shop").open()) {
+      for (String id : List.of("removed", "kept")) {
+        shop.send(Message.to(topic).id(id).key(key).text("1")).join();
+        shop.send(Message.to(dead).id(id).key(key).text("1").headers(failed)).join();
+      }
+    }
+    String[] find = patient("find", address, topic, "--key=" + key);
+    assertEquals(Exit.FINE, Shell.run(find).status());
+    for (String expired : List.of(dead, topic)) {
+      KafkaTools.deleteBefore(address, expired, 1);
+      Result found = Shell.run(find);
+      assertEquals(Exit.FINDINGS, found.status(), found::toString);
+      assertTrue(found.err().contains("lost in lane 0 of " + expired + ":"), found::toString);
+    }
+  }
+
+  @Test
   @Tag("long")
   void deadLettersGoBack() {
     Result sent =
@@ -155,6 +201,17 @@ final class CommandLineKafkaIT {
   }
 
   @Test
+  @Tag("long")
+  void theTimeoutOfASilentBrokerIsWrittenInWords() throws IOException {
+    try (ServerSocket silent =
+        new ServerSocket(0, 50, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
+      Result away =
+          Shell.run("audit", "kafka://127.0.0.1:" + silent.getLocalPort(), "--timeout=1s");
+      assertTrue(away.err().contains("within 1 s"), away::toString);
+    }
+  }
+
+  @Test
   void wrongUsageAndAClosedPortHaveTheirStatus() {
     Result wrong = Jar.run("audit");
     assertEquals(Exit.USAGE, wrong.status(), wrong.err());
@@ -162,6 +219,7 @@ final class CommandLineKafkaIT {
     Result away = Jar.run("audit", "kafka://127.0.0.1:1", topic, "--timeout", "1s");
     assertEquals(Exit.UNREACHABLE, away.status(), away.err());
     assertEquals("", away.out());
+
     assertFalse(away.err().contains("\tat "), away.err());
     assertEquals(1, away.err().strip().lines().count(), away.err());
   }

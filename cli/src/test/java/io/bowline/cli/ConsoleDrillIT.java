@@ -5,16 +5,23 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.testkit.servers.Servers;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -27,12 +34,38 @@ final class ConsoleDrillIT {
   private final BillingIncident incident = new BillingIncident();
 
   @Test
-  void threeCausesAreResolvedUnseenByTheOtherGroup() {
+  void threeCausesAreResolvedUnseenByTheOtherGroup() throws IOException {
     String address = Servers.kafka().address();
     try (ServerFolder folder = ServerFolder.create("console")) {
       Browser browser = new Browser(folder);
       incident.drill(address, () -> resolve(browser, startConsole(folder, address)));
       assertEquals(List.of(), browser.errors());
+      assertEquals(Set.of("Cookie: null", "Referer: null"), sentToAnotherPort(browser));
+    }
+  }
+
+  private static Set<String> sentToAnotherPort(Browser browser) throws IOException {
+    Set<String> seen = ConcurrentHashMap.newKeySet();
+    HttpServer other =
+        HttpServer.create(
+            new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), 0), 0);
+    other.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            Stream.of("Cookie", "Referer")
+                .forEach(
+                    name -> seen.add(name + ": " + exchange.getRequestHeaders().getFirst(name)));
+            exchange.getResponseHeaders().set("Content-Type", "text/plain");
+            exchange.sendResponseHeaders(200, -1);
+          }
+        });
+    other.start();
+    try {
+      browser.open("http://127.0.0.1:" + other.getAddress().getPort() + "/");
+      return seen;
+    } finally {
+      other.stop(0);
     }
   }
 

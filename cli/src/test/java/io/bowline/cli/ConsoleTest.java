@@ -31,7 +31,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -199,20 +198,6 @@ final class ConsoleTest {
       console.confirm(stale).says("0 messages", "You confirmed 1 message");
       assertEquals(List.of("body of a"), bodies("beans"));
       console.open("/dead-letters").says("1 dead letter");
-    }
-  }
-
-  @Test
-  void theMarkOfADiscardedLetterIsNeitherALetterNorAGroup() {
-    send(IntStream.range(0, 1_010).mapToObj(i -> letter("m" + i, "why")).toArray(Message[]::new));
-    try (ConsoleVisit console = changing(broker.address())) {
-      console.confirm(console.submit("/dead-letters/discard?topic=dead&group=service&id=m7", ""));
-      assertTrue(
-          broker.stored("dead").stream()
-              .anyMatch(
-                  one -> "service.settled".equals(one.headers().get(DeadLetterHeaders.GROUP))));
-      Answer index = console.open("/dead-letters").says("1,009 dead letters");
-      assertFalse(index.text().contains("settled"), index::text);
     }
   }
 

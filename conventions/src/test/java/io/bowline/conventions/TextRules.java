@@ -96,7 +96,9 @@ final class TextRules {
             && file.name()
                 .matches(
                     "(ListenerArguments|ListenerParametersTest|SerializerPropertiesTest|SpringKafkaTlsIT).java");
-    if (harmless || settings || asText || file.name().startsWith("logback")) {
+    // No API of Bowline deletes records, which tests of the command line need.
+    boolean tools = module.equals("cli") && file.name().equals("KafkaTools.java");
+    if (harmless || settings || asText || tools || file.name().startsWith("logback")) {
       return Stream.empty();
     }
     return BROKER_PACKAGES.entrySet().stream()

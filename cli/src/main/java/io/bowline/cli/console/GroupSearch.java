@@ -3,16 +3,18 @@ package io.bowline.cli.console;
 
 import io.bowline.engine.BoundedMap;
 import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Received;
 import io.bowline.message.Watermark;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,14 +39,26 @@ final class GroupSearch {
   /** Topics that begin with another message than a dead letter. */
   private final Map<String, Boolean> ordinary = new BoundedMap<>(Topology.MAX);
 
-  /** The size of each topic when it was last searched to its end. */
-  private final Map<String, Long> searched = new BoundedMap<>(Topology.MAX);
+  /** Each topic as it was last searched to its end. */
+  private final Map<String, Extent> searched = new BoundedMap<>(Topology.MAX);
 
   private final Set<Group> found = new TreeSet<>(Group.BY_NAMES);
   private final Map<Group, Boolean> browsable = new ConcurrentHashMap<>();
 
   /** The groups with their dead-letter topics, and why some may be missing. */
   record Result(List<Group> groups, List<String> omissions) {}
+
+  /** The size of a topic, and the oldest message of each lane. */
+  private record Extent(long size, Map<Integer, Received.Origin> oldest) {
+    /** An equal size shows that nothing was added only if nothing was removed. */
+    boolean isOf(BacklogCursor cursor) {
+      try {
+        return size == cursor.size() && oldest.values().stream().allMatch(cursor.unacknowledged());
+      } catch (TransportException withoutPositions) {
+        return false;
+      }
+    }
+  }
 
   GroupSearch(Broker broker, List<String> named) {
     this.broker = broker;
@@ -73,16 +87,20 @@ final class GroupSearch {
 
   private boolean isSearched(BrokerAdmin admin, String topic, long end) {
     try (BacklogCursor cursor = admin.browse(topic, NO_GROUP).orElse(null)) {
-      if (cursor == null || Objects.equals(searched.get(topic), cursor.size())) {
+      Extent before = searched.get(topic);
+      if (cursor == null || (before != null && before.isOf(cursor))) {
         return true;
       }
+      Extent now = new Extent(cursor.size(), new HashMap<>());
       boolean letters = named.contains(topic);
       while (!cursor.isAtEnd()) {
         if (System.nanoTime() - end > 0) {
           return false;
         }
         for (Delivery record : cursor.next(POLL)) {
-          if (Watermark.is(record.asReceived())) {
+          Received message = record.asReceived();
+          now.oldest.putIfAbsent(record.lane(), message.origin());
+          if (Watermark.is(message)) {
             continue; // also the mark of a settled letter, which names a group that does not exist
           }
           String group = record.headers().get(DeadLetterHeaders.GROUP);
@@ -95,7 +113,7 @@ final class GroupSearch {
           }
         }
       }
-      searched.put(topic, cursor.size());
+      searched.put(topic, now);
       return true;
     } catch (RuntimeException failure) {
       if (Broker.isRefusal(failure)) {
