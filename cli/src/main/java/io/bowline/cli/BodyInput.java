@@ -12,6 +12,9 @@ final class BodyInput {
   /** The default limit: 16 MiB, of which a heap of 128 MiB holds the copies. */
   static final int MAX_MIB = 16;
 
+  /** A body may take this fraction of the heap, since reading and sending copy it. */
+  private static final int COPIES = 6;
+
   private final Terminal terminal;
 
   BodyInput(Terminal terminal) {
@@ -37,9 +40,16 @@ final class BodyInput {
       terminal.err().println("Enter the body, and end it with Ctrl-D");
     }
     try (InputStream in = file == null ? terminal.in() : Files.newInputStream(file)) {
-      byte[] body = in.readNBytes(maxMib << 20);
-      if (body.length == maxMib << 20 && in.read() >= 0) {
-        throw new WrongUsage("The body is larger than %d MiB: %s".formatted(maxMib, advice));
+      int fitting = (int) Math.min(maxMib, (Runtime.getRuntime().maxMemory() >> 20) / COPIES);
+      byte[] body = in.readNBytes(fitting << 20);
+      if (body.length == fitting << 20 && in.read() >= 0) {
+        throw new WrongUsage(
+            "The body is larger than %d MiB: %s"
+                .formatted(
+                    fitting,
+                    fitting < maxMib
+                        ? "check the input, or give Java a larger heap with -Xmx"
+                        : advice));
       }
       return body;
     } catch (IOException unreadable) {

@@ -6,6 +6,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.JavaCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,12 +32,22 @@ final class Jar {
     return run(JavaCommand.of(Main.class, args).toList());
   }
 
+  /** Runs the command from the class path in a heap of 128 MiB, with this standard input. */
+  static Result runInSmallHeap(Path input, String... args) {
+    return run(
+        JavaCommand.of(Main.class, args).maxHeap("128m").toList(), Redirect.from(input.toFile()));
+  }
+
   private static Result run(List<String> words) {
+    return run(words, Redirect.PIPE);
+  }
+
+  private static Result run(List<String> words, Redirect input) {
     try {
       Path out = Files.createTempFile("bowline-cli", ".out");
       Path err = Files.createTempFile("bowline-cli", ".err");
       try {
-        return run(words, out, err);
+        return run(words, input, out, err);
       } finally {
         Files.delete(out);
         Files.delete(err);
@@ -46,8 +57,9 @@ final class Jar {
     }
   }
 
-  private static Result run(List<String> words, Path out, Path err) throws IOException {
-    ProcessBuilder how = new ProcessBuilder(words);
+  private static Result run(List<String> words, Redirect input, Path out, Path err)
+      throws IOException {
+    ProcessBuilder how = new ProcessBuilder(words).redirectInput(input);
     how.environment().remove(Access.PASSWORD);
     how.environment().remove(StoreAccess.PASSWORD);
     Process process = how.redirectOutput(out.toFile()).redirectError(err.toFile()).start();
