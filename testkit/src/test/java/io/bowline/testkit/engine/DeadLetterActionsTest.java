@@ -198,7 +198,7 @@ class DeadLetterActionsTest {
                   assertEquals(
                       2, fixture.replay().ids(two).by("on\ncall").discard(LONG).discarded());
                 })
-            .filter(line -> line.matches("on.u000acall at 2.*"))
+            .filter(line -> line.matches("on.x0acall at 2.*"))
             .toList();
     assertEquals(2, lines.size(), lines::toString);
     assertTrue(
