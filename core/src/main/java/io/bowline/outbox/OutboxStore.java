@@ -52,7 +52,8 @@ public interface OutboxStore {
 
   /**
    * Reads the waiting messages of a lane in the order of their ids. Messages of parked keys are
-   * left out, and set aside if the lease is still valid.
+   * left out, and set aside. No row is returned that was read after another relay had taken the
+   * lane: while a topic grows, it could overtake what that one has sent.
    *
    * @param most the most rows; fewer may be returned although more wait
    * @param bytes the most bytes of bodies, but at least one row is returned

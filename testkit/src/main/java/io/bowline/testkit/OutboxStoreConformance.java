@@ -177,6 +177,17 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
+  final void aRelayReadsNothingOfALaneThatAnotherHasTaken() {
+    OutboxStore store = open();
+    List<LaneLease> lost = takeAll(store, relay(), SHORT);
+    List<LaneLease> taken = awaitTaken(open(), relay());
+    append(keyed("user-7", "1"));
+    assertEquals(List.of("1"), idsOf(store, taken));
+    assertEquals(List.of(), idsOf(store, lost));
+    store.readFirst(lost, MANY, ALL_BYTES).values().forEach(rows -> assertEquals(List.of(), rows));
+  }
+
+  @Test
   final void aLaneWhoseLeaseIsOverIsTakenWithAGreaterEpochAndNotBefore() {
     OutboxStore store = open();
     long begun = System.nanoTime();

@@ -374,6 +374,9 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   private List<OutboxRow> read(LaneLease lease, long after, int most, long bytes) {
     synchronized (lock) {
       List<OutboxRow> read = new ArrayList<>();
+      if (!isHeld(lease)) {
+        return read;
+      }
       long size = 0;
       for (Waiting one : rows.tailMap(after, false).values()) {
         if (size >= bytes || read.size() >= most) {

@@ -33,13 +33,17 @@ public final class OutboxRows {
   /** The most rows that one read looks at for further rows of parked keys. */
   private static final int SWEPT = 5_000;
 
-  /** Also returns whether any key of the outbox is parked. */
+  /**
+   * Also returns whether any key of the outbox is parked, and the epoch of the lane's lease at the
+   * moment of the rows.
+   */
   private static final String OF_A_LANE =
       "select id, key_number, line_key, lane, octet_length(message),"
           + " case when octet_length(message) <= "
           + SMALL
           + " then message end,"
-          + " exists (select 1 from bowline_outbox_parked where outbox = ?)"
+          + " exists (select 1 from bowline_outbox_parked where outbox = ?),"
+          + " (select epoch from bowline_outbox_lane where outbox = ? and lane = ?)"
           + " from bowline_outbox where outbox %s and lane = ?";
 
   /** As the index is ordered: by id alone, H2 reads and sorts the whole lane. */
@@ -186,10 +190,12 @@ public final class OutboxRows {
     return leases.stream().sorted(Comparator.comparing(LaneLease::lane)).toList();
   }
 
-  /** The first rows of each of these lanes, ordered by id. */
+  /** The first rows of each of these lanes, ordered by id; none of a lane that was taken over. */
   private List<Found> found(List<LaneLease> leases, Map<LaneLease, Long> after, int most)
       throws SQLException {
     int lanes = IdList.padded(leases);
+    long[] epochs = new long[OutboxTables.LANES];
+    leases.forEach(lease -> epochs[lease.lane()] = lease.epoch());
     List<Found> all = new ArrayList<>();
     String query = ofLanes(after.isEmpty() ? READ : READ_AFTER, lanes);
     try (PreparedStatement select = transaction.prepare(query)) {
@@ -199,6 +205,8 @@ public final class OutboxRows {
         select.setString(++at, outbox);
         select.setString(++at, outbox);
         select.setInt(++at, lease == null ? OutboxTables.NO_LANE : lease.lane());
+        select.setString(++at, outbox);
+        select.setInt(++at, lease == null ? OutboxTables.NO_LANE : lease.lane());
         if (!after.isEmpty()) {
           select.setLong(++at, lease == null ? 0 : after.getOrDefault(lease, 0L));
         }
@@ -206,7 +214,9 @@ public final class OutboxRows {
       }
       try (ResultSet row = select.executeQuery()) {
         while (row.next()) {
-          all.add(Found.of(row));
+          if (row.getLong(8) == epochs[row.getInt(4)]) {
+            all.add(Found.of(row));
+          }
         }
       }
     }

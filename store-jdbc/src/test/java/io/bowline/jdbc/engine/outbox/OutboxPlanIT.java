@@ -131,8 +131,16 @@ final class OutboxPlanIT {
     String outbox = "'" + name + "'";
     List<String> plans =
         List.of(
-            plan(byIndex(dialect, OutboxRows.READ), outbox, outbox, "7", "100"),
-            plan(byIndex(dialect, OutboxRows.READ_AFTER), outbox, outbox, "7", "1", "100"),
+            plan(byIndex(dialect, OutboxRows.READ), outbox, outbox, "7", outbox, "7", "100"),
+            plan(
+                byIndex(dialect, OutboxRows.READ_AFTER),
+                outbox,
+                outbox,
+                "7",
+                outbox,
+                "7",
+                "1",
+                "100"),
             plan(byIndex(dialect, OutboxRows.KEYS_AFTER), outbox, "7", "1", "100"),
             plan(withFirstRows(dialect, OutboxRows.READY), outbox, "'relay'"),
             plan(withFirstRows(dialect, OutboxRows.OLDEST), outbox));
