@@ -76,7 +76,7 @@ final class ArchitectureTest {
           "io.bowline.retrystore",
           List.of("io.bowline.consumer..", "io.bowline.spring"),
           "io.bowline.transport",
-          List.of(ROOT),
+          List.of(ROOT, "io.bowline.producer..", "io.bowline.consumer.."),
           "io.bowline.testkit",
           List.of("io.bowline.testkit.."));
 

@@ -7,8 +7,9 @@ import java.util.OptionalInt;
 
 /**
  * What would drain a backlog in time, computed from the rates of the last minutes as one member
- * sees them. Each of the options given is sufficient by itself; an option that is not given would
- * not help or cannot be computed. It assumes that the rates stay the same. Immutable.
+ * sees them. More workers are sufficient by themselves, and so are more members unless {@code
+ * lanes} is given; an option that is not given would not help or cannot be computed. It assumes
+ * that the rates stay the same. Immutable.
  *
  * @param arrivals messages per second that arrive for the group; not a number if unknown. If
  *     members share lanes, it is a lower limit, since what others processed is not included
@@ -20,7 +21,8 @@ import java.util.OptionalInt;
  * @param moreWorkers how many more concurrent handlers are needed, over all members: {@code
  *     concurrency}
  * @param moreMembers how many more members like this one are needed; not more than the lanes allow
- * @param lanes how many lanes the topic would need for that many members, if it has fewer
+ * @param lanes how many lanes the topic would need for enough members, if it has fewer. {@linkplain
+ *     io.bowline.transport.BrokerAdmin#grow(String, int) New lanes} help only with later messages
  * @param text the advice in words
  */
 public record BacklogAdvice(

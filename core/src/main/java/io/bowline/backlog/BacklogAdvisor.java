@@ -2,6 +2,7 @@
 package io.bowline.backlog;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Computes what would drain a backlog in time.
@@ -16,6 +17,7 @@ public final class BacklogAdvisor {
 
   public static BacklogAdvice advise(
       BacklogView view, BacklogRates.Rates rates, Team team, Duration drainWithin) {
-    return io.bowline.backlog.engine.BacklogAdvisor.advise(view, rates, team, drainWithin);
+    return io.bowline.backlog.engine.BacklogAdvisor.advise(
+        view, rates, team, drainWithin, Optional.empty());
   }
 }

@@ -29,8 +29,8 @@ public interface BacklogCursor extends AutoCloseable {
    * Starts with the oldest message that the broker retains, instead of at the group's position.
    * Call it before {@link #next}.
    *
-   * @param key lets the broker leave out the lanes to which Bowline does not send this key; null to
-   *     read all lanes
+   * @param key lets the broker leave out the lanes to which Bowline cannot have sent this key; null
+   *     to read all lanes
    * @throws TransportException REFUSED if the cursor cannot go back, as by default
    */
   default void rewind(@Nullable String key) {

@@ -7,8 +7,10 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
 import io.bowline.transport.Provisioning.Mode;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
  * Administration of a broker: topics, groups, backlog and settings. Thread-safe; each call may wait
@@ -20,17 +22,23 @@ public interface BrokerAdmin {
    * Creates a durable topic with its groups and its dead-letter topic, as far as they do not exist.
    * Existing ones are never changed or deleted; differences are returned with both values.
    *
-   * @throws TransportException REFUSED if the topic exists with another number of lanes or cannot
-   *     be created; UNKNOWN if the broker did not answer
+   * @throws TransportException REFUSED if the topic cannot be created, or exists with fewer lanes,
+   *     or with more on a broker whose topics cannot {@link #grow(String, int) grow}; UNKNOWN if
+   *     the broker did not answer
    */
   default Provisioning ensure(TopicSpec topic) {
     Provisioning made = provide(topic, Mode.MAKE);
-    if (made.lanes() != topic.lanes()) {
+    int lanes = made.lanes();
+    if (lanes > topic.lanes() && growable().isPresent()) {
+      made = grown(topic, made, Mode.MAKE);
+    } else if (lanes != topic.lanes()) {
       throw new TransportException(
           Verdict.REFUSED,
-          "The number of lanes of topic %s is %d, not %d: request %d, or use another topic. It cannot"
-                  .formatted(topic.topic(), made.lanes(), topic.lanes(), made.lanes())
-              + " change, because keys would move between lanes");
+          "The number of lanes of topic %s is %d, not %d: request %d, or use another topic. "
+                  .formatted(topic.topic(), lanes, topic.lanes(), lanes)
+              + (growable().isPresent()
+                  ? "For more lanes see bowline grow, or admin().grow"
+                  : "It cannot change, because keys would move between lanes"));
     }
     return withDeadLetters(topic, made, Mode.MAKE);
   }
@@ -42,7 +50,19 @@ public interface BrokerAdmin {
    *     the question
    */
   default Provisioning plan(TopicSpec topic) {
-    return withDeadLetters(topic, provide(topic, Mode.LOOK), Mode.LOOK);
+    Provisioning found = provide(topic, Mode.LOOK);
+    boolean grown = found.lanes() > topic.lanes() && growable().isPresent();
+    return withDeadLetters(topic, grown ? grown(topic, found, Mode.LOOK) : found, Mode.LOOK);
+  }
+
+  /** The difference in lanes, and the other parts as for the lanes that the topic has. */
+  private Provisioning grown(TopicSpec topic, Provisioning different, Mode mode) {
+    List<Provisioning.Part> parts = new ArrayList<>(different.parts());
+    List<String> known = parts.stream().map(Provisioning.Part::what).toList();
+    provide(topic.lanes(different.lanes()), mode).parts().stream()
+        .filter(part -> !known.contains(part.what()))
+        .forEach(parts::add);
+    return new Provisioning(topic.topic(), different.lanes(), parts);
   }
 
   private Provisioning withDeadLetters(TopicSpec topic, Provisioning own, Mode mode) {
@@ -64,6 +84,68 @@ public interface BrokerAdmin {
    *     not answer
    */
   Provisioning provide(TopicSpec topic, Mode mode);
+
+  /**
+   * Gives a topic more lanes while it is in use, and keeps the order of each key. It takes 2 min on
+   * Kafka, in which producers move to the new lanes without being stopped. After a failure or an
+   * interrupt, call it again. Run one growth of a topic at a time, and upgrade all consumers and
+   * relays of the topic first: released versions ignore the protocol.
+   *
+   * <p>Messages that are stored already stay in their lanes, and a new lane waits until the group
+   * has finished those of its keys: this does not drain a backlog.
+   *
+   * @param lanes a multiple of the present number, at most {@value TopicSpec#MAX_LANES}
+   * @return the growth, which is DONE
+   * @throws TransportException REFUSED as by {@link #planGrowth}, before anything has changed;
+   *     UNKNOWN if the broker did not answer, or the thread was interrupted
+   */
+  default Growth grow(String topic, int lanes) {
+    Duration settle = growable().map(Growable::settleTime).orElse(Duration.ZERO);
+    return grow(topic, lanes, settle, (growth, left) -> {});
+  }
+
+  /**
+   * Grows a topic as {@link #grow(String, int)} does, and reports the progress.
+   *
+   * @param settle how long producers get to move. One that takes longer keeps its own order, but
+   *     its successor may overtake it
+   * @param progress is called by this thread at each step and about once a second, with what is
+   *     left of the settle time. If it throws, the growth stops, and can be repeated
+   * @throws IllegalArgumentException if the settle time is negative
+   */
+  default Growth grow(
+      String topic, int lanes, Duration settle, BiConsumer<Growth, Duration> progress) {
+    if (settle.isNegative()) {
+      throw new IllegalArgumentException("The settle time is negative: " + settle);
+    }
+    Growth planned = planGrowth(topic, lanes);
+    return new GrowthRun(growable().orElseThrow(), topic).finish(planned, settle, progress);
+  }
+
+  /**
+   * Returns the growth that {@link #grow(String, int)} would begin or continue; it is DONE if the
+   * topic has these lanes already. Changes nothing.
+   *
+   * @throws TransportException REFUSED for fewer lanes, a number that is no multiple, a compacted
+   *     topic, a missing permission, another growth under way, or a broker whose topics cannot
+   *     grow; UNKNOWN if the broker did not answer
+   */
+  default Growth planGrowth(String topic, int lanes) {
+    Growable broker =
+        growable()
+            .orElseThrow(
+                () ->
+                    new TransportException(
+                        Verdict.REFUSED,
+                        "Topic %s cannot grow on this transport: use a new topic with more lanes"
+                            .formatted(topic)));
+    return new GrowthRun(broker, topic).plan(lanes);
+  }
+
+  /** For transports: the same object as {@link Transport#growable}. Empty by default. */
+  default Optional<Growable> growable() {
+    return Optional.empty();
+  }
 
   /**
    * The names of all topics, except internal ones of the broker. On RabbitMQ and RocketMQ, which

@@ -3,6 +3,7 @@ package io.bowline.transport;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
@@ -71,6 +72,14 @@ public interface Subscription extends AutoCloseable {
    */
   default Optional<String> limitReached(int lane) {
     return Optional.empty();
+  }
+
+  /**
+   * The lanes of this member that wait at a {@link Fence}, each with its parent. It is asked about
+   * once a second, and must not wait. Empty by default.
+   */
+  default Map<Integer, Integer> waiting() {
+    return Map.of();
   }
 
   /**

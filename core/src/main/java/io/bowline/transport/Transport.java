@@ -124,6 +124,14 @@ public interface Transport extends AutoCloseable {
             .formatted(spec.group(), spec.topic()));
   }
 
+  /**
+   * Present if topics can get more lanes while they are in use; empty by default. Does not wait.
+   * Return it from {@link BrokerAdmin#growable} too.
+   */
+  default Optional<Growable> growable() {
+    return Optional.empty();
+  }
+
   /** Administration of the broker. */
   BrokerAdmin admin();
 

@@ -49,6 +49,10 @@ final class FetchedLane {
     continueAfterLast();
   }
 
+  ConsumerRecord<byte[], byte[]> first() {
+    return records.element().record;
+  }
+
   ConsumerRecord<byte[], byte[]> take() {
     Sized first = records.remove();
     bytes -= first.bytes;

@@ -21,6 +21,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 final class FetchedRecords {
   private final HeldLanes held;
   private final ReadAhead bounds;
+  private final Fences fences;
 
   /** The lanes that have a position. */
   private final Map<Integer, FetchedLane> lanes = new HashMap<>();
@@ -28,7 +29,8 @@ final class FetchedRecords {
   /** The lanes that have records, in the order of their turns. */
   private final Deque<FetchedLane> turns = new ArrayDeque<>();
 
-  FetchedRecords(HeldLanes held, ReadAhead bounds) {
+  FetchedRecords(HeldLanes held, ReadAhead bounds, Fences fences) {
+    this.fences = fences;
     this.held = held;
     this.bounds = bounds;
   }
@@ -77,7 +79,8 @@ final class FetchedRecords {
     long ready = 0;
     for (FetchedLane fetched : turns) {
       int lane = fetched.lane();
-      long most = Math.min(room.applyAsInt(lane), held.untilSpanLimit(lane));
+      long most =
+          fences.holds(lane) ? 0 : Math.min(room.applyAsInt(lane), held.untilSpanLimit(lane));
       ready += Math.max(0, Math.min(most, fetched.size()));
     }
     return ready;
@@ -100,7 +103,7 @@ final class FetchedRecords {
   private int handOut(FetchedLane fetched, int max, List<? super KafkaDelivery> found) {
     long most = Math.min(max, held.untilSpanLimit(fetched.lane()));
     int count = 0;
-    for (; count < most && !fetched.isEmpty(); count++) {
+    for (; count < most && !fetched.isEmpty() && fences.pass(fetched.first()); count++) {
       int size = fetched.sizeOfFirst();
       found.add(Objects.requireNonNull(held.handOut(fetched.take())).sized(size));
     }
@@ -138,6 +141,7 @@ final class FetchedRecords {
   /** Drops the records and positions of these lanes. */
   void drop(Set<Integer> gone) {
     lanes.keySet().removeAll(gone);
+    fences.drop(gone);
     turns.removeIf(fetched -> gone.contains(fetched.lane()));
   }
 

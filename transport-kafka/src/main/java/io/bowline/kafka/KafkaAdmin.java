@@ -6,6 +6,7 @@ import io.bowline.audit.TopicAudit;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Growable;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -30,6 +32,7 @@ final class KafkaAdmin implements BrokerAdmin {
   private final Duration patience;
   private final KafkaAudit audit;
   private final TopicProvision provision;
+  private final Optional<Growable> growth;
   private final Supplier<Consumer<byte[], byte[]>> readers;
 
   /**
@@ -43,19 +46,36 @@ final class KafkaAdmin implements BrokerAdmin {
       Admin admin,
       Duration patience,
       IntSupplier largestRequest,
+      Function<TopicProvision, Growable> growth,
       Supplier<Consumer<byte[], byte[]>> readers) {
     this.readers = readers;
     this.admin = admin;
     this.patience = patience;
     this.audit = new KafkaAudit(admin, patience, largestRequest);
     this.provision = new TopicProvision(admin, patience, audit::settings, Map.of());
+    this.growth = Optional.of(growth.apply(provision));
   }
 
   /** A new dead-letter topic accepts the largest message of its topic, with further headers. */
   @Override
   public Provisioning ensure(TopicSpec topic) {
-    BrokerAdmin withDeadLetters = provision.withDeadLettersOf(topic)::provide;
-    return withDeadLetters.ensure(topic);
+    TopicProvision withDeadLetters = provision.withDeadLettersOf(topic);
+    return new BrokerAdmin() {
+      @Override
+      public Provisioning provide(TopicSpec spec, Mode mode) {
+        return withDeadLetters.provide(spec, mode);
+      }
+
+      @Override
+      public Optional<Growable> growable() {
+        return growth;
+      }
+    }.ensure(topic);
+  }
+
+  @Override
+  public Optional<Growable> growable() {
+    return growth;
   }
 
   @Override
@@ -116,6 +136,7 @@ final class KafkaAdmin implements BrokerAdmin {
     Map<String, ListConsumerGroupOffsetsSpec> all = new HashMap<>();
     KafkaAnswers.await(admin.listConsumerGroups().all(), patience, tried)
         .forEach(group -> all.put(group.groupId(), new ListConsumerGroupOffsetsSpec()));
+    all.remove(KafkaGrowth.group(topic));
     if (all.isEmpty()) {
       return List.of();
     }

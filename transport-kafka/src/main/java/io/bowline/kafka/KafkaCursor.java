@@ -10,6 +10,7 @@ import io.bowline.transport.Loss;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -81,9 +82,16 @@ final class KafkaCursor implements BacklogCursor {
   public void rewind(@Nullable String key) {
     List<Range> all = unread.ranges;
     // Such a text may stand for a binary key, whose bytes choose the partition.
-    int lane = key == null || key.startsWith("0x") ? -1 : Lanes.of(key, all.size());
+    if (key == null || key.startsWith("0x")) {
+      start(all, Range::oldest);
+      return;
+    }
+    Set<Integer> lanes = new HashSet<>();
+    for (int count = 1; count <= all.size(); count++) { // the topic may have had fewer
+      lanes.add(Lanes.of(key, count));
+    }
     start(
-        all.stream().filter(range -> lane < 0 || range.partition.partition() == lane).toList(),
+        all.stream().filter(range -> lanes.contains(range.partition.partition())).toList(),
         Range::oldest);
   }
 

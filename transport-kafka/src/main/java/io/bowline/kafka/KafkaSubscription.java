@@ -17,9 +17,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -68,6 +70,7 @@ final class KafkaSubscription implements Subscription {
   private final HeldLanes lanes;
   private final ReadAhead readAhead;
   private final FetchedRecords fetched;
+  private final Fences fences;
   private final FetchPace pace = new FetchPace();
   private final HeldDeliveries released = new HeldDeliveries();
   private OffsetCommits commits;
@@ -97,7 +100,8 @@ final class KafkaSubscription implements Subscription {
       TopicWatch watch,
       Function<Set<Integer>, Map<Integer, LaneLookup>> lookups,
       SilentLanes silent,
-      Compaction compaction) {
+      Compaction compaction,
+      IntFunction<CompletableFuture<Fences.Progress>> parents) {
     this.clients = clients;
     this.compaction = compaction;
     this.spec = spec;
@@ -108,7 +112,8 @@ final class KafkaSubscription implements Subscription {
     lanes = new HeldLanes(spec.topic(), spec.maxSpan());
     lanes.note(watch.commit(read));
     this.readAhead = readAhead;
-    fetched = new FetchedRecords(lanes, readAhead);
+    fences = new Fences(parents, who);
+    fetched = new FetchedRecords(lanes, readAhead, fences);
     positions = new StartPositions(lookups, watch, who);
     failedPolls = new FailedPolls(spec.topic());
     readFailures = new ReadFailures(watch, positions, failedPolls, silent, who);
@@ -204,6 +209,11 @@ final class KafkaSubscription implements Subscription {
   }
 
   @Override
+  public Map<Integer, Integer> waiting() {
+    return fences.waiting();
+  }
+
+  @Override
   public Optional<String> readFailure() {
     if (closed) {
       return Optional.empty();
@@ -220,6 +230,7 @@ final class KafkaSubscription implements Subscription {
   @Override
   public void onlyLooks() {
     lanes.commitNothing();
+    fences.ignore();
   }
 
   private void followTopic() {
@@ -259,6 +270,7 @@ final class KafkaSubscription implements Subscription {
     IntUnaryOperator forFetched = lane -> holdsTooMany(lane) ? 0 : room.applyAsInt(lane);
     long now = System.nanoTime();
     long wait = Math.max(0, end - now);
+    fences.check(now);
     if (max > 0) {
       boolean ready = fetched.ready(forFetched) > 0 || released.anyDue(now, room);
       wait = ready ? 0 : Math.min(wait, released.untilNext(now).orElse(Long.MAX_VALUE));

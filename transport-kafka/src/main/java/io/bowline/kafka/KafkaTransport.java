@@ -5,6 +5,7 @@ import io.bowline.engine.Durations;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
+import io.bowline.transport.Growable;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -74,6 +75,9 @@ final class KafkaTransport implements Transport {
             client,
             config.connectTimeout(),
             settings::largestRequest,
+            provision ->
+                new KafkaGrowth(
+                    client, this, provision, config.connectTimeout(), settings.checkInterval()),
             () -> made(config, settings, () -> new KafkaConsumer<>(settings.cursor())));
     CompressedCopies copies =
         new CompressedCopies(
@@ -201,6 +205,16 @@ final class KafkaTransport implements Transport {
     return found;
   }
 
+  /** The topic was seen with this many partitions. */
+  void counted(String topic, int partitions) {
+    lanes.replace(topic, partitions);
+  }
+
+  @Override
+  public Optional<Growable> growable() {
+    return admin.growable();
+  }
+
   @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
     return sender.send(message);
@@ -241,7 +255,8 @@ final class KafkaTransport implements Transport {
             watch(topic, requests),
             requests::lanes,
             new SilentLanes(requests::ends),
-            new Compaction(requests::cleanupPolicy, requests::hasTransactions, spec.topic()));
+            new Compaction(requests::cleanupPolicy, requests::hasTransactions, spec.topic()),
+            requests::progress);
     try {
       subscription.start();
       return subscription;

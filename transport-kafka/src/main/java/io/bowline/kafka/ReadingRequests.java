@@ -142,6 +142,20 @@ final class ReadingRequests {
     return lookups;
   }
 
+  /** How far the group is in a lane, for {@link Fences}. */
+  CompletableFuture<Fences.Progress> progress(int lane) {
+    TopicPartition partition = partition(lane);
+    List<TopicPartition> one = List.of(partition);
+    CompletableFuture<Long> committed =
+        commits(one)
+            .thenApply(all -> commit(all, partition).map(OffsetAndMetadata::offset).orElse(0L));
+    return plain(offsets(one, OffsetSpec.earliest()).partitionResult(partition))
+        .thenCombine(committed, (oldest, commit) -> Math.max(oldest.offset(), commit))
+        .thenCombine(
+            plain(offsets(one, OffsetSpec.latest()).partitionResult(partition)),
+            (finished, end) -> new Fences.Progress(finished, end.offset()));
+  }
+
   private CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commits(
       List<TopicPartition> partitions) {
     return plain(

@@ -42,6 +42,9 @@ final class SafeSettings {
   /** How long a send may block its caller, for room in the buffer or for the topic's partitions. */
   private static final Duration MAX_BLOCK = Duration.ofMillis(100);
 
+  private static final String METADATA_AGE = "metadata.max.age.ms";
+  private static final Duration CONSUMER_METADATA_AGE = Duration.ofSeconds(5);
+
   /** Short enough to reach another broker within the confirm timeout. */
   private static final Duration MAX_REQUEST = Duration.ofSeconds(10);
 
@@ -204,6 +207,8 @@ final class SafeSettings {
   Map<String, Object> consumer(SubscriptionSpec spec, int lanes) {
     Map<String, Object> settings = common(ConsumerConfig.configNames());
     settings.putIfAbsent("fetch.max.bytes", ReadAhead.FETCH_BYTES);
+    // The group's leader notices new partitions only then; the client's default is 5 min.
+    settings.putIfAbsent(METADATA_AGE, millis(CONSUMER_METADATA_AGE));
     settings.putIfAbsent("max.partition.fetch.bytes", ReadAhead.partitionBytes(lanes));
     if (!settings.containsKey("fetch.min.bytes")) { // otherwise the user wants fetches to wait
       settings.putIfAbsent("fetch.max.wait.ms", millis(FETCH_WAIT));
@@ -225,6 +230,15 @@ final class SafeSettings {
     settings.put("key.deserializer", ByteArrayDeserializer.class);
     settings.put("value.deserializer", ByteArrayDeserializer.class);
     return settings;
+  }
+
+  /** How often a producer asks for the partitions of its topics. */
+  Duration checkInterval() {
+    Duration longest = KafkaGrowth.LONGEST_CHECK_INTERVAL;
+    Duration wanted = Durations.min(longest, span(admin(), METADATA_AGE).orElse(longest));
+    return wanted.compareTo(KafkaGrowth.SHORTEST_CHECK_INTERVAL) < 0
+        ? KafkaGrowth.SHORTEST_CHECK_INTERVAL
+        : wanted;
   }
 
   /** For a consumer without a group. */

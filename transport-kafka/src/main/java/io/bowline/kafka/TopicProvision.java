@@ -296,7 +296,7 @@ final class TopicProvision {
    * A producer that writes while partitions are being created can get its sequence numbers wrong
    * and lose its batches to the delivery timeout (KAFKA-15591).
    */
-  private void awaitLeaders(TopicSpec spec, long end) {
+  void awaitLeaders(TopicSpec spec, long end) {
     Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
     for (int lane = 0; lane < spec.lanes(); lane++) {
       wanted.put(new TopicPartition(spec.topic(), lane), OffsetSpec.latest());

@@ -15,6 +15,9 @@ import ch.qos.logback.core.read.ListAppender;
 import io.bowline.audit.Finding.Status;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.message.Message;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Disclosure;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafkaListener;
@@ -38,8 +41,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
@@ -390,6 +395,49 @@ final class KafkaSecurityIT {
       assertEquals(1, transport.lanes(topic));
       PlainKafka.await(() -> isStored(transport));
     }
+  }
+
+  @Test
+  void aGrowthWithoutAPermissionNamesItAndChangesNothing() {
+    String own = TOPICS + PlainKafka.name();
+    try (Transport transport = with("grower", AclOperation.CREATE, AclOperation.WRITE)) {
+      transport.admin().ensure(TopicSpec.of(own).lanes(2));
+      assertGrowthNeeds(
+          transport, own, "ALTER, DESCRIBE_CONFIGS, READ on topic " + own, "on group");
+      kafka.grantGroup("grower", KafkaGrowth.group(own), AclOperation.DESCRIBE);
+      assertGrowthNeeds(transport, own, "ALTER, DESCRIBE_CONFIGS, READ on topic " + own);
+      kafka.grant(
+          "grower", own, AclOperation.ALTER, AclOperation.DESCRIBE_CONFIGS, AclOperation.READ);
+      assertGrowthNeeds(transport, own, "Read on group " + KafkaGrowth.group(own));
+      assertEquals(2, transport.growable().orElseThrow().lanes(own));
+
+      try (Transport writer = with("shop", AclOperation.WRITE);
+          ReliableProducer producer =
+              new ProducerBuilder(
+                      new Connected(
+                          writer, kafka.at(LocalKafkaListener.TLS, Map.of()), opened -> {}),
+                      "shop")
+                  .open()) {
+        producer.send(Message.to(own).key("user-7").text("needs no right to the group")).join();
+      }
+    }
+    assertEquals(
+        List.of(), logged.list.stream().filter(line -> line.getLevel() == Level.WARN).toList());
+  }
+
+  /** Waits, since permissions take effect a moment after they are granted. */
+  private static void assertGrowthNeeds(Transport transport, String topic, String... anyOf) {
+    AtomicReference<String> said = new AtomicReference<>("");
+    Patience.until(
+        "the refusal names " + List.of(anyOf),
+        () -> {
+          TransportException refused =
+              assertThrows(TransportException.class, () -> transport.admin().grow(topic, 4));
+          assertEquals(Verdict.REFUSED, refused.verdict(), refused::toString);
+          said.set(refused.toString());
+          return Stream.of(anyOf).anyMatch(refused.toString()::contains);
+        },
+        said::get);
   }
 
   @Test

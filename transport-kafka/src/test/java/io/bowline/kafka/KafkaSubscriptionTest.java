@@ -85,7 +85,8 @@ final class KafkaSubscriptionTest {
         new Compaction(
             () -> CompletableFuture.completedFuture(Optional.of("delete")),
             lane -> CompletableFuture.completedFuture(false),
-            "orders"));
+            "orders"),
+        parent -> new CompletableFuture<>());
   }
 
   @BeforeEach

@@ -8,6 +8,7 @@ import io.bowline.rabbitmq.RabbitTopics.Topic;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Growth;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.Provisioning.Part;
@@ -56,6 +57,16 @@ final class RabbitAdmin implements BrokerAdmin {
       }
     }
     return new Provisioning(spec.topic(), topic.kind().lanes(), parts);
+  }
+
+  @Override
+  public Growth planGrowth(String topic, int lanes) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "Topic %s cannot grow on RabbitMQ: a group without the new queues would lose messages."
+                .formatted(topic)
+            + " Raise concurrency, add members up to the number of lanes, or use batches. For more"
+            + " lanes, create a new topic, and switch the consumers after the old one is drained");
   }
 
   private List<Part> provided(String topic, String group, Topic kind, Mode mode) {

@@ -49,6 +49,15 @@ final class RabbitSendingIT {
   }
 
   @Test
+  void aGrowthIsRefusedWithWhatHelpsInstead() {
+    env.ensure(2);
+    TransportException refused =
+        assertThrows(TransportException.class, () -> env.transport().admin().grow(env.topic(), 4));
+    assertEquals(Verdict.REFUSED, refused.verdict());
+    assertTrue(refused.toString().matches(".*on RabbitMQ.*Raise concurrency.*"), refused::toString);
+  }
+
+  @Test
   void oneUnroutableAmongManyFailsAlone() throws IOException {
     env.ensure(2);
     env.plain().queueDelete(RabbitNames.queue(env.topic(), "g", 1));

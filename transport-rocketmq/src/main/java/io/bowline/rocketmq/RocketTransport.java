@@ -9,6 +9,7 @@ import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.ConsumingConnection;
+import io.bowline.transport.Growth;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Provisioning;
@@ -202,6 +203,17 @@ final class RocketTransport implements Transport {
         lanes.put(spec.topic(), spec.lanes());
       }
       return found;
+    }
+
+    @Override
+    public Growth planGrowth(String topic, int lanes) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Topic %s cannot grow on RocketMQ: its queues limit how much is delivered at once, and"
+                  .formatted(topic)
+              + " keys would lose their order between them. Raise concurrency, add members, or use"
+              + " batches. For more lanes, create a new topic, and switch the consumers after the"
+              + " old one is drained");
     }
 
     @Override

@@ -81,6 +81,14 @@ final class RocketTransportIT {
     transport.admin().ensure(TopicSpec.of(topic).lanes(lanes));
   }
 
+  @Test
+  void aGrowthIsRefusedWithWhatHelpsInstead() {
+    TransportException refused =
+        assertThrows(TransportException.class, () -> transport.admin().grow(topic, 16));
+    assertEquals(Verdict.REFUSED, refused.verdict());
+    assertTrue(refused.toString().matches(".*on RocketMQ.*Raise concurrency.*"), refused::toString);
+  }
+
   private List<String> send(int from, int to) {
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     List<String> texts = new ArrayList<>();

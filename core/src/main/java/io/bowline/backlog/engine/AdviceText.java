@@ -4,10 +4,12 @@ package io.bowline.backlog.engine;
 import io.bowline.backlog.BacklogAdvice.Limit;
 import io.bowline.backlog.BacklogRates;
 import io.bowline.backlog.Team;
+import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /** The text of an advice. Pure. */
@@ -17,8 +19,15 @@ final class AdviceText {
   private final Duration drainWithin;
   private final BacklogRates.Rates rates;
   private final String heldByBroker;
+  private final Optional<String> growable;
 
-  AdviceText(Team team, Duration drainWithin, BacklogRates.Rates rates, String heldByBroker) {
+  AdviceText(
+      Team team,
+      Duration drainWithin,
+      BacklogRates.Rates rates,
+      String heldByBroker,
+      Optional<String> growable) {
+    this.growable = growable;
     this.heldByBroker = heldByBroker;
     this.team = team;
     this.drainWithin = drainWithin;
@@ -56,13 +65,27 @@ final class AdviceText {
             ways.add(more + " more members");
           }
         });
-    lanes.ifPresent(
-        needed ->
-            ways.add(
-                "%d members instead of %d, and as many lanes: the topic has %d, and no more members"
-                        .formatted(needed, team.members(), team.lanes())
-                    + " get work"));
-    return "To drain it within " + drainWithin + " takes " + String.join(", or ", ways) + ".";
+    String now =
+        ways.isEmpty()
+            ? "Members alone cannot drain it within " + drainWithin + "."
+            : "To drain it within " + drainWithin + " takes " + String.join(", or ", ways) + ".";
+    return lanes.isEmpty() ? now : now + beyondLanes(members.orElse(0), lanes.getAsInt());
+  }
+
+  private String beyondLanes(int moreMembers, int needed) {
+    return " It would take %s members, but the topic has %s lanes, and no more members get work."
+            .formatted(needed, team.lanes())
+        + (moreMembers > 0 ? " %s more members, batches".formatted(moreMembers) : " Batches")
+        + " and shedding help now. More lanes do not drain what is stored; "
+        + moreLanes(needed);
+  }
+
+  private String moreLanes(int needed) {
+    int factor = Math.min((needed - 1) / team.lanes() + 1, TopicSpec.MAX_LANES / team.lanes());
+    return growable.isEmpty() || factor < 2
+        ? "for later messages they need a new topic."
+        : "for later messages: bowline grow ADDRESS %s --lanes %s"
+            .formatted(growable.get(), factor * team.lanes());
   }
 
   private String workers(int more) {

@@ -34,13 +34,16 @@ public final class BacklogAdvisor {
   private final Team team;
   private final Duration drainWithin;
   private final String heldByBroker;
+  private final Optional<String> growable;
 
   private BacklogAdvisor(
       long messages,
       BacklogRates.Rates rates,
       Team team,
       Duration drainWithin,
-      String heldByBroker) {
+      String heldByBroker,
+      Optional<String> growable) {
+    this.growable = growable;
     this.messages = messages;
     this.rates = rates;
     this.team = team;
@@ -48,14 +51,23 @@ public final class BacklogAdvisor {
     this.heldByBroker = heldByBroker;
   }
 
-  /** Advice for a backlog of this size; empty if the size is unknown. */
+  /**
+   * Advice for a backlog of this size; empty if the size is unknown.
+   *
+   * @param growable the topic, if it can get more lanes
+   */
   public static BacklogAdvice advise(
-      BacklogView view, BacklogRates.Rates rates, Team team, Duration drainWithin) {
+      BacklogView view,
+      BacklogRates.Rates rates,
+      Team team,
+      Duration drainWithin,
+      Optional<String> growable) {
     if (!view.isKnown()) {
       BacklogRates.Rates unseen = new BacklogRates.Rates(Double.NaN, rates.served(), 0, 0, 0, 0);
-      return new BacklogAdvisor(0, unseen, team, drainWithin, "").advice();
+      return new BacklogAdvisor(0, unseen, team, drainWithin, "", growable).advice();
     }
-    return new BacklogAdvisor(view.messages().orElse(0), rates, team, drainWithin, view.heldBack())
+    return new BacklogAdvisor(
+            view.messages().orElse(0), rates, team, drainWithin, view.heldBack(), growable)
         .advice();
   }
 
@@ -80,7 +92,8 @@ public final class BacklogAdvisor {
         workers,
         members,
         lanes,
-        new AdviceText(team, drainWithin, rates, heldByBroker).of(limit, workers, members, lanes));
+        new AdviceText(team, drainWithin, rates, heldByBroker, growable)
+            .of(limit, workers, members, lanes));
   }
 
   private Limit limit() {

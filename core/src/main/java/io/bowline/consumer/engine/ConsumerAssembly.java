@@ -99,6 +99,7 @@ public final class ConsumerAssembly {
     HealthMonitor monitor = monitor(clock, gate, stored);
     ConsumerMeters meters = meters(monitor);
     meters.age(clock);
+    meters.waitingLanes(monitor::fencedLanes);
     meters.parkedKeys(() -> parked == null ? 0 : parked.size());
     LoadShedder shed = shed(threads);
     BacklogMonitor backlog = backlog(gate, shed);
@@ -292,7 +293,8 @@ public final class ConsumerAssembly {
             settings.group(),
             alarm.policy(),
             new BacklogNotifier(alarm.listener(), broker.machine()),
-            (owned, lanes) -> team(gate, owned, lanes));
+            (owned, lanes) -> team(gate, owned, lanes),
+            () -> broker.transport().growable().isPresent());
     return new BacklogMonitor(asked, broker.machine(), notifying, shed);
   }
 

@@ -99,11 +99,12 @@ final class KeyQueueRunner {
    *
    * @param held how many messages are in memory, with these
    * @param shared whether other members receive messages of their lanes too
+   * @param lanes how many lanes the topic has
    */
-  void add(List<InFlightMessage> arrived, int held, boolean shared) {
+  void add(List<InFlightMessage> arrived, int held, boolean shared, int lanes) {
     inMemory = held;
     if (retries != null) {
-      retries.arrived(arrived, shared);
+      retries.arrived(arrived, shared, lanes);
     }
     List<KeyQueue> idle = scheduler.add(arrived);
     if (!idle.isEmpty()) {

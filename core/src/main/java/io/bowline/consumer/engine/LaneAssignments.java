@@ -22,6 +22,7 @@ final class LaneAssignments implements LaneListener {
   private final ConsumerSettings settings;
   private final HeldMessages held;
   private final GapTracker gaps;
+  private final MisplacedMessages misplaced;
   private final Settler settler;
   private final Set<Integer> owned = new HashSet<>();
 
@@ -40,7 +41,13 @@ final class LaneAssignments implements LaneListener {
     ConsumerMeters meters();
   }
 
-  LaneAssignments(ConsumerSettings settings, HeldMessages held, GapTracker gaps, Settler settler) {
+  LaneAssignments(
+      ConsumerSettings settings,
+      HeldMessages held,
+      GapTracker gaps,
+      MisplacedMessages misplaced,
+      Settler settler) {
+    this.misplaced = misplaced;
     this.settings = settings;
     this.held = held;
     this.gaps = gaps;
@@ -56,6 +63,7 @@ final class LaneAssignments implements LaneListener {
   public void assigned(Set<Integer> lanes) {
     owned.addAll(lanes);
     gaps.assigned(lanes);
+    misplaced.forget(lanes);
     settler.meters().lanesAssigned(lanes.size());
     log.info("Group {} of {}: lanes {} assigned", settings.group(), settings.topic(), lanes);
   }

@@ -20,6 +20,7 @@ import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.consumer.engine.held.LaneRooms;
 import io.bowline.consumer.engine.held.RunnableMessages;
 import io.bowline.consumer.engine.held.UnfinishedMessages;
+import io.bowline.consumer.engine.stored.LongRetries;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.machine.Machine;
 import io.bowline.message.Received;
@@ -27,8 +28,10 @@ import io.bowline.message.Watermark;
 import io.bowline.report.SentLog;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.Fence;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.Transport;
+import io.bowline.transport.engine.Seals;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -64,6 +67,7 @@ final class PollLoop implements LaneAssignments.Settler {
   private final LaneRooms rooms;
   private final EarlierDeliveries earlier;
   private final GapTracker gaps;
+  private final MisplacedMessages misplaced;
   private final LaneAssignments lanes;
   private final KeyQueueRunner worker;
   private final Gate gate;
@@ -124,7 +128,8 @@ final class PollLoop implements LaneAssignments.Settler {
             settings.concurrency(),
             shared.worker.largestBatch());
     this.gaps = new GapTracker(lost, held);
-    this.lanes = new LaneAssignments(settings, held, gaps, this);
+    this.misplaced = new MisplacedMessages(shared.meters);
+    this.lanes = new LaneAssignments(settings, held, gaps, misplaced, this);
     this.runnable = new RunnableMessages(settings.concurrency());
     this.worker = shared.worker;
     this.gate = shared.gate;
@@ -193,7 +198,9 @@ final class PollLoop implements LaneAssignments.Settler {
 
   /** Whether whatever the broker had of this lane could arrive. */
   private boolean wasRead(int lane) {
-    return rooms.takeUnpaused(lane) && subscription.limitReached(lane).isEmpty();
+    return rooms.takeUnpaused(lane)
+        && subscription.limitReached(lane).isEmpty()
+        && !subscription.waiting().containsKey(lane);
   }
 
   private void reportDemand() {
@@ -273,17 +280,24 @@ final class PollLoop implements LaneAssignments.Settler {
           messages.add(arrived(delivery, message));
         }
       }
-      worker.add(messages, held.messages(), !seesGaps);
+      worker.add(messages, held.messages(), !seesGaps, subscription.pausableLanes());
     }
   }
 
   /** Handles a watermark, which no handler sees. */
   private void marked(Delivery delivery, Received message) {
-    Watermark mark = Watermark.in(message).orElse(null);
+    String value = message.headers().getOrDefault(Watermark.HEADER, "");
+    Watermark mark = Watermark.read(value).orElse(null);
     if (mark != null) {
       gaps.arrived(delivery, mark);
       if (sent != null) {
         sent.arrived(settings.topic(), mark);
+      }
+    } else if (Seals.isSealOrFence(value)) {
+      Seals.finalLanes(value).ifPresent(count -> misplaced.sealed(delivery.lane(), count));
+      LongRetries retries = worker.retries();
+      if (retries != null && Fence.read(value, delivery.lane()).isPresent()) {
+        retries.passedFence(held.lane(delivery.lane()), subscription.pausableLanes());
       }
     } else if (warnings.allows("mark")) {
       log.warn(
@@ -303,6 +317,7 @@ final class PollLoop implements LaneAssignments.Settler {
         delivery, message); // before it is added to the held messages, which arrived earlier
     InFlightMessage inFlight =
         new InFlightMessage(delivery, held.lane(delivery.lane()), message, whenFinished);
+    misplaced.arrived(delivery, message, subscription);
     inFlight.deliveriesUnseen = earlier.takeUnseen(delivery);
     held.arrived(inFlight);
     if (meters.on()) {

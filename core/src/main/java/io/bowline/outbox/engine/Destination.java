@@ -28,6 +28,10 @@ final class Destination {
 
   private final String topic;
   private final int lane;
+
+  /** How many lanes its topic had; 0 if it is no lane. */
+  private final int lanes;
+
   private final Retry retry;
   private final RandomGenerator random;
   private final HandOvers handOvers;
@@ -50,9 +54,11 @@ final class Destination {
   /** The last failure since the last confirm. */
   private @Nullable String cause;
 
-  Destination(String topic, int lane, Retry retry, RandomGenerator random, HandOvers handOvers) {
+  Destination(
+      String topic, int lane, int lanes, Retry retry, RandomGenerator random, HandOvers handOvers) {
     this.topic = topic;
     this.lane = lane;
+    this.lanes = lanes;
     this.retry = retry;
     this.random = random;
     this.handOvers = handOvers;
@@ -64,6 +70,11 @@ final class Destination {
 
   boolean isLookedUp() {
     return lane != UNKNOWN_LANE;
+  }
+
+  /** False if a message that was stored in this lane shows that the topic has grown. */
+  boolean covers(int storedIn) {
+    return lanes == 0 || storedIn < lanes;
   }
 
   HandOvers handOvers() {

@@ -4,10 +4,13 @@ package io.bowline.outbox.engine;
 import io.bowline.message.Lanes;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.retry.Retry;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
@@ -15,8 +18,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The destinations of a relay. As in the producer, the number of lanes of a topic is looked up once
- * and then kept. Thread-safe.
+ * The destinations of a relay. The number of lanes of a topic is looked up once, and again after it
+ * has grown; it only decides which keys pause together. Thread-safe.
  */
 final class Destinations {
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
@@ -50,15 +53,37 @@ final class Destinations {
     final Destination unknown;
     final Destination any;
     volatile Destination @Nullable [] lanes;
+    final AtomicBoolean recounting = new AtomicBoolean();
 
     Topic(String name) {
-      unknown = destination(name, Destination.UNKNOWN_LANE);
-      any = destination(name, Destination.ANY_LANE);
+      unknown = destination(name, Destination.UNKNOWN_LANE, 0);
+      any = destination(name, Destination.ANY_LANE, 0);
     }
   }
 
-  private Destination destination(String topic, int lane) {
-    return new Destination(topic, lane, retry, random, new HandOvers(threads, batches));
+  private Destination destination(String topic, int lane, int lanes) {
+    return new Destination(topic, lane, lanes, retry, random, new HandOvers(threads, batches));
+  }
+
+  /** Asks the broker, and may block. */
+  private void count(Topic topic) {
+    String name = topic.unknown.topic();
+    Destination[] before = topic.lanes;
+    Destination[] lanes = new Destination[Math.max(1, lanesOf.applyAsInt(name))];
+    if (before == null || lanes.length > before.length) {
+      Arrays.setAll(lanes, lane -> destination(name, lane, lanes.length));
+      topic.lanes = lanes;
+    }
+  }
+
+  /** Looks up a topic that has grown, without waiting; after a failure the next confirm does. */
+  void recount(String name) {
+    Topic topic = topic(name);
+    if (topic.recounting.compareAndSet(false, true)) {
+      var unused =
+          CompletableFuture.runAsync(() -> count(topic), threads)
+              .whenComplete((done, failure) -> topic.recounting.set(false));
+    }
   }
 
   private Topic topic(String name) {
@@ -74,7 +99,10 @@ final class Destinations {
       return topic.unknown;
     }
     Optional<String> key = row.message().key();
-    return key.isEmpty() ? topic.any : lanes[Lanes.of(key.get(), lanes.length)];
+    if (key.isEmpty()) {
+      return lanes.length == 1 ? lanes[0] : topic.any;
+    }
+    return lanes[Lanes.of(key.get(), lanes.length)];
   }
 
   /** The destination that all rows of its topic have until the topic is looked up. */
@@ -120,13 +148,8 @@ final class Destinations {
 
     @Override
     public void send() {
-      String name = topic.unknown.topic();
       try {
-        Destination[] lanes = new Destination[Math.max(1, lanesOf.applyAsInt(name))];
-        for (int lane = 0; lane < lanes.length; lane++) {
-          lanes[lane] = lanes.length == 1 ? topic.any : destination(name, lane);
-        }
-        topic.lanes = lanes;
+        count(topic);
       } catch (RuntimeException | Error failure) {
         topic.unknown.failed(attempt, Stall.causeOf(failure), nanos.getAsLong());
         failed.accept(failure);

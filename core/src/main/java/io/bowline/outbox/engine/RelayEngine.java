@@ -14,6 +14,7 @@ import io.bowline.outbox.Standing;
 import io.bowline.producer.Order;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.engine.ImmediateSends;
 import io.bowline.retry.SteadyClock;
 import java.time.Clock;
 import java.time.Duration;
@@ -177,10 +178,11 @@ public final class RelayEngine {
     try {
       long begun = clock.nanos();
       Standing standing = store.beat(relay, lease);
+      loseOthers(standing); // first, or they would count as valid for a moment
       work.heldUntil(begun + LeaseMargin.usableNanos(lease));
       beats = true;
       starting = false;
-      compare(standing);
+      adopt(standing);
       if (!closing) {
         share(standing);
       }
@@ -199,8 +201,8 @@ public final class RelayEngine {
     }
   }
 
-  /** Adopts the leases as the store has them. */
-  private void compare(Standing standing) {
+  /** Gives up the leases that the store no longer has. */
+  private void loseOthers(Standing standing) {
     for (RelayLane lane : lanes) {
       LaneLease known = lane.lease();
       if (known != null && !standing.mine().contains(known)) {
@@ -209,12 +211,16 @@ public final class RelayEngine {
         lane.lost();
       }
     }
+  }
+
+  /** Adopts the leases that the store has. */
+  private void adopt(Standing standing) {
     for (LaneLease lent : standing.mine()) {
       RelayLane lane = lanes.get(lent.lane());
       if (lane.lease() == null && lane.isLeaving()) {
         store.giveBack(List.of(lent));
       } else if (lane.lease() == null) {
-        lane.granted(lent);
+        grant(List.of(lent));
       } else if (lane.isLeaving()) {
         // Its release may have stopped at an expired lease or a failure of the store. No other
         // relay can take the lane while this one renews it.
@@ -228,8 +234,8 @@ public final class RelayEngine {
     LaneShare share = LaneShare.of(lanes.size(), mine, standing);
     if (share.take() > 0) {
       List<LaneLease> taken = store.take(relay, share.take(), lease);
-      taken.forEach(lent -> lanes.get(lent.lane()).granted(lent));
       if (!taken.isEmpty()) {
+        grant(taken);
         log.info("Relay {} took {} lanes of outbox {}", relay, taken.size(), store.name());
         wake();
       }
@@ -237,6 +243,13 @@ public final class RelayEngine {
     for (RelayLane lane : lanes.stream().filter(RelayLane::mayLeave).limit(share.give()).toList()) {
       var unused = lane.leave();
     }
+  }
+
+  private void grant(List<LaneLease> leases) {
+    if (producer instanceof ImmediateSends engine) {
+      engine.lookUpLanesAgain();
+    }
+    leases.forEach(lent -> lanes.get(lent.lane()).granted(lent));
   }
 
   public int held() {

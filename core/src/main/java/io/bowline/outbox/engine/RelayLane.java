@@ -336,7 +336,7 @@ final class RelayLane {
   private void send(LaneLease mine) {
     long now = work.nanos();
     queue.unknownDestinations().forEach(unknown -> work.lookUp(lane, unknown));
-    while (work.isHeld()) {
+    while (work.isHeld() && mine.equals(lease)) {
       Optional<OutboxRow> next = queue.next(now);
       if (next.isEmpty()) {
         return;
@@ -372,7 +372,7 @@ final class RelayLane {
 
     @Override
     public boolean isWanted() {
-      return reader.equals(lease) && !leaving && work.isHeld() && destination.accepts(line);
+      return work.isHeld() && reader.equals(lease) && !leaving && destination.accepts(line);
     }
 
     @Override
@@ -389,7 +389,16 @@ final class RelayLane {
 
     @Override
     public void sent(RelayWork.Sending sending) {
-      var unused = sending.result().whenComplete((receipt, failure) -> ended(sending, failure));
+      var unused =
+          sending
+              .result()
+              .whenComplete(
+                  (receipt, failure) -> {
+                    ended(sending, failure);
+                    if (receipt != null && !destination.covers(receipt.lane())) {
+                      work.destinations().recount(destination.topic());
+                    }
+                  });
     }
 
     private void ended(RelayWork.Sending sending, @Nullable Throwable failure) {

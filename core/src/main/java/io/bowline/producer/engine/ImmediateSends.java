@@ -26,4 +26,10 @@ public interface ImmediateSends {
    * @return the futures of those that were taken
    */
   List<CompletableFuture<Receipt>> sendNow(List<Numbered> messages);
+
+  /**
+   * The relay takes over keys from another one, which may have noticed a growth of their topic
+   * sooner or later. Later messages wait for a new lookup of their lanes. Does not wait.
+   */
+  void lookUpLanesAgain();
 }

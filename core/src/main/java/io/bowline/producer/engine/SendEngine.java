@@ -106,6 +106,11 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
     return sends.subList(0, entrance.enterNow(sends)).stream().map(LaneSend::future).toList();
   }
 
+  @Override
+  public void lookUpLanesAgain() {
+    topics.lookUpAgain();
+  }
+
   private static CompletableFuture<?>[] completions(List<LaneSend> sends) {
     return sends.stream().map(LaneSend::completion).distinct().toArray(CompletableFuture<?>[]::new);
   }

@@ -275,6 +275,10 @@ final class SendEntrance {
     }
     Map<LaneSend.Lane, List<LaneSend>> byLane = new LinkedHashMap<>();
     for (LaneSend send : sends) {
+      if (send.isRoutedByOldLanes()) { // a later message of its key may have another lane
+        sends.forEach(one -> one.lane().offer(one));
+        return;
+      }
       byLane.computeIfAbsent(send.lane(), lane -> new ArrayList<>()).add(send);
     }
     byLane.forEach(LaneSend.Lane::offer);

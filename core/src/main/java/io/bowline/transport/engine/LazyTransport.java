@@ -3,6 +3,7 @@ package io.bowline.transport.engine;
 
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Growable;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -143,6 +144,12 @@ public final class LazyTransport implements Transport {
   @Override
   public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
     return opened().startGroup(spec, time);
+  }
+
+  @Override
+  public Optional<Growable> growable() {
+    Transport known = open;
+    return known == null ? Optional.empty() : known.growable();
   }
 
   @Override

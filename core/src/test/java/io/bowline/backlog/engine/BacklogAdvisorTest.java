@@ -39,7 +39,7 @@ class BacklogAdvisorTest {
   private static BacklogAdvice advice(long messages, BacklogRates.Rates rates, Team team) {
     Backlog reported = Backlog.ofAll("orders", "billing", messages, Quality.EXACT);
     BacklogView view = BacklogView.joined(reported, Map.of(), Instant.EPOCH);
-    return BacklogAdvisor.advise(view, rates, team, TARGET);
+    return BacklogAdvisor.advise(view, rates, team, TARGET, Optional.of("orders"));
   }
 
   private static void assertNoWay(BacklogAdvice advice) {
@@ -89,7 +89,13 @@ class BacklogAdvisorTest {
     BacklogAdvice full = advice(swamped, new Team(10, 4, 4, NO_LIMIT, ""));
     assertEquals(OptionalInt.of(0), full.moreMembers());
     assertEquals(OptionalInt.of(9), full.lanes());
-    assertSays(full, "9 members instead of 4, and as many lanes: the topic has 4");
+    assertSays(
+        some, "1 more members, batches and shedding help now", "grow ADDRESS orders --lanes 8");
+    assertSays(
+        full,
+        "It would take 9 members, but the topic has 4 lanes",
+        "More lanes do not drain what is stored",
+        "bowline grow ADDRESS orders --lanes 12");
     assertTrue(full.moreWorkers().isPresent(), "workers of a member need no lane");
   }
 
@@ -192,7 +198,7 @@ class BacklogAdvisorTest {
     assertEquals(
         Limit.UNKNOWN, advice(new BacklogRates.Rates(5, 20, unknown, 0, 0, 0), ALONE).limit());
     BacklogView unseen = BacklogView.unknown("no answer", 0, Optional.empty());
-    BacklogAdvice blind = BacklogAdvisor.advise(unseen, BUSY, ALONE, TARGET);
+    BacklogAdvice blind = BacklogAdvisor.advise(unseen, BUSY, ALONE, TARGET, Optional.empty());
     assertEquals(Limit.UNKNOWN, blind.limit());
     assertEquals(Optional.empty(), blind.drainsIn());
   }

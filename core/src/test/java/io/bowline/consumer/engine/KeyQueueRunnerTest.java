@@ -83,7 +83,7 @@ class KeyQueueRunnerTest {
     KeyQueueRunner worker = worker(threads);
     InFlightMessage first = work("k", sink);
     InFlightMessage second = work("k", sink);
-    worker.add(List.of(first, second), 2, false);
+    worker.add(List.of(first, second), 2, false, 1);
     Await.until("both are finished", () -> finished.size() == 2);
     assertEquals(List.of(first, second), finished);
     assertEquals(List.of(first, first, first, second), handled);
@@ -115,7 +115,7 @@ class KeyQueueRunnerTest {
     ThreadFactory kind = task -> new Unstartable(task, refusals);
     HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 4, kind);
     KeyQueueRunner worker = worker(threads);
-    worker.add(List.of(work("a", finished::add), work("b", finished::add)), 2, false);
+    worker.add(List.of(work("a", finished::add), work("b", finished::add)), 2, false, 1);
     Await.until("both are finished", () -> finished.size() == 2);
     threads.stop();
   }
@@ -130,7 +130,7 @@ class KeyQueueRunnerTest {
           threads.stop();
           throw new OutOfMemoryError("made by the test");
         };
-    worker.add(List.of(work("k", sink)), 2, false);
+    worker.add(List.of(work("k", sink)), 2, false, 1);
     Await.until("the lane is left", () -> handled.size() == 1 && lane.running() == 0);
     assertEquals(1, handled.size());
   }
@@ -147,7 +147,7 @@ class KeyQueueRunnerTest {
         };
     List<InFlightMessage> works =
         IntStream.range(0, 16).mapToObj(i -> work("k" + i, sink)).toList();
-    worker(threads).add(works, works.size(), false);
+    worker(threads).add(works, works.size(), false, 1);
     Await.until("all are finished", () -> finished.size() == 16);
     threads.stop();
   }
@@ -178,7 +178,7 @@ class KeyQueueRunnerTest {
     List<InFlightMessage> works = new ArrayList<>();
     works.add(work("hung", hangs));
     IntStream.range(0, 50).forEach(i -> works.add(work("k" + i, finished::add)));
-    worker(threads).add(works, works.size(), false);
+    worker(threads).add(works, works.size(), false, 1);
     Await.until("all others are finished", () -> finished.size() == 50);
     // An earlier interrupt would reach the handler, after which the runner clears it.
     Await.until("the first one hangs", () -> hanging.getCount() == 0);

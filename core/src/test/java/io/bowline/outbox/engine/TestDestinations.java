@@ -17,7 +17,7 @@ final class TestDestinations {
 
   static Destination one() {
     return new Destination(
-        "t", 0, RETRY, new SplittableRandom(1), new HandOvers(Runnable::run, rows -> List.of()));
+        "t", 0, 1, RETRY, new SplittableRandom(1), new HandOvers(Runnable::run, rows -> List.of()));
   }
 
   /** A queue all of whose rows have the same destination. */

@@ -3,6 +3,7 @@ package io.bowline.testkit.memory;
 
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
+import io.bowline.transport.Fence;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +27,16 @@ final class Group {
       logs.get(lane).forEach(fresh::add);
       lanes.add(fresh);
     }
+  }
+
+  void addLane() {
+    lanes.add(new GroupLane(lanes.size()));
+    share();
+  }
+
+  /** Whether the group has finished everything that a fence names. */
+  boolean isOpen(Fence fence) {
+    return !lanes.get(fence.parent()).holdsUpTo(fence.position());
   }
 
   void join(Membership member) {

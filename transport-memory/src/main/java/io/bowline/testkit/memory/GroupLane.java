@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.memory;
 
+import io.bowline.message.Watermark;
+import io.bowline.transport.Fence;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +25,12 @@ final class GroupLane {
     int attempts;
     long notBefore = System.nanoTime();
     @Nullable Membership holder;
+    final @Nullable Fence fence;
 
     Pending(StoredMessage stored) {
       this.stored = stored;
+      String mark = stored.message().headers().get(Watermark.HEADER);
+      fence = mark == null ? null : Fence.read(mark, stored.message().lane()).orElse(null);
     }
   }
 
@@ -39,6 +46,15 @@ final class GroupLane {
 
   boolean holds(long offset) {
     return pending.containsKey(offset);
+  }
+
+  boolean holdsUpTo(long offset) {
+    return pending.floorKey(offset) != null;
+  }
+
+  /** The fence that is the next record to deliver, if any. */
+  Optional<Fence> nextFence() {
+    return Optional.ofNullable(available.firstEntry()).map(next -> next.getValue().fence);
   }
 
   void forget(long offset) {
@@ -62,9 +78,12 @@ final class GroupLane {
         : OptionalLong.of(pending.firstEntry().getValue().stored.since());
   }
 
-  /** Delivers the oldest message that is due at this time; null if there is none. */
-  @Nullable MemoryDelivery take(Membership member, long now) {
+  /** Delivers the oldest message that is due at this time and before any closed fence; or null. */
+  @Nullable MemoryDelivery take(Membership member, long now, Predicate<Fence> open) {
     for (Pending next : available.values()) {
+      if (next.fence != null && !open.test(next.fence)) {
+        return null;
+      }
       if (next.notBefore - now <= 0) {
         available.remove(next.stored.offset());
         next.holder = member;

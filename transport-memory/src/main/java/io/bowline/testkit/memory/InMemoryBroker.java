@@ -146,6 +146,14 @@ public final class InMemoryBroker {
   }
 
   /**
+   * Adds lanes until a topic has this many, as a broker's own tool would: unlike {@code
+   * admin().grow}, without regard to the order of keys.
+   */
+  public void addLanes(String topic, int lanes) {
+    change(() -> existing(topic).extend(lanes));
+  }
+
+  /**
    * Ends a client as if it had crashed: its members are removed, its sends end as UNKNOWN and its
    * polls fail.
    *

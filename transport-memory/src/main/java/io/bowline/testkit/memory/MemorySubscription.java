@@ -2,6 +2,7 @@
 package io.bowline.testkit.memory;
 
 import io.bowline.transport.Delivery;
+import io.bowline.transport.Fence;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportException;
@@ -9,8 +10,10 @@ import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntUnaryOperator;
@@ -103,7 +106,7 @@ final class MemorySubscription implements Subscription {
     long now = System.nanoTime();
     for (int lane = turn; open > 0 && taken.size() < max; lane = (lane + 1) % left.length) {
       if (left[lane] > 0) {
-        MemoryDelivery next = group.lanes.get(lane).take(member, now);
+        MemoryDelivery next = group.lanes.get(lane).take(member, now, group::isOpen);
         left[lane] = next == null ? 0 : left[lane] - 1;
         open -= left[lane] == 0 ? 1 : 0;
         if (next != null) {
@@ -233,7 +236,21 @@ final class MemorySubscription implements Subscription {
 
   @Override
   public int pausableLanes() {
-    return group.lanes.size();
+    return broker.locked(group.lanes::size);
+  }
+
+  @Override
+  public Map<Integer, Integer> waiting() {
+    return broker.locked(
+        () -> {
+          Map<Integer, Integer> parents = new TreeMap<>();
+          for (int lane : assigned) {
+            Optional<Fence> next = group.lanes.get(lane).nextFence();
+            next.filter(fence -> !group.isOpen(fence))
+                .ifPresent(closed -> parents.put(lane, closed.parent()));
+          }
+          return parents;
+        });
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.ConsumingConnection;
+import io.bowline.transport.Growable;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Provisioning;
@@ -43,6 +44,7 @@ final class MemoryTransport implements Transport {
   private final Map<Long, CompletableFuture<Receipt>> inFlight = new ConcurrentHashMap<>();
   private final AtomicLong sends = new AtomicLong();
   private final ConsumingConnection consuming;
+  private final Optional<Growable> growth;
   private volatile boolean closed;
   private volatile boolean crashed;
 
@@ -51,6 +53,7 @@ final class MemoryTransport implements Transport {
     this.config = config;
     this.lease = lease;
     this.consuming = new ConsumingConnection(config.events());
+    this.growth = Optional.of(new MemoryGrowth(this, broker));
   }
 
   static MemoryTransport open(InMemoryBroker broker, TransportConfig config) {
@@ -113,11 +116,21 @@ final class MemoryTransport implements Transport {
   }
 
   @Override
+  public Optional<Growable> growable() {
+    return growth;
+  }
+
+  @Override
   public BrokerAdmin admin() {
     return new Admin();
   }
 
   private final class Admin implements BrokerAdmin {
+    @Override
+    public Optional<Growable> growable() {
+      return growth;
+    }
+
     @Override
     public Provisioning provide(TopicSpec spec, Mode mode) {
       return answered("Ensuring " + spec.topic(), () -> provided(spec, mode));

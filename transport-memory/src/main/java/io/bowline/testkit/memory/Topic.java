@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.memory;
 
+import io.bowline.transport.Growth;
 import io.bowline.transport.Outgoing;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -10,15 +11,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** A topic: its lanes, and the groups that read them. Guarded by the broker's lock. */
 final class Topic {
   final List<LaneLog> lanes = new ArrayList<>();
   final Map<String, Group> groups = new LinkedHashMap<>();
 
+  @Nullable Growth growth;
+
   Topic(int lanes) {
-    for (int lane = 0; lane < lanes; lane++) {
-      this.lanes.add(new LaneLog());
+    extend(lanes);
+  }
+
+  /** Adds empty lanes until there are this many. */
+  void extend(int count) {
+    while (lanes.size() < count) {
+      lanes.add(new LaneLog());
+      groups.values().forEach(Group::addLane);
     }
   }
 

@@ -9,6 +9,8 @@ import io.bowline.backlog.BacklogView;
 import io.bowline.backlog.Team;
 import io.bowline.backlog.engine.BacklogAdvisor;
 import io.bowline.engine.OncePerMinute;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -28,6 +30,7 @@ public final class BacklogAlarm {
   private final BacklogLevel level;
   private final BacklogNotifier notifier;
   private final Teams teams;
+  private final BooleanSupplier growable;
   private final BacklogRates rates = new BacklogRates();
   private final OncePerMinute warnings = new OncePerMinute();
   private int owned;
@@ -46,6 +49,7 @@ public final class BacklogAlarm {
 
   /**
    * @param who for the log
+   * @param growable whether the topic can get more lanes
    */
   public BacklogAlarm(
       String who,
@@ -53,7 +57,9 @@ public final class BacklogAlarm {
       String group,
       BacklogPolicy policy,
       BacklogNotifier notifier,
-      Teams teams) {
+      Teams teams,
+      BooleanSupplier growable) {
+    this.growable = growable;
     this.who = who;
     this.topic = topic;
     this.group = group;
@@ -86,7 +92,12 @@ public final class BacklogAlarm {
             group,
             high,
             view,
-            BacklogAdvisor.advise(view, rates.rates(), team, policy.drainWithin()));
+            BacklogAdvisor.advise(
+                view,
+                rates.rates(),
+                team,
+                policy.drainWithin(),
+                Optional.of(topic).filter(any -> growable.getAsBoolean())));
     notifier.notify(alert);
     log.atLevel(high && warnings.allows("high") ? Level.WARN : Level.INFO)
         .log(

@@ -31,6 +31,7 @@ public final class ConsumerMeters implements AutoCloseable {
   private final Counter parked;
   private final Counter shed;
   private final Counter redelivered;
+  private final Counter misplaced;
   private final Counter lanesAssigned;
   private final Counter lanesRevoked;
   private final Counter lanesLost;
@@ -68,6 +69,11 @@ public final class ConsumerMeters implements AutoCloseable {
             "bowline.consumer.filtered", "Messages acknowledged since their tag is unwanted", tags);
     redelivered =
         meters.counter("bowline.consumer.redelivered", "Arrivals that are not the first one", tags);
+    misplaced =
+        meters.counter(
+            "bowline.consumer.misplaced",
+            "Messages in the old lane of their key after a growth",
+            tags);
     lanesAssigned = lanes("assigned");
     lanesRevoked = lanes("revoked");
     lanesLost = lanes("lost");
@@ -126,6 +132,12 @@ public final class ConsumerMeters implements AutoCloseable {
       String what = "Age of the oldest message in memory";
       meters.addLargest(id("bowline.consumer.held.age", "seconds", what), age::seconds);
     }
+  }
+
+  /** Registers a gauge for the lanes that wait at a fence. */
+  public void waitingLanes(DoubleSupplier lanes) {
+    String what = "New lanes that wait for the lanes that had their keys";
+    meters.addGauge(id("bowline.consumer.lanes.waiting", "lanes", what), lanes);
   }
 
   /** Registers a gauge for the parked keys. */
@@ -215,6 +227,10 @@ public final class ConsumerMeters implements AutoCloseable {
     if (attempt > 1) {
       redelivered.increment();
     }
+  }
+
+  public void misplaced() {
+    misplaced.increment();
   }
 
   public void lanesAssigned(int lanes) {

@@ -7,6 +7,7 @@ import io.bowline.consumer.Postponed;
 import io.bowline.consumer.engine.handling.ClaimBusy;
 import io.bowline.consumer.engine.handling.Gate;
 import io.bowline.consumer.engine.handling.Gate.Obstacle;
+import io.bowline.consumer.engine.health.HealthSnapshot.Fenced;
 import io.bowline.consumer.engine.health.HealthSnapshot.Flow;
 import io.bowline.consumer.engine.health.HealthSnapshot.Phase;
 import io.bowline.consumer.engine.held.HeldMessages;
@@ -16,6 +17,8 @@ import io.bowline.transport.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -167,8 +170,24 @@ public final class HealthMonitor {
     flow =
         new Flow(
             waitingLanes.over(memory, subscription::limitReached, subscription.prefetches(), now),
-            subscription.readFailure().map(why -> unreadable(why, now)).orElse(null));
+            subscription.readFailure().map(why -> unreadable(why, now)).orElse(null),
+            fenced(subscription.waiting(), now));
     return true;
+  }
+
+  private Map<Integer, Fenced> fenced(Map<Integer, Integer> parents, long now) {
+    Map<Integer, Fenced> fenced = new TreeMap<>();
+    parents.forEach(
+        (lane, parent) -> {
+          Fenced before = flow.fenced().get(lane);
+          fenced.put(lane, new Fenced(parent, before == null ? now : before.since()));
+        });
+    return fenced;
+  }
+
+  /** How many lanes waited at a fence at the last check. */
+  public int fencedLanes() {
+    return flow.fenced().size();
   }
 
   private Obstacle unreadable(String why, long now) {

@@ -7,11 +7,13 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.engine.handling.Gate;
 import io.bowline.consumer.engine.handling.Gate.Obstacle;
+import io.bowline.consumer.engine.health.HealthSnapshot.Fenced;
 import io.bowline.consumer.engine.health.HealthSnapshot.Phase;
 import io.bowline.consumer.engine.health.HealthSnapshot.Place;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /** Derives the health of a consumer from its state. Pure. */
 final class HealthRules {
@@ -23,6 +25,9 @@ final class HealthRules {
    * restarts.
    */
   static final int MANY_LOSSES = 3;
+
+  /** So many lanes that wait at a fence are named. */
+  private static final int MOST_FENCES = 8;
 
   private static final long SECOND = 1_000_000_000;
 
@@ -87,6 +92,27 @@ final class HealthRules {
               + span(now - unreadable.since())
               + ": "
               + unreadable.why());
+    }
+    fences(snapshot.flow().fenced(), now, degraded);
+  }
+
+  private void fences(Map<Integer, Fenced> fenced, long now, List<String> degraded) {
+    List<String> waits = new ArrayList<>();
+    fenced.forEach(
+        (lane, fence) -> {
+          if (now - fence.since() >= Math.min(UNREADABLE, stuckAfter)) {
+            waits.add(
+                "lane %d has been waiting for lane %d for %s"
+                    .formatted(lane, fence.parent(), span(now - fence.since())));
+          }
+        });
+    if (!waits.isEmpty()) {
+      int more = waits.size() - MOST_FENCES;
+      degraded.add(
+          "the topic has grown, and "
+              + String.join(", ", waits.subList(0, Math.min(waits.size(), MOST_FENCES)))
+              + (more > 0 ? ", and " + more + " more lanes wait" : "")
+              + ": a new lane starts when the group has finished the older messages of its keys");
     }
   }
 

@@ -6,6 +6,7 @@ import io.bowline.consumer.engine.handling.Gate.Obstacle;
 import io.bowline.engine.Durations;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,10 +34,14 @@ public record HealthSnapshot(
    *
    * @param lanes the lanes that wait for a key
    * @param unreadable why the transport cannot read, and since when; null if it can
+   * @param fenced the lanes that wait at a fence, by their numbers
    */
-  record Flow(List<WaitingLane> lanes, @Nullable Obstacle unreadable) {
-    static final Flow FREE = new Flow(List.of(), null);
+  record Flow(List<WaitingLane> lanes, @Nullable Obstacle unreadable, Map<Integer, Fenced> fenced) {
+    static final Flow FREE = new Flow(List.of(), null, Map.of());
   }
+
+  /** The lane for which a new one waits, and since when. */
+  record Fenced(int parent, long since) {}
 
   /**
    * A lane that takes no more messages because of one key.

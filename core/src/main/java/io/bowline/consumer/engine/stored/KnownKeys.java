@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stored keys of a lane during one assignment, so that healthy messages need no query. It may
@@ -21,6 +22,8 @@ final class KnownKeys {
   final boolean shared;
 
   final Set<String> keys = ConcurrentHashMap.newKeySet();
+
+  final InheritedKeys inherited;
 
   /** The number of the newest message of the lane; written by the polling thread. */
   volatile long arrived;
@@ -39,7 +42,11 @@ final class KnownKeys {
   long version;
   private long claim;
 
-  KnownKeys(LaneMessages lane, boolean shared) {
+  /**
+   * @param lanes of the topic; 0 if it cannot grow
+   */
+  KnownKeys(LaneMessages lane, boolean shared, int lanes) {
+    this.inherited = new InheritedKeys(lane.lane, lanes);
     this.lane = lane;
     this.shared = shared;
   }
@@ -47,7 +54,28 @@ final class KnownKeys {
   /** Whether every key that was stored before this message and its batch arrived is known. */
   boolean cover(InFlightMessage inFlight) {
     List<InFlightMessage> batch = inFlight.followers;
-    return (batch.isEmpty() ? inFlight : batch.get(batch.size() - 1)).number() <= loadedFor;
+    return (batch.isEmpty() ? inFlight : batch.get(batch.size() - 1)).number() <= loadedFor
+        && !inherited.isOutdated();
+  }
+
+  /** Whether this key may have a queue. */
+  boolean has(@Nullable String key) {
+    return keys.contains(key) || inherited.laneOf(key) >= 0;
+  }
+
+  /** The lane under which messages of this key are appended. */
+  int laneOf(@Nullable String key) {
+    int parent = inherited.laneOf(key);
+    return parent < 0 || keys.contains(key) ? lane.lane : parent;
+  }
+
+  /** That lane was found to have no queue of this key. */
+  void remove(int ofLane, String key) {
+    if (ofLane == lane.lane) {
+      keys.remove(key);
+    } else {
+      inherited.remove(ofLane, key);
+    }
   }
 
   /** Whether a claim has failed or was refused, and none has succeeded since. */
@@ -85,8 +113,8 @@ final class KnownKeys {
     loadedFor = shared ? asked : Long.MAX_VALUE;
   }
 
-  /** What appends are fenced by; nothing on a shared lane, which has no owner. */
-  OptionalLong fence() {
-    return shared ? OptionalLong.empty() : OptionalLong.of(claim);
+  /** What appends are fenced by; nothing on a shared lane, which has no owner, or on a parent. */
+  OptionalLong fence(int ofLane) {
+    return shared || ofLane != lane.lane ? OptionalLong.empty() : OptionalLong.of(claim);
   }
 }

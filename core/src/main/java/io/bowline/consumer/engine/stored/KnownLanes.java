@@ -41,15 +41,15 @@ final class KnownLanes {
   }
 
   /** Notes the messages of a poll, on the polling thread; whether keys must be loaded for them. */
-  boolean arrived(List<InFlightMessage> messages, boolean shared) {
+  boolean arrived(List<InFlightMessage> messages, boolean shared, int ofTopic) {
     boolean outdated = false;
     LaneMessages last = null;
     for (InFlightMessage inFlight : messages) {
       if (inFlight.lane != last) {
         last = inFlight.lane;
-        KnownKeys known = lanes.computeIfAbsent(last, lane -> new KnownKeys(lane, shared));
+        KnownKeys known = lanes.computeIfAbsent(last, lane -> new KnownKeys(lane, shared, ofTopic));
         known.arrived = last.arrivals();
-        outdated |= known.isOutdated();
+        outdated |= known.isOutdated() || known.inherited.isOutdated();
       }
     }
     return outdated;
@@ -93,6 +93,11 @@ final class KnownLanes {
     List<KnownKeys> claimed =
         all.stream().filter(known -> known.claimed && known.lane.isOpen()).toList();
     refresh(claimed.stream().filter(KnownKeys::isOutdated).toList(), false);
+    for (KnownKeys known : claimed) {
+      if (known.inherited.isOutdated()) {
+        state.attempt("load the keys of the retry store", () -> known.inherited.load(store));
+      }
+    }
     if (clock.nanos() - prunedAt >= PRUNE_INTERVAL) {
       prunedAt = clock.nanos();
       refresh(claimed.stream().filter(known -> !known.keys.isEmpty()).toList(), true);
@@ -102,7 +107,9 @@ final class KnownLanes {
   /** When {@link #load} is due again for a lane that it has left incomplete. */
   long nextLoad() {
     boolean incomplete =
-        lanes.values().stream().anyMatch(known -> !known.claimed || known.isOutdated());
+        lanes.values().stream()
+            .anyMatch(
+                known -> !known.claimed || known.isOutdated() || known.inherited.isOutdated());
     return incomplete ? clock.nanos() + AGAIN : Long.MAX_VALUE;
   }
 

@@ -4,6 +4,7 @@ package io.bowline.consumer.engine.stored;
 import io.bowline.consumer.engine.handling.QueueSteps;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredKey;
@@ -60,9 +61,19 @@ public final class LongRetries {
    * Notes the messages of a poll, before they are scheduled.
    *
    * @param shared whether other members receive messages of their lanes too
+   * @param ofTopic how many lanes the topic has
    */
-  public void arrived(List<InFlightMessage> messages, boolean shared) {
-    if (lanes.arrived(messages, shared)) {
+  public void arrived(List<InFlightMessage> messages, boolean shared, int ofTopic) {
+    if (lanes.arrived(messages, shared, parts.transport().growable().isPresent() ? ofTopic : 0)) {
+      thread.wake();
+    }
+  }
+
+  /** The later messages of this lane may have keys that its parent has stored. */
+  public void passedFence(LaneMessages lane, int ofTopic) {
+    KnownKeys known = lanes.of(lane);
+    if (known != null) {
+      known.inherited.passedFence(ofTopic);
       thread.wake();
     }
   }
@@ -75,7 +86,7 @@ public final class LongRetries {
     }
     String key = front.delivery.orderKey();
     KnownKeys known = key == null || !front.lane.isOpen() ? null : lanes.of(front.lane);
-    if (known == null || (known.cover(front) && !known.keys.contains(key))) {
+    if (known == null || (known.cover(front) && !known.has(key))) {
       return false;
     }
     writer.follow(queue, front, known);

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -135,7 +136,7 @@ final class StoreWriter {
       }
       boolean free =
           request.entry == null
-              ? request.known.cover(request.front) && !request.known.keys.contains(request.key())
+              ? request.known.cover(request.front) && !request.known.has(request.key())
               : (away || request.known.cannotClaim())
                   && !request.inDoubt
                   && now() >= request.retryAt;
@@ -239,7 +240,7 @@ final class StoreWriter {
     }
   }
 
-  /** Returns false if the write failed. */
+  /** Returns false if a write failed. There are several only for keys from before a growth. */
   private boolean append(KnownKeys known, List<Part> taken) {
     if (taken.isEmpty() || !known.claimed) {
       return true;
@@ -250,10 +251,22 @@ final class StoreWriter {
         known.keys.add(key); // before the write, whose outcome may stay unknown
       }
     }
-    return state.attempt("write to the retry store", () -> appendOrPutOff(known, taken));
+    Map<Integer, List<Part>> byLane = new TreeMap<>();
+    for (Part part : taken) {
+      int lane = part.request.entry == null ? known.laneOf(part.request.key()) : known.lane.lane;
+      byLane.computeIfAbsent(lane, any -> new ArrayList<>()).add(part);
+    }
+    boolean written = true;
+    for (Map.Entry<Integer, List<Part>> ofLane : byLane.entrySet()) {
+      written &=
+          state.attempt(
+              "write to the retry store",
+              () -> appendOrPutOff(known, ofLane.getKey(), ofLane.getValue()));
+    }
+    return written;
   }
 
-  private void appendOrPutOff(KnownKeys known, List<Part> taken) {
+  private void appendOrPutOff(KnownKeys known, int lane, List<Part> taken) {
     Optional<Set<String>> missing;
     try {
       List<Append> appends =
@@ -261,7 +274,7 @@ final class StoreWriter {
               .filter(part -> part.request.key() != null || !part.messages.isEmpty())
               .map(this::encode)
               .toList();
-      missing = store.append(known.lane.lane, known.fence(), appends);
+      missing = store.append(lane, known.fence(lane), appends);
     } catch (RuntimeException | Error failure) {
       for (Part part : taken) {
         part.request.inDoubt |= !part.messages.isEmpty();
@@ -272,7 +285,7 @@ final class StoreWriter {
     if (missing.isEmpty()) {
       lanes.refused(known);
     } else {
-      taken.forEach(part -> appended(part, missing.get()));
+      taken.forEach(part -> appended(part, lane, missing.get()));
     }
   }
 
@@ -296,12 +309,12 @@ final class StoreWriter {
         now() + AGAIN.delayAfter(request.putOff, parts.machine().random()).toNanos();
   }
 
-  private void appended(Part part, Set<String> missing) {
+  private void appended(Part part, int lane, Set<String> missing) {
     Request request = part.request;
     String key = request.key();
     if (key == null ? part.messages.isEmpty() : missing.contains(key)) {
       if (key != null) {
-        request.known.keys.remove(key);
+        request.known.remove(lane, key);
       }
       if (request.entry == null) {
         giveBack(request);

@@ -8,7 +8,7 @@ public final class WindowShare {
   private final int lane;
 
   /** How many lanes its topic has. */
-  final int lanes;
+  volatile int lanes;
 
   final LoadCounter held = new LoadCounter();
 
@@ -28,6 +28,15 @@ public final class WindowShare {
       shares[lane] = new WindowShare(lane, lanes, reserved);
     }
     return shares;
+  }
+
+  /** The share of another lane of this topic. */
+  public WindowShare ofLane(int other) {
+    return new WindowShare(other, lanes, reservedByTopic);
+  }
+
+  public void topicHas(int count) {
+    lanes = count;
   }
 
   public boolean isEmpty() {

@@ -64,12 +64,25 @@ final class KeyQueue {
   /** Whether a message failed until its deadline, and none was confirmed since. */
   boolean stuck;
 
+  /** Whether the lane of the key cannot be computed from its text. */
+  boolean binaryKey;
+
   private record Voided(long from, long to) {}
 
   /** A queue whose numbers continue after {@code last}. */
   KeyQueue(long last, KeyOptions rules) {
     this.last = last;
     this.rules = rules;
+  }
+
+  /** The numbers of an idle queue, for another lane: timers of this one may still refer to it. */
+  KeyQueue copy() {
+    KeyQueue copy = new KeyQueue(last, rules);
+    copy.highestConfirmed = highestConfirmed;
+    copy.startsAt = startsAt;
+    copy.voided = voided == null ? null : new ArrayDeque<>(voided);
+    copy.used = used;
+    return copy;
   }
 
   /** Whether the store of numbers went back, so that this one may have been used before. */

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
+import io.bowline.message.Lanes;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The queues of a lane's keys. A limited number of idle ones is kept. A key that was forgotten
@@ -12,9 +15,19 @@ import java.util.Map;
  */
 final class KeyQueues {
   private final Map<String, KeyQueue> queues = new LinkedHashMap<>();
-  private final int maxIdle;
+  private int maxIdle;
   private final KeyOptions rules;
   private long highestForgotten;
+
+  /** The keys of a topic on their way to their lanes among a new number. */
+  static final class Moving {
+    private final List<Map<String, KeyQueue>> byLane;
+    private long highestForgotten;
+
+    Moving(int lanes) {
+      byLane = Stream.<Map<String, KeyQueue>>generate(LinkedHashMap::new).limit(lanes).toList();
+    }
+  }
 
   KeyQueues(int maxIdle, KeyOptions rules) {
     this.maxIdle = maxIdle;
@@ -52,5 +65,34 @@ final class KeyQueues {
       queue.used &= !queue.idle();
       queues.put(key, queue);
     }
+  }
+
+  /** Gives up the keys that belong to other lanes than this one; all must be idle. */
+  void moveOut(int lane, Moving moving) {
+    for (var all = queues.entrySet().iterator(); all.hasNext(); ) {
+      Map.Entry<String, KeyQueue> entry = all.next();
+      KeyQueue queue = entry.getValue();
+      int to = Lanes.of(entry.getKey(), moving.byLane.size());
+      if (queue.binaryKey) {
+        highestForgotten = Math.max(highestForgotten, queue.last());
+        all.remove();
+      } else if (to != lane) {
+        moving.byLane.get(to).merge(entry.getKey(), queue.copy(), KeyQueues::further);
+        all.remove();
+      }
+    }
+    moving.highestForgotten = Math.max(moving.highestForgotten, highestForgotten);
+  }
+
+  /** Takes the keys of this lane, after all lanes have given up theirs. */
+  void moveIn(int lane, Moving moving, int newMaxIdle) {
+    maxIdle = newMaxIdle;
+    highestForgotten = moving.highestForgotten;
+    moving.byLane.get(lane).forEach((key, queue) -> queues.merge(key, queue, KeyQueues::further));
+  }
+
+  /** A key has two queues only if its topic was created again with fewer lanes. */
+  private static KeyQueue further(KeyQueue one, KeyQueue other) {
+    return one.last() > other.last() ? one : other;
   }
 }

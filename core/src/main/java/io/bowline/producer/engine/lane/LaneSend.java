@@ -68,8 +68,26 @@ public final class LaneSend extends PendingSend implements SendCallback {
   /** The attempt that counts against the limit of its lane; 0 for none. */
   private volatile int counted;
 
-  /** Null until its lane is known; written before it enters the window. */
+  /**
+   * Null until its lane is known; written before it enters the window. If the number of lanes
+   * changes before it is accepted, it is written again under the lock of the first lane.
+   */
   private @Nullable Lane lane;
+
+  /** By what it was given its lane; written with it. */
+  private @Nullable Route routing;
+
+  /** Whether its lane follows from other bytes than those of its key's text. */
+  boolean binaryKey;
+
+  /** What gave a send its lane, by one number of lanes. */
+  interface Route {
+    /** Whether the producer uses another number of lanes by now. */
+    boolean isReplaced();
+
+    /** Takes messages that their lane did not accept. */
+    void divert(List<LaneSend> sends);
+  }
 
   /** The lane of a send. It receives the results of attempts on the client's thread. */
   public interface Lane {
@@ -88,6 +106,8 @@ public final class LaneSend extends PendingSend implements SendCallback {
     long age(long periods);
 
     Outcome abandoned(LaneSend send);
+
+    void pass(LaneSend send, Lane to);
   }
 
   /** The state of a message in the queue of its key; after a closing it may be outdated. */
@@ -111,9 +131,24 @@ public final class LaneSend extends PendingSend implements SendCallback {
     super(message, id, attempts, began, batch);
   }
 
-  void goesTo(Lane chosen, WindowShare ofLane) {
+  void goesTo(Route by, Lane chosen, WindowShare ofLane) {
+    routing = by;
     lane = chosen;
     share = ofLane;
+  }
+
+  /** It keeps the share of the window in which it has its place. */
+  void goesTo(Lane other) {
+    lane = other;
+  }
+
+  Route routing() {
+    return Objects.requireNonNull(routing);
+  }
+
+  /** Whether the number of lanes has changed since it was given its lane. */
+  public boolean isRoutedByOldLanes() {
+    return routing().isReplaced();
   }
 
   public Lane lane() {

@@ -19,6 +19,7 @@ import io.bowline.transport.Verdict;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   private long arrivals;
 
+  /** Messages of another routing are diverted to their topic; null while that holds all. */
+  private LaneSend.@Nullable Route routing;
+
   /** Whether the line must be checked again. */
   private boolean lineChanged;
 
@@ -73,8 +77,23 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     this.watermarks = new LaneWatermarks(laneId, this, chain, dispatcher);
   }
 
-  void adopt(LaneSend send) {
-    send.goesTo(this, share);
+  /** From now on, accepts only the messages of this routing, or none. */
+  void accepts(LaneSend.@Nullable Route only) {
+    locked(() -> routing = only);
+  }
+
+  void withKeys(Consumer<KeyQueues> action) {
+    locked(() -> action.accept(queues));
+  }
+
+  @Override
+  public void pass(LaneSend send, LaneSend.Lane to) {
+    locked(() -> send.goesTo(to));
+  }
+
+  /** Accepts a message that was offered before, and that its topic has given this lane. */
+  void acceptDiverted(LaneSend send) {
+    locked(() -> accept(send, dispatcher.clock.nanos()));
   }
 
   /** Locks, and applies confirms that arrived. */
@@ -147,26 +166,36 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     send.digest = digests.of(send.message.body()); // outside the lock: bodies may be large
     enter();
     try {
-      accept(send, dispatcher.clock.nanos());
+      if (send.routing() == routing) {
+        accept(send, dispatcher.clock.nanos());
+        return;
+      }
     } finally {
       leave();
     }
+    send.routing().divert(List.of(send));
   }
 
+  /** Takes messages of one routing. */
   @Override
   public void offer(List<LaneSend> sends) {
+    LaneSend.Route by = sends.get(0).routing();
     for (LaneSend send : sends) {
       send.digest = digests.of(send.message.body());
     }
     enter();
     try {
-      long now = dispatcher.clock.nanos();
-      for (LaneSend send : sends) {
-        accept(send, now);
+      if (by == routing) {
+        long now = dispatcher.clock.nanos();
+        for (LaneSend send : sends) {
+          accept(send, now);
+        }
+        return;
       }
     } finally {
       leave();
     }
+    by.divert(sends);
   }
 
   /** Accepts a message, unless a closing has given it up. */
@@ -178,6 +207,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     send.arrival = ++arrivals;
     KeyQueue queue = send.key == null ? null : queues.queue(send.key);
     send.queue = queue;
+    if (queue != null && send.binaryKey) {
+      queue.binaryKey = true;
+    }
     if (queue != null && queue.tooLow(send)) {
       reject(send, Reason.NUMBER_WENT_BACK.why, new NumberUsedException(send.number));
     } else if (!isOpen()) {
@@ -580,6 +612,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   public long check(LaneSend send, ProducerFlow.Progress progress, long now) {
     enter();
     try {
+      if (send.lane() != this) {
+        return Long.MAX_VALUE; // it was diverted: the next check finds it
+      }
       if (send.state == State.IN_FLIGHT) {
         return checkAttempt(send, progress, now);
       }
@@ -660,9 +695,12 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   public Outcome abandoned(LaneSend send) {
     enter();
     try {
-      return send.attempts.abandoned(send.state == State.IN_FLIGHT);
+      if (send.lane() == this) {
+        return send.attempts.abandoned(send.state == State.IN_FLIGHT);
+      }
     } finally {
       leave();
     }
+    return send.lane().abandoned(send);
   }
 }

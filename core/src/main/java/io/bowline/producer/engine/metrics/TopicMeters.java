@@ -19,6 +19,7 @@ public final class TopicMeters {
   private final Timer unknown;
   private final Counter retries;
   private final Counter reordered;
+  private final Counter unprotected;
 
   TopicMeters(MeterSet meters, Tags tags) {
     confirmed = sends(meters, tags, Outcome.CONFIRMED);
@@ -28,6 +29,11 @@ public final class TopicMeters {
     reordered =
         meters.counter(
             "bowline.producer.reordered", "Messages confirmed after later ones of their key", tags);
+    unprotected =
+        meters.counter(
+            "bowline.producer.unprotected.moves",
+            "Changes to more lanes that did not protect the order of keys",
+            tags);
   }
 
   private static Timer sends(MeterSet meters, Tags tags, Outcome outcome) {
@@ -59,5 +65,10 @@ public final class TopicMeters {
   /** A message was confirmed after later ones of its key. */
   public void reordered() {
     reordered.increment();
+  }
+
+  /** The producer has changed to more lanes without protecting the order of keys. */
+  public void movedUnprotected() {
+    unprotected.increment();
   }
 }

@@ -107,6 +107,11 @@ public final class SendOutcomes<S extends PendingSend> {
     meters.topic(topic).reordered();
   }
 
+  /** Counts a change to more lanes that did not protect the order of keys. */
+  public void movedUnprotected(String topic) {
+    meters.topic(topic).movedUnprotected();
+  }
+
   /** The sends that are in flight now. */
   public List<S> open() {
     return unresolved.list();

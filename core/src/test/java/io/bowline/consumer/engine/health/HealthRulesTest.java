@@ -15,6 +15,7 @@ import io.bowline.consumer.engine.health.HealthSnapshot.Loop;
 import io.bowline.consumer.engine.health.HealthSnapshot.Phase;
 import io.bowline.consumer.engine.health.HealthSnapshot.Place;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -173,7 +174,7 @@ class HealthRulesTest {
 
   @Test
   void aFailureToReadIsReportedOnceItLasts() {
-    Flow flow = new Flow(List.of(), new Obstacle("lane 2 has no leader", 60 * MINUTE));
+    Flow flow = new Flow(List.of(), new Obstacle("lane 2 has no leader", 60 * MINUTE), Map.of());
     HealthSnapshot snapshot =
         new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), flow, 0);
     assertEquals(Status.UP, diagnosis.of(snapshot, 60 * MINUTE + 2 * SECOND).status());

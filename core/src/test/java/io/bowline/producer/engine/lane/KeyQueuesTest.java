@@ -10,6 +10,7 @@ import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.engine.send.SendAttempts;
 import io.bowline.retry.Retry;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class KeyQueuesTest {
@@ -76,5 +77,19 @@ class KeyQueuesTest {
       confirmed("other-" + i);
     }
     assertSame(busy, queues.queue("a"));
+  }
+
+  @Test
+  void aBinaryKeyContinuesAboveItsNumbersInWhicheverLaneItGets() {
+    KeyQueue binary = queues.queue("0xff");
+    binary.binaryKey = true;
+    long last = binary.number().sequence();
+    List<KeyQueues> lanes = List.of(queues, new KeyQueues(2, new KeyOptions(1, false)));
+    KeyQueues.Moving moving = new KeyQueues.Moving(lanes.size());
+    queues.moveOut(0, moving);
+    for (int lane = 0; lane < lanes.size(); lane++) {
+      lanes.get(lane).moveIn(lane, moving, 2);
+      assertEquals(last + 1, lanes.get(lane).queue("0xff").number().sequence());
+    }
   }
 }

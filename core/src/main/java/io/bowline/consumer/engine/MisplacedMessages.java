@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
+import io.bowline.message.Lanes;
+import io.bowline.message.Received;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Subscription;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports messages that a producer sent to their key's old lane after a growth had ended. Best
+ * effort: a member knows only the final seals that it has received. Confined to the polling thread.
+ */
+final class MisplacedMessages {
+  private static final Logger log = LoggerFactory.getLogger(MisplacedMessages.class);
+
+  /** The number of lanes after the growth, by sealed lane. */
+  private final Map<Integer, Integer> sealed = new HashMap<>();
+
+  private final ConsumerMeters meters;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  MisplacedMessages(ConsumerMeters meters) {
+    this.meters = meters;
+  }
+
+  void sealed(int lane, int lanes) {
+    sealed.put(lane, lanes);
+  }
+
+  /** Their next assignment may begin before the seal. */
+  void forget(Set<Integer> lanes) {
+    sealed.keySet().removeAll(lanes);
+  }
+
+  /** Other clients may assign keys in their own way, and are not checked. */
+  void arrived(Delivery delivery, Received message, Subscription subscription) {
+    Integer lanes = sealed.isEmpty() ? null : sealed.get(delivery.lane());
+    String key = lanes == null ? null : delivery.key();
+    if (lanes == null || key == null || Lanes.of(key, lanes) == delivery.lane()) {
+      return;
+    }
+    boolean binaryKeyFits =
+        delivery.raw().key().filter(bytes -> Lanes.of(bytes, lanes) == delivery.lane()).isPresent();
+    boolean addedByHand = subscription.pausableLanes() % lanes != 0;
+    if (message.stamp().isEmpty() || binaryKeyFits || addedByHand) {
+      return;
+    }
+    meters.misplaced();
+    if (warnings.allows("misplaced")) {
+      log.warn(
+          "{} was sent to the old lane of its key after the topic had grown to {} lanes: messages"
+              + " of other producers may overtake it. Its producer {} was frozen, cannot move or is"
+              + " of an older version. Logged at most once a minute",
+          message,
+          lanes,
+          UserText.escaped(message.stamp().orElseThrow().source()));
+    }
+  }
+}

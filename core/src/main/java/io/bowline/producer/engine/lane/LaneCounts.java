@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine.lane;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.machine.Machine;
+import io.bowline.producer.engine.send.SendOutcomes;
+import io.bowline.retry.SteadyClock;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Growable;
+import io.bowline.transport.Growth;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.Seals;
+import java.time.Duration;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the number of lanes that a producer must use, and moves it to more: its part of the
+ * protocol in {@code docs/decisions/growing.md}. Each method waits for the broker, and is called
+ * with the topic's {@link TopicRoute#changing} lock.
+ */
+final class LaneCounts {
+  private static final Logger log = LoggerFactory.getLogger(LaneCounts.class);
+
+  /** The longest time for which a move holds new messages. */
+  private static final Duration LONGEST_HOLD = Duration.ofSeconds(2);
+
+  /** How often a move checks whether the earlier messages have their outcomes. */
+  private static final Duration OUTCOME_CHECKS = Duration.ofMillis(2);
+
+  private final Transport transport;
+  private final Machine machine;
+  private final SteadyClock clock;
+  private final Duration confirmTimeout;
+  private final SendOutcomes<LaneSend> outcomes;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /**
+   * What the broker has said about a topic.
+   *
+   * @param lanes the number to use
+   * @param growth null unless it explains that number
+   * @param unread why the growth is not known; null if it is
+   */
+  private record Answer(int lanes, @Nullable Growth growth, @Nullable TransportException unread) {
+    /** Whether a producer with this number can keep the order of its keys. */
+    boolean protects(int own) {
+      return growth != null && lanes % own == 0;
+    }
+
+    /** The numbers of lanes by which the keys of this producer or its predecessors were sent. */
+    Set<Integer> earlier(int own) {
+      Set<Integer> earlier = new TreeSet<>();
+      if (own > 0 && own < lanes && lanes % own == 0 && (growth != null || unread != null)) {
+        earlier.add(own);
+      }
+      if (growth != null && growth.state() == Growth.State.MOVING) {
+        earlier.add(growth.from());
+      }
+      return earlier;
+    }
+  }
+
+  LaneCounts(Connected broker, Duration confirmTimeout, SendOutcomes<LaneSend> outcomes) {
+    this.transport = broker.transport();
+    this.machine = broker.machine();
+    this.clock = machine.clock();
+    this.confirmTimeout = confirmTimeout;
+    this.outcomes = outcomes;
+  }
+
+  /**
+   * Prepares a topic for keys that another producer may have sent until now.
+   *
+   * @throws TransportException if they cannot be sent safely
+   */
+  void start(TopicRoute topic) {
+    int own = topic.count();
+    int count = own > 0 ? own : transport.lanes(topic.name);
+    if (count < 1) {
+      throw new TransportException(
+          Verdict.NOT_STORED,
+          "topic " + topic.name + " has " + count + " lanes, by what the broker says");
+    }
+    Growable broker = transport.growable().orElse(null);
+    if (broker == null) {
+      topic.resume(count);
+      return;
+    }
+    Answer answer = ask(broker, topic.name, broker.lanes(topic.name));
+    warnIfUnread(topic, answer);
+    if (own > 0 && answer.lanes > own) {
+      TransportException failure = move(broker, topic, answer);
+      if (failure != null && answer.protects(own)) {
+        throw failure;
+      }
+    } else {
+      fence(broker, topic, answer, confirmTimeout);
+      topic.resume(own > 0 ? own : answer.lanes);
+    }
+  }
+
+  private void warnIfUnread(TopicRoute topic, Answer answer) {
+    if (isTemporary(answer.unread) && warnings.allows("unread")) {
+      log.warn(
+          "Sends to topic {} begin without knowing whether it is growing. If so, they may overtake"
+              + " those of an earlier producer. Logged at most once a minute. {}",
+          topic.name,
+          String.valueOf(answer.unread));
+    }
+  }
+
+  private static boolean isTemporary(@Nullable TransportException failure) {
+    return failure != null && failure.verdict() != Verdict.REFUSED;
+  }
+
+  /** Moves to more lanes, if there are. The growth is read only then: that needs a permission. */
+  void check(Growable broker, TopicRoute topic) {
+    int count = broker.lanes(topic.name);
+    Answer answer = count > topic.count() ? ask(broker, topic.name, count) : null;
+    if (answer != null && answer.lanes > topic.count() && !isTemporary(answer.unread)) {
+      var unused = move(broker, topic, answer);
+    }
+  }
+
+  /**
+   * If there are fewer lanes now, the topic was created again: from now on messages go to the
+   * existing lanes, and those for the others are retried until their deadline.
+   */
+  void shrink(TopicRoute topic) {
+    int own = topic.count();
+    int seen = transport.lanes(topic.name);
+    // A broker that has not heard of a growth yet must not undo a move.
+    int count =
+        transport
+            .growable()
+            .filter(broker -> seen < own)
+            .map(broker -> ask(broker, topic.name, seen).lanes)
+            .orElse(seen);
+    if (count >= 1 && count < own) {
+      topic.hold();
+      topic.resume(count);
+      log.warn(
+          "Topic {} has {} lanes and had {}: it was created again. Keys are sent to the lanes that"
+              + " there are; messages for the others fail at their deadline",
+          topic.name,
+          count,
+          own);
+    }
+  }
+
+  /**
+   * @param count was read before: the growth is stored before its lanes exist
+   */
+  private static Answer ask(Growable broker, String topic, int count) {
+    try {
+      return broker
+          .growth(topic)
+          .filter(last -> last.to() >= count)
+          .map(
+              last ->
+                  new Answer(
+                      last.state() == Growth.State.PLANNED ? last.from() : last.to(), last, null))
+          .orElse(new Answer(count, null, null));
+    } catch (TransportException unread) {
+      log.debug("The growth of topic {} cannot be read", topic, unread);
+      return new Answer(count, null, unread);
+    }
+  }
+
+  /** Returns null, or why the producer continues with its old lanes. */
+  private @Nullable TransportException move(Growable broker, TopicRoute topic, Answer answer) {
+    int own = topic.count();
+    try {
+      moveInTime(broker, topic, answer);
+    } catch (TransportException failure) {
+      if (warnings.allows(topic.name)) {
+        log.warn(
+            "Topic {} has {} lanes, but this producer still uses {}, and tries again. Logged at"
+                + " most once a minute. {}",
+            topic.name,
+            answer.lanes,
+            own,
+            failure.getMessage());
+      }
+      return failure;
+    }
+    if (answer.protects(own)) {
+      log.info("Topic {} has grown: moved from {} to {} lanes", topic.name, own, answer.lanes);
+    } else {
+      outcomes.movedUnprotected(topic.name);
+      log.warn(
+          "Topic {} has {} lanes and had {}. The order of keys was not protected: messages that"
+              + " are sent from now on may overtake those that still wait. {}",
+          topic.name,
+          answer.lanes,
+          own,
+          answer.unread == null
+              ? "The lanes were added by hand; bowline grow keeps the order"
+              : answer.unread.getMessage());
+    }
+    return null;
+  }
+
+  private void moveInTime(Growable broker, TopicRoute topic, Answer answer) {
+    if (topic.routing().lanes.stream().anyMatch(LaneSender::isPaused)) {
+      throw notMoved(topic, "one of its lanes is paused after failures"); // holding would not help
+    }
+    int count = topic.count();
+    long end = clock.nanos() + LONGEST_HOLD.toNanos();
+    topic.hold();
+    try {
+      awaitOutcomes(topic, end);
+      fence(broker, topic, answer, Duration.ofNanos(end - clock.nanos()));
+      count = answer.lanes;
+    } finally {
+      topic.resume(count);
+    }
+  }
+
+  private void awaitOutcomes(TopicRoute topic, long end) {
+    CountDownLatch never = new CountDownLatch(1);
+    try {
+      for (LaneSend send : topic.unresolved()) {
+        while (send.unresolved) {
+          if (clock.nanos() - end >= 0) {
+            throw notMoved(
+                topic, "earlier messages had no outcome within " + LONGEST_HOLD.toSeconds() + " s");
+          }
+          machine.await(never, OUTCOME_CHECKS);
+        }
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw notMoved(topic, "the thread was interrupted");
+    }
+  }
+
+  private void fence(Growable broker, TopicRoute topic, Answer answer, Duration longest) {
+    Set<Integer> earlier = answer.earlier(topic.count());
+    if (!earlier.isEmpty()) {
+      new Seals(broker, machine).write(topic.name, earlier, answer.lanes, longest);
+    }
+  }
+
+  private static TransportException notMoved(TopicRoute topic, String why) {
+    return new TransportException(
+        Verdict.NOT_STORED, "Moving to the new lanes of topic " + topic.name + " failed: " + why);
+  }
+}

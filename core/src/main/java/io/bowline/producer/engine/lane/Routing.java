@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine.lane;
+
+import io.bowline.message.Lanes;
+import io.bowline.message.RawMessage;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+
+/** Divides the messages of a topic among one number of lanes. Thread-safe. */
+final class Routing implements LaneSend.Route {
+  private final Consumer<List<LaneSend>> topic;
+  final List<LaneSender> lanes;
+
+  volatile boolean replaced;
+
+  private final AtomicInteger turn = new AtomicInteger();
+
+  Routing(Consumer<List<LaneSend>> topic, List<LaneSender> lanes) {
+    this.topic = topic;
+    this.lanes = List.copyOf(lanes);
+  }
+
+  @Override
+  public boolean isReplaced() {
+    return replaced;
+  }
+
+  @Override
+  public void divert(List<LaneSend> sends) {
+    topic.accept(sends);
+  }
+
+  /** Gives a message its lane. */
+  void route(LaneSend send) {
+    LaneSender lane = lane(send);
+    send.goesTo(this, lane, lane.share);
+  }
+
+  /** The lane of a message, by key or in rotation. */
+  LaneSender lane(LaneSend send) {
+    if (send.key == null) {
+      return nextInRotation();
+    }
+    // The bytes of a binary key differ from those of its text, and so may the lane.
+    Optional<byte[]> binary = send.message.raw().flatMap(RawMessage::key);
+    send.binaryKey = binary.isPresent();
+    int count = lanes.size();
+    return lanes.get(
+        send.binaryKey ? Lanes.of(binary.orElseThrow(), count) : Lanes.of(send.key, count));
+  }
+
+  /** Skips paused lanes, unless all are. */
+  private LaneSender nextInRotation() {
+    for (int left = lanes.size(); ; left--) {
+      LaneSender lane = lanes.get(Math.floorMod(turn.getAndIncrement(), lanes.size()));
+      if (left == 0 || !lane.isPaused()) {
+        return lane;
+      }
+    }
+  }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine.lane;
+
+import io.bowline.producer.engine.flow.WindowShare;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * The lanes of one topic in a producer, and the change to another number of them. Meanwhile new
+ * messages are held here, within the window, and their callers do not wait. Thread-safe; its
+ * monitor is taken before the lock of a lane.
+ */
+final class TopicRoute {
+  /** How many idle keys are remembered for each topic; see {@link KeyQueues}. */
+  private static final int MAX_KEYS = 100_000;
+
+  final String name;
+
+  /** Taken for the whole of a lookup or a move. */
+  final ReentrantLock changing = new ReentrantLock();
+
+  private final SendDispatcher dispatcher;
+  private final KeyOptions keys;
+
+  /** Also lanes that are no longer used, since their numbers must never start again. */
+  private final List<LaneSender> all = new ArrayList<>();
+
+  private final List<LaneSend> held = new ArrayList<>();
+  private boolean holding;
+  private volatile Routing routing = new Routing(this::divert, List.of());
+
+  TopicRoute(String name, SendDispatcher dispatcher, KeyOptions keys) {
+    this.name = name;
+    this.dispatcher = dispatcher;
+    this.keys = keys;
+  }
+
+  Routing routing() {
+    return routing;
+  }
+
+  /** The number of lanes in use; 0 before the first lookup. */
+  int count() {
+    return routing.lanes.size();
+  }
+
+  /** From now on, no lane accepts a message until {@link #resume}. */
+  synchronized void hold() {
+    holding = true;
+    all.forEach(lane -> lane.accepts(null));
+  }
+
+  /** The messages with a key that lanes have accepted, and that have no outcome. */
+  List<LaneSend> unresolved() {
+    return dispatcher.outcomes.open().stream()
+        .filter(send -> send.key != null && send.arrival != 0 && name.equals(send.message.topic()))
+        .toList();
+  }
+
+  /**
+   * Takes messages that their lane did not accept, since it is held or they were routed earlier.
+   */
+  private synchronized void divert(List<LaneSend> sends) {
+    if (holding) {
+      held.addAll(sends);
+    } else {
+      sends.forEach(this::pass);
+    }
+  }
+
+  /**
+   * Continues with this number of lanes. If it is higher, the keys take their numbers with them, so
+   * nothing may be {@link #unresolved}.
+   */
+  synchronized void resume(int count) {
+    if (count != count()) {
+      addLanes(count);
+      if (count > count()) {
+        moveKeys(count);
+      }
+      routing.replaced = true;
+      routing = new Routing(this::divert, all.subList(0, count));
+    }
+    holding = false;
+    try {
+      held.forEach(this::pass);
+    } finally {
+      held.clear();
+      routing.lanes.forEach(lane -> lane.accepts(routing));
+    }
+  }
+
+  private void addLanes(int count) {
+    while (all.size() < count) {
+      WindowShare share =
+          all.isEmpty() ? WindowShare.ofTopic(1)[0] : all.get(0).share.ofLane(all.size());
+      LaneId id = new LaneId(name, all.size());
+      all.add(new LaneSender(id, dispatcher, new KeyQueues(idleKeys(count), keys), share));
+    }
+    all.forEach(lane -> lane.share.topicHas(count));
+  }
+
+  private static int idleKeys(int lanes) {
+    return Math.max(1, MAX_KEYS / lanes);
+  }
+
+  /** If the numbers of a key started again in its new lane, a version guard would discard them. */
+  private void moveKeys(int count) {
+    KeyQueues.Moving moving = new KeyQueues.Moving(count);
+    for (int lane = 0; lane < all.size(); lane++) {
+      int number = lane;
+      all.get(lane).withKeys(queues -> queues.moveOut(number, moving));
+    }
+    for (int lane = 0; lane < count; lane++) {
+      int number = lane;
+      all.get(lane).withKeys(queues -> queues.moveIn(number, moving, idleKeys(count)));
+    }
+  }
+
+  private void pass(LaneSend send) {
+    LaneSender to = routing.lane(send);
+    send.lane().pass(send, to);
+    to.acceptDiverted(send);
+  }
+}

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * What a transport needs so that its topics can get more lanes while they are in use; only authors
+ * of transports need it. Its subscriptions must then keep each {@link Fence}, and take new lanes
+ * within seconds. Thread-safe. Unless noted, a method waits for the broker at most the connect
+ * timeout, and throws a {@link TransportException}: REFUSED for a missing topic or permission,
+ * UNKNOWN without an answer.
+ */
+public interface Growable {
+  /** How often producers ask for the lanes of each topic that they use. Does not wait. */
+  Duration checkInterval();
+
+  /**
+   * How long a growth waits for producers by default: several times the longest {@link
+   * #checkInterval} that any client can have. Does not wait.
+   */
+  Duration settleTime();
+
+  /** The number of lanes that a topic has now; never cached. */
+  int lanes(String topic);
+
+  /** The last growth of a topic; never cached. The first send to a topic waits for it. */
+  Optional<Growth> growth(String topic);
+
+  /** Refuses a growth that would fail at any step. Changes nothing. */
+  void check(String topic, Growth planned);
+
+  /**
+   * Stores a growth. If it is PLANNED, then creates the missing lanes and waits until they can be
+   * used. It may be repeated.
+   */
+  void advance(String topic, Growth next);
+
+  /**
+   * Does the same as {@link Transport#send}. The position in the receipt is a decimal number that
+   * rises within its lane.
+   */
+  CompletableFuture<Receipt> send(Outgoing message);
+}

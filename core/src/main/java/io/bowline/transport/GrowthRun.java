@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport;
+
+import io.bowline.engine.Durations;
+import io.bowline.machine.Machine;
+import io.bowline.transport.Growth.State;
+import io.bowline.transport.engine.Seals;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The steps by which one topic grows; {@code docs/decisions/growing.md} has the reasons. */
+final class GrowthRun {
+  private static final Logger log = LoggerFactory.getLogger(BrokerAdmin.class);
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
+
+  /** The longest wait for the final seals and fences. */
+  private static final Duration SEALED_WITHIN = Duration.ofMinutes(1);
+
+  private final Growable broker;
+  private final String topic;
+
+  GrowthRun(Growable broker, String topic) {
+    this.broker = broker;
+    this.topic = topic;
+  }
+
+  /** The growth that would be begun or continued; DONE if the topic has these lanes. */
+  Growth plan(int lanes) {
+    int now = broker.lanes(topic);
+    // One that has been passed by lanes that were added by hand cannot be finished.
+    Optional<Growth> last = broker.growth(topic).filter(growth -> growth.to() >= now);
+    Growth planned;
+    if (last.isPresent() && last.get().to() == lanes) {
+      planned = last.get();
+    } else if (last.isPresent() && last.get().state() != State.DONE) {
+      throw underWay(last.get(), lanes);
+    } else {
+      planned = fresh(last.map(Growth::to).orElse(now), lanes);
+    }
+    if (planned.state() != State.DONE) {
+      broker.check(topic, planned);
+    }
+    return planned;
+  }
+
+  private Growth fresh(int from, int lanes) {
+    if (lanes == from) {
+      return new Growth(from, from, State.DONE);
+    }
+    String why;
+    if (lanes < from) {
+      why = "it has " + from + ", and lanes cannot be removed";
+    } else if (lanes > TopicSpec.MAX_LANES) {
+      why = "a topic has at most " + TopicSpec.MAX_LANES;
+    } else if (lanes % from != 0) {
+      why = "that is no multiple of its " + from + ", so keys would move between old lanes";
+    } else {
+      return new Growth(from, lanes, State.PLANNED);
+    }
+    throw refused(lanes, why + ". " + nearest(from, lanes));
+  }
+
+  private static String nearest(int from, int lanes) {
+    long most = TopicSpec.MAX_LANES / from;
+    long factor = Math.min(most, Math.max(2, Math.round((double) lanes / from)));
+    return most < 2
+        ? "No number works for this topic: use another one"
+        : "The nearest number that works is " + factor * from;
+  }
+
+  private TransportException underWay(Growth other, int lanes) {
+    return refused(
+        lanes,
+        "its growth from %d to %d is under way (%s). Wait for it, or finish it by growing to %d"
+            .formatted(other.from(), other.to(), other.state(), other.to()));
+  }
+
+  private TransportException refused(int lanes, String why) {
+    return new TransportException(
+        Verdict.REFUSED, "Topic %s cannot grow to %d lanes: %s".formatted(topic, lanes, why));
+  }
+
+  /** Runs the steps that are left. */
+  Growth finish(Growth planned, Duration settle, BiConsumer<Growth, Duration> progress) {
+    Growth growth = planned;
+    if (growth.state() == State.PLANNED) {
+      progress.accept(growth, settle);
+      growth = advance(growth);
+      growth = advance(growth.in(State.MOVING));
+    }
+    if (growth.state() == State.MOVING) {
+      settle(growth, settle, progress);
+      new Seals(broker, Machine.REAL).writeFinal(topic, growth, SEALED_WITHIN);
+      growth = advance(growth.in(State.DONE));
+    }
+    progress.accept(growth, Duration.ZERO);
+    return growth;
+  }
+
+  /** Never goes back behind another run, as one that was suspended for long would. */
+  private Growth advance(Growth next) {
+    Growth stored = broker.growth(topic).filter(last -> last.to() > next.from()).orElse(next);
+    if (stored.to() != next.to()) {
+      throw underWay(stored, next.to());
+    }
+    if (stored.state().compareTo(next.state()) > 0) {
+      return stored;
+    }
+    broker.advance(topic, next);
+    log.info("Topic {} grows from {} to {} lanes: {}", topic, next.from(), next.to(), next.state());
+    return next;
+  }
+
+  private void settle(Growth growth, Duration time, BiConsumer<Growth, Duration> progress) {
+    Clock clock = Machine.REAL.clock();
+    Instant start = clock.instant();
+    try {
+      Duration left = time;
+      do {
+        progress.accept(growth, left);
+        Machine.REAL.await(new CountDownLatch(1), Durations.min(left, PROGRESS_INTERVAL));
+        left = time.minus(Duration.between(start, clock.instant()));
+      } while (!left.isNegative());
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new TransportException(
+          Verdict.UNKNOWN,
+          "The growth of topic %s to %d lanes was interrupted. No harm is done: repeat it"
+              .formatted(topic, growth.to()),
+          interrupted);
+    }
+  }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport.engine;
+
+import io.bowline.machine.Machine;
+import io.bowline.message.RawMessage;
+import io.bowline.message.Watermark;
+import io.bowline.transport.Growable;
+import io.bowline.transport.Growth;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Writes the seals and fences of a growth: a seal at the end of each parent lane, and then, in each
+ * new lane, a fence that names the seal of its parent. Leftovers of a failed attempt are harmless.
+ * Thread-safe.
+ */
+public final class Seals {
+  private static final String SEAL = "2;seal=";
+  private static final String FENCE = "2;fence=";
+  private static final Pattern FINAL =
+      Pattern.compile("2;seal=[^;]*;final=([1-9][0-9]{0,8})(;.*)?");
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
+  private static final byte[] NO_BODY = {};
+
+  /** Deserializers of plain clients pass over a null value, but fail on an empty one. */
+  private static final Optional<RawMessage> NULL_BODY =
+      Optional.of(new RawMessage(Optional.empty(), List.of(), false, Map.of()));
+
+  private final Growable broker;
+  private final Machine machine;
+  private final Clock clock;
+
+  public Seals(Growable broker, Machine machine) {
+    this.broker = broker;
+    this.machine = machine;
+    this.clock = machine.clock();
+  }
+
+  /** Whether the value of a watermark header is that of a seal or a fence. */
+  public static boolean isSealOrFence(String watermark) {
+    return watermark.startsWith(SEAL) || watermark.startsWith(FENCE);
+  }
+
+  /** The number of lanes after a growth, if the value is that of its final seal. */
+  public static OptionalInt finalLanes(String watermark) {
+    Matcher fields = FINAL.matcher(watermark);
+    return fields.matches()
+        ? OptionalInt.of(Integer.parseInt(fields.group(1)))
+        : OptionalInt.empty();
+  }
+
+  /**
+   * Makes the new lanes wait for everything that is stored in their parents now.
+   *
+   * @param earlier the numbers of lanes by which keys may have been sent, each a divisor of {@code
+   *     lanes}
+   * @throws TransportException if not all of it is confirmed in time
+   */
+  public void write(String topic, Set<Integer> earlier, int lanes, Duration longest) {
+    write(topic, earlier, lanes, "", longest);
+  }
+
+  /** Writes the seals after which no producer should use the old lanes of a key. */
+  public void writeFinal(String topic, Growth growth, Duration longest) {
+    write(topic, Set.of(growth.from()), growth.to(), ";final=" + growth.to(), longest);
+  }
+
+  private void write(String topic, Set<Integer> earlier, int lanes, String mark, Duration longest) {
+    Instant end = clock.instant().plus(longest);
+    String id = Long.toHexString(machine.random().nextLong());
+    List<Outgoing> seals = new ArrayList<>();
+    for (int lane = 0; lane < Collections.max(earlier); lane++) {
+      seals.add(record(id + "-s" + lane, topic, lane, SEAL + id + mark));
+    }
+    Receipt[] sealed = confirmed(seals, end);
+    List<Outgoing> fences = new ArrayList<>();
+    for (int count : earlier) {
+      for (int lane = count; lane < lanes; lane++) {
+        String at = ";l=" + (lane % count) + ";at=" + sealed[lane % count].position();
+        fences.add(record(id + "-f" + fences.size(), topic, lane, FENCE + id + at));
+      }
+    }
+    confirmed(fences, end);
+  }
+
+  private static Outgoing record(String id, String topic, int lane, String value) {
+    return new Outgoing(id, topic, lane, null, Map.of(Watermark.HEADER, value), NO_BODY, NULL_BODY);
+  }
+
+  private Receipt[] confirmed(List<Outgoing> records, Instant end) {
+    List<CompletableFuture<Receipt>> sent = records.stream().map(broker::send).toList();
+    Receipt[] receipts = new Receipt[records.size()];
+    for (int i = 0; i < receipts.length; i++) {
+      receipts[i] = confirmed(records.get(i), sent.get(i), end);
+    }
+    return receipts;
+  }
+
+  private Receipt confirmed(Outgoing record, CompletableFuture<Receipt> first, Instant end) {
+    try {
+      for (CompletableFuture<Receipt> sent = first; ; sent = broker.send(record)) {
+        try {
+          return machine.get(sent, Duration.between(clock.instant(), end));
+        } catch (ExecutionException failed) {
+          TransportException failure = TransportException.of(failed);
+          if (failure.verdict() == Verdict.REFUSED || !clock.instant().isBefore(end)) {
+            throw failure;
+          }
+          if (sent != first) {
+            machine.await(new CountDownLatch(1), RETRY_PAUSE);
+          }
+        }
+      }
+    } catch (TimeoutException late) {
+      throw notConfirmed(record, "it was not confirmed in time. Check the lane's leader", late);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw notConfirmed(record, "the thread was interrupted", interrupted);
+    }
+  }
+
+  private static TransportException notConfirmed(Outgoing record, String why, Exception cause) {
+    return new TransportException(
+        Verdict.UNKNOWN,
+        "Writing a seal or fence to lane %d of topic %s failed: %s"
+            .formatted(record.lane(), record.topic(), why),
+        cause);
+  }
+}

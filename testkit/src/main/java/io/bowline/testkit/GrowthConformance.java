@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.Health;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.testkit.engine.scenario.GrowingTopic;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Growable;
+import io.bowline.transport.Growth;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests a transport whose topics {@linkplain io.bowline.transport.Transport#growable can grow}: the
+ * order of keys holds while producers move, start and stop, and a growth can be repeated. Configure
+ * a short {@link Growable#checkInterval} in the fixture, since tests wait for it.
+ *
+ * <pre>{@code
+ * final class MyGrowthIT extends GrowthConformance {
+ *   @Override
+ *   protected BrokerFixture broker() {
+ *     return new MyFixture();
+ *   }
+ * }
+ * }</pre>
+ */
+public abstract class GrowthConformance extends Conformance {
+  /** For subclasses. */
+  protected GrowthConformance() {}
+
+  private BrokerAdmin admin() {
+    return env().transport().admin();
+  }
+
+  /** Grows a topic, and runs something once when the growth is in this state. */
+  private void grow(GrowingTopic topic, int lanes, Growth.State state, Runnable action) {
+    AtomicBoolean ran = new AtomicBoolean();
+    Growth grown =
+        admin()
+            .grow(
+                topic.name(),
+                lanes,
+                Duration.ZERO,
+                (growth, left) -> {
+                  if (growth.state() == state && !ran.getAndSet(true)) {
+                    action.run();
+                  }
+                });
+    assertEquals(Growth.State.DONE, grown.state());
+    assertTrue(ran.get(), () -> "the growth was never " + state);
+  }
+
+  @Test
+  final void keysKeepTheirOrderThroughTwoGrowthsWhileAParentIsSlow() {
+    GrowingTopic topic = new GrowingTopic(env());
+    ReliableProducer producer = topic.producer(env().transport()).open();
+    topic.send(producer);
+    List<ReliableConsumer> members = List.of(topic.start(), topic.start());
+    for (int lanes : List.of(4, 8)) {
+      grow(topic, lanes, Growth.State.MOVING, () -> topic.sendUntilMoved(producer, lanes));
+    }
+    topic.send(producer);
+
+    topic.awaitWaitingLanes(3);
+    env()
+        .await(
+            "health to name a lane and its parent",
+            () ->
+                members.stream()
+                    .map(ReliableConsumer::health)
+                    .filter(health -> health.status() == Health.Status.DEGRADED)
+                    .anyMatch(
+                        health -> health.reason().contains("lane 6 has been waiting for lane 2")),
+            () -> members.stream().map(ReliableConsumer::health).toList());
+    topic.assertInOrder(topic.place.group());
+    assertEquals(0, topic.metric("bowline.consumer.misplaced"));
+    assertEquals(0, topic.metric("bowline.producer.unprotected.moves"));
+  }
+
+  @Test
+  final void aProducerThatStartsAfterAGrowthDoesNotOvertakeAnEarlierOne() {
+    GrowingTopic topic = new GrowingTopic(env());
+    topic.sendOnce();
+    grow(topic, 4, Growth.State.DONE, () -> assertEquals(2, topic.sendOnce()));
+    topic.start();
+    topic.awaitWaitingLanes(1);
+    topic.assertInOrder(topic.place.group());
+  }
+
+  @Test
+  final void aProducerThatStartsDuringAGrowthDoesNotOvertakeAnEarlierOne() {
+    GrowingTopic topic = new GrowingTopic(env());
+    admin().growable().orElseThrow().advance(topic.name(), new Growth(2, 4, Growth.State.PLANNED));
+    assertEquals(0, topic.sendOnce(), "the lane of a key while the new lanes are only planned");
+    grow(topic, 4, Growth.State.MOVING, () -> assertEquals(2, topic.sendOnce()));
+    topic.start();
+    topic.awaitWaitingLanes(1);
+    topic.assertInOrder(topic.place.group());
+  }
+
+  @Test
+  final void aLateGroupWithRoomForTwoMessagesFinishesParentsBeforeNewLanes() {
+    GrowingTopic topic = new GrowingTopic(env());
+    for (int lanes : List.of(4, 8)) {
+      topic.sendOnce();
+      grow(topic, lanes, Growth.State.MOVING, topic::sendOnce);
+    }
+    String late = topic.place.groups().get(1);
+    topic.release();
+    topic.consumer(late).concurrency(2).maxInMemory(2, 1 << 20).start(topic.handler(late));
+    topic.assertInOrder(late);
+  }
+
+  @Test
+  final void anInterruptedGrowthRefusesAnotherAndCanBeRepeated() {
+    GrowingTopic topic = new GrowingTopic(env());
+    assertThrows(
+        TransportException.class,
+        () ->
+            admin()
+                .grow(
+                    topic.name(),
+                    4,
+                    Duration.ofHours(1),
+                    (growth, left) -> {
+                      if (growth.state() == Growth.State.MOVING) {
+                        Thread.currentThread().interrupt();
+                      }
+                    }));
+    assertTrue(Thread.interrupted(), "the interrupt is kept");
+    assertRefused(topic, 8, "under way (MOVING). Wait for it, or finish it by growing to 4");
+    assertEquals(new Growth(2, 4, Growth.State.MOVING), admin().planGrowth(topic.name(), 4));
+
+    grow(topic, 4, Growth.State.MOVING, () -> {});
+    assertEquals(new Growth(2, 4, Growth.State.DONE), admin().grow(topic.name(), 4));
+    Provisioning old = admin().ensure(new TopicSpec(topic.name(), 2, topic.place.groups()));
+    assertEquals(4, old.lanes());
+    assertEquals(1, old.parts(Provisioning.Part.State.DIFFERENT).size(), old::toString);
+  }
+
+  @Test
+  final void aNumberThatDoesNotWorkIsRefusedBeforeAnythingChanges() {
+    GrowingTopic topic = new GrowingTopic(env());
+    assertRefused(topic, 1, "The nearest number that works is 4");
+    assertRefused(topic, 7, "The nearest number that works is 8");
+    assertRefused(topic, 2_048, "The nearest number that works is 1024");
+    assertEquals(new Growth(2, 6, Growth.State.PLANNED), admin().planGrowth(topic.name(), 6));
+    Growable broker = admin().growable().orElseThrow();
+    assertEquals(2, broker.lanes(topic.name()));
+    assertEquals(Optional.empty(), broker.growth(topic.name()));
+  }
+
+  private void assertRefused(GrowingTopic topic, int lanes, String reason) {
+    TransportException refused =
+        assertThrows(TransportException.class, () -> admin().grow(topic.name(), lanes));
+    assertEquals(Verdict.REFUSED, refused.verdict());
+    assertTrue(String.valueOf(refused.getMessage()).contains(reason), refused::toString);
+  }
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.scenario;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.Gap;
+import io.bowline.gap.GapListener;
+import io.bowline.gap.Silence;
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.telemetry.Telemetry;
+import io.bowline.testkit.engine.broker.Environment;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.Transport;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A topic of two lanes that gets more, with numbered messages of many keys. The first message of
+ * {@link #SLOW} is not finished until {@link #release}, so its later ones would overtake it.
+ */
+public final class GrowingTopic {
+  /** A key that is in lane 0 of 2, in lane 2 of 4 and in lane 6 of 8. */
+  public static final String SLOW =
+      IntStream.iterate(0, i -> i + 1)
+          .mapToObj(i -> "slow-" + i)
+          .filter(key -> Lanes.of(key, 8) == 6)
+          .findFirst()
+          .orElseThrow();
+
+  private static final List<String> KEYS =
+      Stream.concat(Stream.of(SLOW), IntStream.range(0, 40).mapToObj(i -> "key-" + i)).toList();
+
+  public final Environment.Place place;
+  public final MeterRegistry meters = new SimpleMeterRegistry();
+  private final Environment env;
+  private final CountDownLatch released = new CountDownLatch(1);
+  private final AtomicInteger rounds = new AtomicInteger();
+  private final List<Object> alarms = new CopyOnWriteArrayList<>();
+
+  /** The numbers in the order in which they were first finished, by group and key. */
+  private final Map<List<String>, Set<Integer>> finished = new ConcurrentHashMap<>();
+
+  public GrowingTopic(Environment env) {
+    this.env = env;
+    this.place = env.place(2, 2);
+  }
+
+  public String name() {
+    return place.topic();
+  }
+
+  @SuppressWarnings("deprecation") // deprecated only for users
+  private Connected connected(Transport transport) {
+    return new Connected(
+            transport, env.connected().config(), opened -> env.atEnd(() -> close(opened)))
+        .telemetry(Telemetry.NONE.meters(meters));
+  }
+
+  private void close(AutoCloseable opened) {
+    release();
+    try {
+      opened.close();
+    } catch (Exception e) {
+      throw new AssertionError("Closing " + opened, e);
+    }
+  }
+
+  public ProducerBuilder producer(Transport transport) {
+    return new ProducerBuilder(connected(transport), "shop");
+  }
+
+  /** The next message of each key. */
+  public List<Message> nextRound() {
+    int round = rounds.incrementAndGet();
+    return KEYS.stream()
+        .map(key -> Message.to(name()).id(key + "/" + round).key(key).text("" + round))
+        .toList();
+  }
+
+  /** Sends the next message of each key, and returns the lane of {@link #SLOW}. */
+  public int send(ReliableProducer producer) {
+    List<CompletableFuture<Receipt>> sent = nextRound().stream().map(producer::send).toList();
+    sent.forEach(env::confirmed);
+    return sent.get(0).join().lane();
+  }
+
+  /** Sends a round by a producer of its own; returns the lane of {@link #SLOW}. */
+  public int sendOnce() {
+    try (ReliableProducer producer = producer(env.transport()).open()) {
+      return send(producer);
+    }
+  }
+
+  /** Sends until the producer uses this number of lanes. */
+  public void sendUntilMoved(ReliableProducer producer, int lanes) {
+    env.await(
+        "the producer to use " + lanes + " lanes",
+        () -> send(producer) == Lanes.of(SLOW, lanes),
+        () -> "fewer");
+  }
+
+  /** A member that reports gaps and silence here. */
+  public ConsumerBuilder consumer(String group) {
+    GapListener listener =
+        new GapListener() {
+          @Override
+          public void onGap(Gap gap) {
+            alarms.add(gap);
+          }
+
+          @Override
+          public void onSilence(Silence silence) {
+            alarms.add(silence);
+          }
+        };
+    return new ConsumerBuilder(connected(env.transport()), name(), group).onGap(listener);
+  }
+
+  /** Starts a member of the first group. */
+  public ReliableConsumer start() {
+    return consumer(place.group()).start(handler(place.group()));
+  }
+
+  public Handler handler(String group) {
+    return message -> {
+      if (isSlow(message)) {
+        released.await();
+      }
+      finish(group, message);
+    };
+  }
+
+  /** Whether this is the first message of {@link #SLOW}, before the release. */
+  public boolean isSlow(Received message) {
+    return message.id().equals(SLOW + "/1") && released.getCount() > 0;
+  }
+
+  public void finish(String group, Received message) {
+    message.key().ifPresent(key -> numbers(group, key).add(Integer.parseInt(message.text())));
+  }
+
+  private Set<Integer> numbers(String group, String key) {
+    return finished.computeIfAbsent(
+        List.of(group, key), first -> Collections.synchronizedSet(new LinkedHashSet<>()));
+  }
+
+  /** The numbers of a key that the first group has finished. */
+  public List<Integer> finished(String key) {
+    return List.copyOf(numbers(place.group(), key));
+  }
+
+  public void release() {
+    released.countDown();
+  }
+
+  /** The sum of the gauges or counters of this name. */
+  public double metric(String name) {
+    return meters.find(name).meters().stream()
+        .mapToDouble(meter -> meter.measure().iterator().next().getValue())
+        .sum();
+  }
+
+  /**
+   * Waits until the keys that were never in the lane of {@link #SLOW} are finished, and this many
+   * lanes wait. Fails if the slow message was overtaken.
+   */
+  public void awaitWaitingLanes(int lanes) {
+    List<String> others = KEYS.stream().filter(key -> Lanes.of(key, 2) == 1).toList();
+    env.await(
+        lanes + " lanes to wait, and the others to be finished",
+        () ->
+            !finished(SLOW).isEmpty()
+                || (isFinished(place.group(), others)
+                    && metric("bowline.consumer.lanes.waiting") == lanes),
+        () -> metric("bowline.consumer.lanes.waiting") + " waiting lanes, and " + finished);
+    assertEquals(List.of(), finished(SLOW), "messages that overtook the first one of their key");
+  }
+
+  private boolean isFinished(String group, List<String> keys) {
+    return keys.stream().allMatch(key -> numbers(group, key).size() == rounds.get());
+  }
+
+  /** Waits until a group has finished every message. */
+  public void awaitAll(String group) {
+    env.await("every message to be finished", () -> isFinished(group, KEYS), () -> finished);
+  }
+
+  /** Releases the slow message, and checks that a group finishes all in order, without an alarm. */
+  public void assertInOrder(String group) {
+    release();
+    awaitAll(group);
+    List<Integer> all = IntStream.rangeClosed(1, rounds.get()).boxed().toList();
+    KEYS.forEach(key -> assertEquals(all, List.copyOf(numbers(group, key)), key));
+    assertEquals(List.of(), alarms(), "gaps and silences");
+  }
+
+  public List<Object> alarms() {
+    return List.copyOf(alarms);
+  }
+}

@@ -1,0 +1,369 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.message.Message;
+import io.bowline.message.Stamp;
+import io.bowline.message.StampCodec;
+import io.bowline.producer.BatchResult;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.retry.Retry;
+import io.bowline.retrystore.InMemoryRetryStore;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.testkit.engine.broker.Environment;
+import io.bowline.testkit.engine.scenario.GrowingTopic;
+import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.memory.InMemoryFixture;
+import io.bowline.transport.Growable;
+import io.bowline.transport.Growth;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** Producers and consumers whose topic gets more lanes while something else goes wrong. */
+final class MovingProducersTest {
+  private static final Duration OFTEN = Duration.ofMillis(20);
+
+  private final String name = "moving-" + UUID.randomUUID();
+  private final InMemoryBroker broker = InMemoryBroker.named(name);
+  private final Environment env = new Environment(new InMemoryFixture(name));
+  private final GrowingTopic topic = new GrowingTopic(env);
+
+  @AfterEach
+  void close() {
+    env.close();
+  }
+
+  private void grow(int lanes) {
+    env.transport().admin().grow(topic.name(), lanes, Duration.ZERO, (growth, left) -> {});
+  }
+
+  @Test
+  void aFrozenProducerKeepsItsOwnOrderAndIsReported() {
+    FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
+    ReliableProducer producer = topic.producer(transport).watermarks(Duration.ofMillis(200)).open();
+    env.confirmed(producer.send(Message.to(topic.name()).text("opens the topic")));
+    transport.frozen = true;
+    grow(4);
+    grow(8);
+    assertEquals(0, topic.send(producer));
+    transport.frozen = false;
+    topic.sendUntilMoved(producer, 8);
+
+    topic.start();
+    topic.awaitWaitingLanes(3);
+    topic.assertInOrder(topic.place.group());
+    assertTrue(topic.metric("bowline.consumer.misplaced") > 0);
+  }
+
+  @Test
+  void aProducerThatCannotWriteItsFencesContinuesWithItsOldLanes() {
+    ReliableProducer producer = topic.producer(new FreezingGrowth(env.transport(), OFTEN)).open();
+    topic.send(producer);
+    AtomicInteger failures = new AtomicInteger();
+    broker.failMatching(message -> message.lane() == 3 && failures.incrementAndGet() > 0);
+    Growable growth = env.transport().growable().orElseThrow();
+    growth.advance(topic.name(), new Growth(2, 4, Growth.State.PLANNED));
+    growth.advance(topic.name(), new Growth(2, 4, Growth.State.MOVING));
+    Patience.until("a fence has failed", () -> failures.get() > 0);
+
+    assertEquals(0, topic.send(producer));
+    broker.failMatching(message -> false);
+    topic.sendUntilMoved(producer, 4);
+    topic.start();
+    topic.awaitWaitingLanes(1);
+    topic.assertInOrder(topic.place.group());
+  }
+
+  @Test
+  void aMoveWaitsForAMessageThatIsBeingRetried() {
+    ReliableProducer producer =
+        topic
+            .producer(new FreezingGrowth(env.transport(), OFTEN))
+            .retry(Retry.forever().backoff(Duration.ofMillis(500), Duration.ofMillis(500)))
+            .open();
+    AtomicBoolean failed = new AtomicBoolean();
+    broker.failMatching(
+        message -> GrowingTopic.SLOW.equals(message.key()) && !failed.getAndSet(true));
+    CompletableFuture<BatchResult> first = producer.sendAll(topic.nextRound());
+    grow(4);
+    Patience.until("the producer has moved", () -> fences(2) > 1);
+    topic.send(producer);
+    assertEquals(List.of(), first.join().unconfirmed());
+
+    topic.start();
+    topic.awaitWaitingLanes(1);
+    topic.assertInOrder(topic.place.group());
+  }
+
+  private long fences(int lane) {
+    return broker.stored(topic.name()).stream()
+        .filter(stored -> stored.lane() == lane && stored.key() == null)
+        .count();
+  }
+
+  @Test
+  void aProducerWithoutThePermissionToReadTheGrowthKeepsItsOwnOrder() {
+    FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
+    transport.unreadable = new TransportException(Verdict.REFUSED, "not permitted");
+    ReliableProducer producer = topic.producer(transport).open();
+    env.confirmed(producer.send(Message.to(topic.name()).text("opens the topic")));
+    transport.frozen = true;
+    grow(4);
+    topic.send(producer);
+    transport.frozen = false;
+    topic.sendUntilMoved(producer, 4);
+
+    topic.start();
+    topic.awaitWaitingLanes(1);
+    topic.assertInOrder(topic.place.group());
+    assertEquals(1, topic.metric("bowline.producer.unprotected.moves"));
+  }
+
+  @Test
+  void lanesThatAreAddedByHandAreUsedAndReportedOnceWithoutAFalseGap() {
+    Logger logger = (Logger) LoggerFactory.getLogger("io.bowline.producer");
+    ListAppender<ILoggingEvent> logged = new ListAppender<>();
+    logged.list = new CopyOnWriteArrayList<>();
+    logged.start();
+    logger.addAppender(logged);
+    env.atEnd(() -> logger.detachAppender(logged));
+    ReliableProducer producer =
+        topic.producer(env.transport()).watermarks(Duration.ofMillis(200)).open();
+    topic.release();
+    topic.start();
+    topic.send(producer);
+
+    broker.addLanes(topic.name(), 5);
+    Patience.until(
+        "the producer has moved",
+        () -> topic.send(producer) >= 0 && topic.metric("bowline.producer.unprotected.moves") > 0);
+    topic.send(producer);
+    producer.close();
+
+    topic.awaitAll(topic.place.group());
+    Patience.until("all is read", () -> broker.unaccepted(topic.name(), topic.place.group()) == 0);
+    assertEquals(List.of(), topic.alarms());
+    assertEquals(5, broker.stored(topic.name()).stream().map(Outgoing::lane).distinct().count());
+    numbersByKey()
+        .forEach((key, numbers) -> assertEquals(countedUpTo(numbers.size()), numbers, key));
+    List<String> warnings =
+        logged.list.stream()
+            .map(ILoggingEvent::getFormattedMessage)
+            .filter(line -> line.contains(topic.name() + " has") && line.contains("not protected"))
+            .toList();
+    assertEquals(1, warnings.size(), warnings::toString);
+  }
+
+  private static List<Long> countedUpTo(int last) {
+    return LongStream.rangeClosed(1, last).boxed().toList();
+  }
+
+  /** The numbers in the stamps of each key, in the order of the rounds. */
+  private Map<String, List<Long>> numbersByKey() {
+    Map<String, List<Long>> numbers = new HashMap<>();
+    broker.stored(topic.name()).stream()
+        .filter(stored -> stored.key() != null)
+        .sorted(Comparator.comparing(stored -> Integer.valueOf(new String(stored.body(), UTF_8))))
+        .forEach(
+            stored ->
+                numbers
+                    .computeIfAbsent(stored.key(), key -> new ArrayList<>())
+                    .add(
+                        StampCodec.read(
+                                Objects.requireNonNull(stored.headers().get(StampCodec.HEADER)))
+                            .flatMap(Stamp::keyNumber)
+                            .orElseThrow()
+                            .sequence()));
+    return numbers;
+  }
+
+  @Test
+  void theNumbersOfForgottenKeysDoNotStartAgainInTheirNewLanes() {
+    ReliableProducer producer = topic.producer(env.transport()).open();
+    topic.send(producer);
+    List<Message> beyondMemory =
+        IntStream.range(0, 110_000)
+            .mapToObj(i -> Message.to(topic.name()).key("once-" + i).text("1"))
+            .toList();
+    for (int i = 0; i < beyondMemory.size(); i += 5_000) {
+      assertEquals(
+          List.of(), producer.sendAll(beyondMemory.subList(i, i + 5_000)).join().unconfirmed());
+    }
+    grow(4);
+    Patience.until("the producer has moved", () -> fences(2) > 1);
+    assertEquals(2, topic.send(producer));
+
+    numbersByKey()
+        .forEach(
+            (key, numbers) ->
+                assertEquals(numbers.stream().sorted().distinct().toList(), numbers, key));
+  }
+
+  @Test
+  void aKeyInTheRetryStoreIsNotOvertakenInItsNewLanes() {
+    InMemoryRetryStore store = new InMemoryRetryStore();
+    StoredKeys stored = store.keys(topic.name(), topic.place.group());
+    ReliableProducer producer = topic.producer(env.transport()).open();
+    ReliableConsumer first = storing(store);
+    topic.send(producer);
+    grow(4);
+    topic.sendUntilMoved(producer, 4);
+    awaitAcknowledged();
+    first.close();
+
+    storing(store); // it has seen no fence
+    topic.send(producer);
+    grow(8);
+    topic.sendUntilMoved(producer, 8);
+    awaitAcknowledged();
+
+    assertEquals(List.of(), topic.finished(GrowingTopic.SLOW));
+    assertEquals(1, stored.summary().keys());
+    topic.release();
+    assertTrue(stored.retry(GrowingTopic.SLOW));
+    topic.assertInOrder(topic.place.group());
+    topic.send(producer);
+    topic.assertInOrder(topic.place.group());
+  }
+
+  @Test
+  void aKeyThatIsStoredAfterItsNewLaneHasStartedIsFoundAtTheNextFence() {
+    InMemoryRetryStore store = new InMemoryRetryStore();
+    FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
+    ReliableProducer late = topic.producer(transport).open();
+    env.confirmed(late.send(Message.to(topic.name()).text("opens the topic")));
+    transport.frozen = true;
+    grow(4);
+    storing(store);
+    List<Message> forEachLane = Collections.nCopies(4, Message.to(topic.name()).text("no key"));
+    env.send("other", forEachLane);
+    awaitAcknowledged();
+
+    topic.send(late);
+    transport.frozen = false;
+    topic.sendUntilMoved(late, 4);
+    awaitAcknowledged();
+
+    assertEquals(List.of(), topic.finished(GrowingTopic.SLOW));
+  }
+
+  private void awaitAcknowledged() {
+    Patience.until(
+        "all is finished or stored",
+        () -> broker.unaccepted(topic.name(), topic.place.group()) == 0);
+  }
+
+  private ReliableConsumer storing(RetryStore store) {
+    String group = topic.place.group();
+    return topic
+        .consumer(group)
+        .retry(Retry.forever().backoff(Duration.ofHours(1), Duration.ofHours(1)))
+        .retryStore(store, Duration.ofSeconds(1))
+        .start(
+            message -> {
+              if (topic.isSlow(message)) {
+                throw new IllegalStateException("not yet");
+              }
+              topic.finish(group, message);
+            });
+  }
+
+  @Test
+  void threadsThatSendWithoutAPauseKeepTheirOrderThroughFiveGrowths() throws Exception {
+    ReliableProducer producer =
+        topic.producer(new FreezingGrowth(env.transport(), OFTEN)).window(2_000, 1 << 20).open();
+    Map<String, Integer> last = new ConcurrentHashMap<>();
+    List<String> overtaking = new CopyOnWriteArrayList<>();
+    Handler checking =
+        message -> {
+          int number = Integer.parseInt(message.text());
+          int before = Objects.requireNonNullElse(last.get(message.key().orElseThrow()), 0);
+          if (number > before + 1) {
+            overtaking.add(message.key() + ": " + number + " after " + before);
+          }
+          last.merge(message.key().orElseThrow(), number, Math::max);
+        };
+    topic.consumer(topic.place.group()).start(checking);
+    topic.consumer(topic.place.group()).start(checking);
+    AtomicInteger highestLane = new AtomicInteger();
+    CompletableFuture<Void> grown =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int lanes : List.of(4, 8, 16, 32, 64)) {
+                grow(lanes);
+                Patience.until("the new lanes are used", () -> highestLane.get() >= lanes / 2);
+              }
+            },
+            task -> new Thread(task, "grow").start());
+
+    Map<String, Integer> sent = new ConcurrentHashMap<>();
+    Concurrently.collect(
+        4, thread -> List.of(sendUntil(grown, thread, producer, sent, highestLane)));
+
+    grown.join();
+    Patience.until("all is handled", () -> last.equals(sent), () -> last + " of " + sent);
+    assertEquals(List.of(), overtaking);
+    assertEquals(List.of(), topic.alarms());
+    numbersByKey()
+        .forEach((key, numbers) -> assertEquals(countedUpTo(numbers.size()), numbers, key));
+  }
+
+  /** Sends single messages or batches, at most a few thousand ahead of the group. */
+  private int sendUntil(
+      CompletableFuture<Void> end,
+      int thread,
+      ReliableProducer producer,
+      Map<String, Integer> sent,
+      AtomicInteger highestLane) {
+    Random random = new Random(thread);
+    while (!end.isDone()) {
+      List<Message> batch = new ArrayList<>();
+      for (int i = 0; i < 50; i++) {
+        String key = thread + "-" + random.nextInt(20);
+        batch.add(Message.to(topic.name()).key(key).text("" + sent.merge(key, 1, Integer::sum)));
+      }
+      if (thread % 2 == 0) {
+        assertEquals(List.of(), producer.sendAll(batch).join().unconfirmed());
+      } else {
+        batch.stream()
+            .map(producer::send)
+            .toList()
+            .forEach(one -> highestLane.accumulateAndGet(one.join().lane(), Math::max));
+      }
+      Patience.until(
+          "the group keeps up", () -> broker.unaccepted(topic.name(), topic.place.group()) < 5_000);
+    }
+    return thread;
+  }
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.Standing;
+import io.bowline.testkit.engine.broker.Environment;
+import io.bowline.testkit.engine.scenario.GrowingTopic;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.memory.InMemoryFixture;
+import io.bowline.testkit.memory.InMemoryOutboxStore;
+import io.bowline.transport.Growable;
+import io.bowline.transport.Growth;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Transport;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Relays that take over from each other while a topic grows. */
+final class MovingRelaysTest {
+  private static final Duration NEVER = Duration.ofDays(1);
+
+  private final String name = "relays-" + UUID.randomUUID();
+  private final InMemoryBroker broker = InMemoryBroker.named(name);
+  private final Environment env = new Environment(new InMemoryFixture(name));
+  private final GrowingTopic topic = new GrowingTopic(env);
+
+  @AfterEach
+  void close() {
+    env.close();
+  }
+
+  private final InMemoryOutboxStore outbox = new InMemoryOutboxStore(name);
+
+  /** The outbox as a relay sees it that can be cut off. */
+  private final class Link extends BrokenOutboxes.Healthy {
+    volatile boolean cut;
+
+    Link() {
+      super(outbox);
+    }
+
+    @Override
+    public Standing beat(String relay, Duration lease) {
+      if (cut) {
+        throw new IllegalStateException("cut off");
+      }
+      return super.beat(relay, lease);
+    }
+  }
+
+  private OutboxRelay relay(OutboxStore store, Duration checkInterval) {
+    Transport transport = new FreezingGrowth(env.transport(), checkInterval);
+    OutboxRelay relay =
+        OutboxRelay.of(store, topic.producer(transport)).lease(Duration.ofSeconds(2)).start();
+    env.atEnd(relay::close);
+    Patience.until("the relay has all lanes", () -> relay.lanes() == outbox.lanes());
+    relayed(List.of(Message.to(topic.name()).id(UUID.randomUUID().toString()).text("no key")));
+    return relay;
+  }
+
+  private void relayed(List<Message> messages) {
+    outbox.append(messages);
+    Patience.until("the outbox is empty", () -> outbox.pending().rows() == 0);
+  }
+
+  private void beginGrowth() {
+    Growable growth = env.transport().growable().orElseThrow();
+    growth.advance(topic.name(), new Growth(2, 4, Growth.State.PLANNED));
+    growth.advance(topic.name(), new Growth(2, 4, Growth.State.MOVING));
+  }
+
+  @Test
+  void aRelayThatHasNotNoticedTheGrowthMovesBeforeItSucceedsOneThatHas() {
+    Link link = new Link();
+    relay(link, NEVER);
+    link.cut = true;
+    beginGrowth();
+    try (OutboxRelay moved = relay(outbox, NEVER)) {
+      relayed(topic.nextRound());
+      assertEquals(outbox.lanes(), moved.lanes());
+    }
+    link.cut = false;
+    relayed(topic.nextRound());
+
+    topic.start();
+    topic.awaitWaitingLanes(0);
+    assertEquals(List.of(2, 2), lanesOfSlowKey());
+    topic.assertInOrder(topic.place.group());
+  }
+
+  @Test
+  void aRelayThatHasMovedWritesFencesAgainWhenItSucceedsOneThatHasNot() {
+    Link link = new Link();
+    relay(link, Duration.ofMillis(20));
+    link.cut = true;
+    try (OutboxRelay unaware = relay(outbox, NEVER)) {
+      beginGrowth();
+      Patience.until(
+          "the first relay has moved",
+          () -> broker.stored(topic.name()).stream().anyMatch(stored -> stored.lane() == 2));
+      relayed(topic.nextRound());
+      assertEquals(outbox.lanes(), unaware.lanes());
+    }
+    link.cut = false;
+    relayed(topic.nextRound());
+
+    assertEquals(List.of(0, 2), lanesOfSlowKey());
+    topic.start();
+    topic.awaitWaitingLanes(1);
+    topic.assertInOrder(topic.place.group());
+  }
+
+  private List<Integer> lanesOfSlowKey() {
+    return broker.stored(topic.name()).stream()
+        .filter(stored -> GrowingTopic.SLOW.equals(stored.key()))
+        .sorted(Comparator.comparing(Outgoing::messageId))
+        .map(Outgoing::lane)
+        .toList();
+  }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.memory;
+
+import io.bowline.transport.Growable;
+import io.bowline.transport.Growth;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Adds lanes to the topics of an {@link InMemoryBroker}. Thread-safe. */
+final class MemoryGrowth implements Growable {
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
+
+  private final MemoryTransport transport;
+  private final InMemoryBroker broker;
+
+  MemoryGrowth(MemoryTransport transport, InMemoryBroker broker) {
+    this.transport = transport;
+    this.broker = broker;
+  }
+
+  @Override
+  public Duration checkInterval() {
+    return CHECK_INTERVAL;
+  }
+
+  @Override
+  public Duration settleTime() {
+    return CHECK_INTERVAL.multipliedBy(4);
+  }
+
+  @Override
+  public int lanes(String topic) {
+    return transport.lanes(topic);
+  }
+
+  @Override
+  public Optional<Growth> growth(String topic) {
+    return broker.answered(
+        transport.connectTimeout(),
+        "Asking for the growth of " + topic,
+        () -> Optional.ofNullable(broker.existing(topic).growth));
+  }
+
+  @Override
+  public void check(String topic, Growth planned) {
+    // It has neither permissions nor compaction.
+  }
+
+  @Override
+  public void advance(String topic, Growth next) {
+    broker.answered(
+        transport.connectTimeout(),
+        "Growing " + topic,
+        () -> {
+          Topic found = broker.existing(topic);
+          found.growth = next;
+          broker.change(() -> found.extend(next.to()));
+          return next;
+        });
+  }
+
+  @Override
+  public CompletableFuture<Receipt> send(Outgoing message) {
+    return transport.send(message);
+  }
+}
