@@ -58,6 +58,7 @@ public final class Main implements Runnable {
         new CommandLine(new Main())
             .addSubcommand(new AuditCommand(terminal))
             .addSubcommand(new EnsureCommand(terminal))
+            .addSubcommand(new GrowCommand(terminal))
             .addSubcommand(new BacklogCommand(terminal))
             .addSubcommand(new FindCommand(terminal))
             .addSubcommand(new ConsoleCommand(terminal))
