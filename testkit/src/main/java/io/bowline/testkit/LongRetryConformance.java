@@ -417,7 +417,9 @@ public abstract class LongRetryConformance extends Conformance {
         count.applyAsInt("claim") > 0 && count.applyAsInt("claim") <= assigned.count(),
         calls::toString);
     int polls = alone ? 0 : count.applyAsInt("poll");
-    assertTrue(count.applyAsInt("entered") <= polls, calls::toString);
+    // With each claim, a lane of a topic that can grow loads the keys of its ancestors.
+    int inherited = env().transport().growable().isPresent() ? count.applyAsInt("claim") : 0;
+    assertTrue(count.applyAsInt("entered") <= polls + inherited, calls::toString);
     // Due keys are searched and counted each second, with or without messages.
     assertTrue(
         count.applyAsInt("lease") + count.applyAsInt("summary") <= 2 * seconds + 3,
