@@ -95,7 +95,7 @@ final class TextRules {
         module.equals("spring-boot")
             && file.name()
                 .matches(
-                    "(ListenerArguments|ListenerParametersTest|SerializerPropertiesTest|SpringKafkaTlsIT).java");
+                    "(ListenerArguments|ListenerParametersTest|SerializerPropertiesTest|SpringKafkaTlsIT|ValueMessagesTest).java");
     // No API of Bowline deletes records, which tests of the command line need.
     boolean tools = module.equals("cli") && file.name().equals("KafkaTools.java");
     if (harmless || settings || asText || tools || file.name().startsWith("logback")) {
