@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,8 +12,10 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,6 +98,14 @@ final class TypedSettingsTest {
 
     assertEquals(clean, Shell.run("gaps", form.formatted("JDBC:H2:mem:"), "orders", "billing"));
     assertEquals("***", secrets.hiddenIn("s3cret"));
+  }
+
+  @Test
+  void anAddressOfMySqlHasADriver() {
+    assertDoesNotThrow(
+        () ->
+            new UrlDatabase(
+                "jdbc:mysql://127.0.0.1/shop", Optional.empty(), Optional.empty(), Duration.ZERO));
   }
 
   @ParameterizedTest
