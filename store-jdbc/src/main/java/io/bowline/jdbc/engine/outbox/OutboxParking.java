@@ -56,8 +56,9 @@ public final class OutboxParking {
   private static final String RETURNED =
       "update bowline_outbox_parked set message_id = ?, parked_at = -abs(parked_at)"
           + " where outbox = ? and line_key = ?";
-  private static final String OF_KEY =
-      "select id from bowline_outbox where outbox = ? and lane = ? and line_key = ? order by id";
+  static final String OF_KEY =
+      "select id from bowline_outbox where outbox %s and lane = ? and line_key = ?"
+          + OutboxRows.IN_ORDER;
   private static final String NAMES =
       "select line_key, topic, key_name, message_id from bowline_outbox where id = ?";
 
@@ -285,6 +286,7 @@ public final class OutboxParking {
   }
 
   private List<Long> ofKey(int lane, byte[] line, int most) throws SQLException {
-    return transaction.limit(OF_KEY, row -> row.getLong(1), outbox, lane, line, most);
+    String query = OutboxRows.byIndex(transaction.dialect(), OF_KEY);
+    return transaction.list(query, row -> row.getLong(1), outbox, lane, line, most);
   }
 }

@@ -47,7 +47,7 @@ public final class OutboxRows {
           + " from bowline_outbox where outbox %s and lane = ?";
 
   /** As the index is ordered: by id alone, H2 reads and sorts the whole lane. */
-  private static final String IN_ORDER = " order by outbox, lane, id";
+  static final String IN_ORDER = " order by outbox, lane, id";
 
   private static final String AFTER = " and id > ?" + IN_ORDER;
   static final String READ = OF_A_LANE + IN_ORDER;
