@@ -4,10 +4,10 @@ package io.bowline.id;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.OptionalLong;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.random.RandomGenerator;
-import java.util.random.RandomGeneratorFactory;
 
 /**
  * Generates UUIDs of version 7 (RFC 9562): 48 bits for the milliseconds since 1970, 12 bits that
@@ -33,15 +33,11 @@ public final class UuidV7Ids implements MessageIds {
     this.random = random;
   }
 
-  /**
-   * Creates ids with the system's clock, and a random generator with a seed of 256 bits from the
-   * system.
-   */
+  /** Creates ids with the system's clock, and a random generator that the system seeds. */
   public static UuidV7Ids system() {
-    byte[] seed = new byte[32];
-    new SecureRandom().nextBytes(seed);
-    return new UuidV7Ids(
-        Clock.systemUTC(), RandomGeneratorFactory.of("L64X256MixRandom").create(seed));
+    // JDK 17 finds other generators only by the context class loader, in the module jdk.random.
+    // The seed has more bits than the random part of an id.
+    return new UuidV7Ids(Clock.systemUTC(), new SplittableRandom(new SecureRandom().nextLong()));
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.ContextLoader;
 import io.bowline.transport.engine.OtherBroker;
 import java.lang.module.ModuleDescriptor.Exports;
 import java.util.Locale;
@@ -44,6 +45,10 @@ public final class Transports {
    * @throws TransportException as {@link TransportProvider#open} does
    */
   public static Transport open(TransportConfig config) {
+    return ContextLoader.finding(Transports.class, () -> findAndOpen(config));
+  }
+
+  private static Transport findAndOpen(TransportConfig config) {
     Map<String, TransportProvider> found = new TreeMap<>();
     for (TransportProvider provider : ServiceLoader.load(TransportProvider.class)) {
       found.putIfAbsent(provider.scheme(), provider);

@@ -3,6 +3,7 @@ package io.bowline.codec.kafka;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.engine.Causes;
+import io.bowline.engine.ContextLoader;
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
@@ -86,7 +87,8 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * @throws IllegalArgumentException if neither is named, or one cannot be created or configured
    */
   public static <T> KafkaCodec<T> configured(Map<String, ?> properties) {
-    return new KafkaCodec<>(Serializers.configured(properties), List.of());
+    return ContextLoader.finding(
+        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.configured(properties), List.of()));
   }
 
   /**

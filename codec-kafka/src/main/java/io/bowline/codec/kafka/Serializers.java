@@ -81,9 +81,7 @@ final class Serializers<T> {
   }
 
   private static Class<?> load(String name) throws ClassNotFoundException {
-    ClassLoader ofThread = Thread.currentThread().getContextClassLoader();
-    return Class.forName(
-        name, true, ofThread == null ? Serializers.class.getClassLoader() : ofThread);
+    return Class.forName(name, true, Thread.currentThread().getContextClassLoader());
   }
 
   Serializer<T> serializer() {

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
@@ -193,6 +194,18 @@ final class KafkaCodecTest {
     says(
         "value.deserializer",
         () -> KafkaCodec.configured(Map.of("value.deserializer", StringSerializer.class)));
+  }
+
+  @Test
+  void classesAreFoundThoughTheContextClassLoaderDoesNotKnowThem() throws Exception {
+    Map<String, String> properties = Map.of("value.serializer", StringSerializer.class.getName());
+    FutureTask<KafkaCodec<String>> codec =
+        new FutureTask<>(() -> KafkaCodec.configured(properties));
+    Thread foreign = new Thread(codec);
+    foreign.setContextClassLoader(ClassLoader.getPlatformClassLoader());
+    foreign.start();
+
+    assertArrayEquals(new byte[] {'a'}, order().body("a", codec.get()).body());
   }
 
   private static void says(String text, Executable call) {

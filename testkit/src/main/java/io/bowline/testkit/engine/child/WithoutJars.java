@@ -8,9 +8,7 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.UnaryOperator;
-import java.util.random.RandomGeneratorFactory;
 
 /** Runs code as in a service that lacks an optional dependency, without the cost of a new JVM. */
 public final class WithoutJars {
@@ -27,8 +25,6 @@ public final class WithoutJars {
       throws IOException, ReflectiveOperationException {
     // Never closed: threads of clients may still load classes after the program has returned.
     ClassLoader loader = new URLClassLoader(without(jars), ClassLoader.getPlatformClassLoader());
-    // JDK 17 looks for its generators once, by the context class loader, and this one has none.
-    Objects.requireNonNull(RandomGeneratorFactory.getDefault());
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
     thread.setContextClassLoader(loader);

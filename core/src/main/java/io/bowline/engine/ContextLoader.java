@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine;
+
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Clients load their own classes by the thread's context class loader. That may not know the
+ * application, as in the common pool of a Spring Boot jar or in a plug-in.
+ */
+public final class ContextLoader {
+  private ContextLoader() {}
+
+  /**
+   * Runs work with a context class loader that finds this class, which the threads that it starts
+   * inherit. The caller's stays if it does, since it may also know plug-ins of the application.
+   */
+  public static <T> T finding(Class<?> type, Supplier<T> work) {
+    Thread thread = Thread.currentThread();
+    ClassLoader before = thread.getContextClassLoader();
+    if (finds(before, type)) {
+      return work.get();
+    }
+    thread.setContextClassLoader(type.getClassLoader());
+    try {
+      return work.get();
+    } finally {
+      thread.setContextClassLoader(before);
+    }
+  }
+
+  private static boolean finds(@Nullable ClassLoader loader, Class<?> type) {
+    try {
+      return Class.forName(type.getName(), false, loader) == type;
+    } catch (ClassNotFoundException unknown) {
+      return false;
+    }
+  }
+}
