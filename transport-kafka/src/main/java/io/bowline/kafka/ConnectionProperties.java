@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
@@ -35,6 +36,10 @@ final class ConnectionProperties {
   /** Empty, or with its last semicolon, which a comment may follow. */
   private static final Pattern ENDED = Pattern.compile("(?s)|.*;\\s*(?://[^\"']*|/\\*.*\\*/)?");
 
+  /** A text copied from a web page has no-break spaces, which count only within a value. */
+  private static final Pattern QUOTED_OR_BLANK =
+      Pattern.compile("(\"(?:[^\"\\\\]++|\\\\.)*+\"|'(?:[^'\\\\]++|\\\\.)*+')|\\h");
+
   private ConnectionProperties() {}
 
   /** Those among the user's properties as the client needs them, and always the servers. */
@@ -46,10 +51,18 @@ final class ConnectionProperties {
         MECHANISM,
         (name, value) ->
             value.matches(STANDARD_MECHANISMS) ? value.toUpperCase(Locale.ROOT) : value);
-    clean.computeIfPresent(
-        JAAS, (name, value) -> ENDED.matcher(value).matches() ? value : value + ";");
+    clean.computeIfPresent(JAAS, (name, value) -> jaas(value));
     clean.put(SERVERS, String.join(",", servers(address, user.getOrDefault(SERVERS, ""))));
     return clean;
+  }
+
+  private static String jaas(String typed) {
+    String text = QUOTED_OR_BLANK.matcher(typed).replaceAll(ConnectionProperties::plainBlank);
+    return ENDED.matcher(text).matches() ? text : text + ";";
+  }
+
+  private static String plainBlank(MatchResult found) {
+    return found.group(1) == null ? " " : "$1";
   }
 
   /** The hosts of the address and of the property. A shared host shows that it is one cluster. */

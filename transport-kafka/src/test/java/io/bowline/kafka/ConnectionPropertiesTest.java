@@ -67,6 +67,15 @@ final class ConnectionPropertiesTest {
   }
 
   @Test
+  void noBreakSpacesCountOnlyWithinAValueOfTheLogin() {
+    String copied = "MODULE\u00a0required\u00a0password='$1\\'\u00a0';";
+
+    assertEquals(
+        MODULE + " required password='$1\\'\u00a0';",
+        producer(Map.of("sasl.jaas.config", copied)).get("sasl.jaas.config"));
+  }
+
+  @Test
   void furtherServersOfTheSameClusterAreUsed() {
     assertEquals(
         "h:9092,i:1", producer(Map.of("bootstrap.servers", "i:1,h:9092")).get("bootstrap.servers"));
