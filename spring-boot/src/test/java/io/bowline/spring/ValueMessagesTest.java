@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.codec.kafka.KafkaCodec;
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -14,8 +13,6 @@ import io.bowline.message.Received.Origin;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.apache.kafka.common.header.Headers;
-import org.apache.kafka.common.serialization.Serializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,20 +62,27 @@ final class ValueMessagesTest {
   @ValueSource(strings = {"ce_type", "__TypeId__", Message.TYPE})
   void aTypeThatTheCodecWritesIsKept(String header) {
     Codec<Object> naming =
-        KafkaCodec.of(
-            new Serializer<Object>() {
-              @Override
-              public byte[] serialize(String topic, Object value) {
-                return new byte[1];
-              }
+        new Codec<>() {
+          @Override
+          public String contentType() {
+            return "application/avro";
+          }
 
-              @Override
-              public byte[] serialize(String topic, Headers headers, Object value) {
-                headers.add(header, "order.placed".getBytes(UTF_8));
-                return serialize(topic, value);
-              }
-            },
-            null);
+          @Override
+          public byte[] encode(Object value) {
+            return new byte[1];
+          }
+
+          @Override
+          public Message write(Object value, Message message) {
+            return message.header(header, "order.placed").body(encode(value));
+          }
+
+          @Override
+          public Object decode(Received message) {
+            return message.body();
+          }
+        };
     ValueCodecs codecs = type -> naming;
     StaticListableBeanFactory beans = new StaticListableBeanFactory(Map.of("codecs", codecs));
 
