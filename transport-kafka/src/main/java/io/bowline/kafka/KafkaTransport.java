@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import io.bowline.engine.ContextLoader;
 import io.bowline.engine.Durations;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
@@ -159,7 +160,7 @@ final class KafkaTransport implements Transport {
   /** Opening a client fails for invalid settings, and for hosts without an address. */
   private static <T> T made(TransportConfig config, SafeSettings settings, Supplier<T> maker) {
     try {
-      return maker.get();
+      return ContextLoader.finding(KafkaTransport.class, maker);
     } catch (KafkaException e) {
       String unresolved = unresolved(config);
       Verdict verdict = unresolved.isEmpty() ? Verdict.REFUSED : Verdict.UNKNOWN;

@@ -295,6 +295,9 @@ final class SafeSettings {
       }
     }
     String text = String.join(": ", said);
+    if (text.contains("'KafkaClient' entry")) {
+      text = "the login needs " + ConnectionProperties.JAAS + ", or a JAAS file. " + text;
+    }
     // The parser quotes any word that it stumbles over, also a part of a password.
     return text.contains("JAAS config") && user.containsKey(ConnectionProperties.JAAS)
         ? ConnectionProperties.MALFORMED_JAAS

@@ -92,7 +92,7 @@ final class ConnectionPropertiesTest {
           sasl.mechanism          | none                                   | sasl.mechanism must be one of
           sasl.mechanism          | SCRAM-SHA512                           | sasl.mechanism must be one of
           security.protocol       | SASL-SSL                               | security.protocol
-          sasl.jaas.config        | none                                   | JAAS
+          sasl.jaas.config        | none                                   | needs sasl.jaas.config
           sasl.jaas.config        | MODULE username='me' password='hush';  | sasl.jaas.config is malformed
           sasl.jaas.config        | MODULE required password='a'hush'b';   | sasl.jaas.config is malformed
           sasl.jaas.config        | MODULE required password=a hush;       | sasl.jaas.config is malformed
