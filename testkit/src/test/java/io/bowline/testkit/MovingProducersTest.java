@@ -3,6 +3,7 @@ package io.bowline.testkit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Logger;
@@ -10,10 +11,13 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.Silence;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
+import io.bowline.message.Watermark;
 import io.bowline.producer.BatchResult;
+import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.InMemoryRetryStore;
@@ -38,12 +42,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -276,6 +283,46 @@ final class MovingProducersTest {
     awaitAcknowledged();
 
     assertEquals(List.of(), topic.finished(GrowingTopic.SLOW));
+  }
+
+  @Test
+  void aLaneThatWaitsAtAFenceIsNotReportedAsSilent() {
+    FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
+    ReliableProducer late = topic.producer(transport).open();
+    env.confirmed(late.send(Message.to(topic.name()).text("opens the topic")));
+    transport.frozen = true;
+    grow(4);
+    topic.start();
+    ReliableProducer dying =
+        new ProducerBuilder(env.connected(), "dying").watermarks(Duration.ofMillis(200)).open();
+    env.atEnd(() -> dying.close(Duration.ZERO));
+    dying.sendAll(Collections.nCopies(4, Message.to(topic.name()).text("no key"))).join();
+    Patience.until("each lane has a watermark", () -> lanesWithWatermarks() == 4);
+    awaitAcknowledged();
+    topic.send(late);
+    transport.frozen = false;
+    topic.sendUntilMoved(late, 4);
+    topic.awaitWaitingLanes(1);
+
+    int before = topic.alarms().size();
+    broker.failMatching(message -> message.key() == null);
+    Supplier<Set<Integer>> silent =
+        () ->
+            topic.alarms().stream()
+                .skip(before)
+                .map(alarm -> ((Silence) alarm).chain().lane())
+                .collect(Collectors.toSet());
+    Patience.until(
+        "other lanes are silent", () -> silent.get().containsAll(Set.of(1, 3)), topic::alarms);
+    assertFalse(silent.get().contains(2), () -> topic.alarms().toString());
+  }
+
+  private long lanesWithWatermarks() {
+    return broker.stored(topic.name()).stream()
+        .filter(stored -> stored.headers().getOrDefault(Watermark.HEADER, "").contains("dying"))
+        .map(Outgoing::lane)
+        .distinct()
+        .count();
   }
 
   private void awaitAcknowledged() {
