@@ -31,6 +31,7 @@ import io.bowline.testkit.memory.InMemoryFixture;
 import io.bowline.transport.Growable;
 import io.bowline.transport.Growth;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
@@ -41,6 +42,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
@@ -110,6 +112,43 @@ final class MovingProducersTest {
     topic.start();
     topic.awaitWaitingLanes(1);
     topic.assertInOrder(topic.place.group());
+  }
+
+  @Test
+  void aBrokerThatReportsTheOldNumberOfLanesUndoesNoMove() {
+    AtomicBoolean lags = new AtomicBoolean();
+    AtomicInteger recounts = new AtomicInteger();
+    Transport lagging =
+        new ForwardingGrowth(env.transport()) {
+          @Override
+          public int lanes(String name) {
+            return lags.get() ? 2 : super.lanes(name);
+          }
+
+          @Override
+          public Optional<Growth> growth(String name) {
+            recounts.addAndGet(lags.get() ? 1 : 0);
+            return super.growth(name);
+          }
+
+          @Override
+          public Duration settleTime() {
+            return Duration.ofDays(1);
+          }
+        };
+    ReliableProducer producer = topic.producer(lagging).open();
+    topic.send(producer);
+    broker.addLanes(topic.name(), 4);
+    topic.sendUntilMoved(producer, 4);
+
+    lags.set(true);
+    Patience.until(
+        "two failures have made the producer count the lanes",
+        () -> {
+          broker.failNext(1, Verdict.NOT_STORED);
+          assertEquals(2, topic.send(producer));
+          return recounts.get() > 1;
+        });
   }
 
   @Test

@@ -105,10 +105,15 @@ final class Fences {
     return fence != null && !fence.open;
   }
 
-  /** The lanes whose next record is a fence, each with its parent. */
+  /** The lanes whose next record is a closed fence, each with its parent. */
   Map<Integer, Integer> waiting() {
     Map<Integer, Integer> waiting = new TreeMap<>();
-    next.forEach((lane, fence) -> waiting.put(lane, fence.parent));
+    next.forEach(
+        (lane, fence) -> {
+          if (!fence.open) {
+            waiting.put(lane, fence.parent);
+          }
+        });
     return waiting;
   }
 

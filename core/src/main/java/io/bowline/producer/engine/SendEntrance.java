@@ -10,11 +10,9 @@ import io.bowline.sequence.KeySequences;
 import io.bowline.transport.TransportException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,7 +106,7 @@ final class SendEntrance {
     private final List<LaneSend> run = new ArrayList<>();
 
     /** Where a message was rejected: later ones are too, so that no key has a hole. */
-    private final Set<LaneSend.Lane> fullLanes = new HashSet<>();
+    private final Map<LaneSend.Lane, LaneSend> fullLanes = new HashMap<>();
 
     private final Map<String, TransportException> unknownTopics = new HashMap<>();
 
@@ -177,7 +175,7 @@ final class SendEntrance {
     private boolean awaitsRoom(LaneSend send) {
       Refusal refusal = awaitRoom(send, start);
       if (refusal != null) {
-        fullLanes.add(send.lane());
+        fullLanes.put(send.lane(), send);
         stopped = !refusal.ofLane();
       }
       return refusal == null;
@@ -199,9 +197,11 @@ final class SendEntrance {
       if (!stopped && fullLanes.isEmpty()) {
         return sends;
       }
+      // After a move, the key of a rejected message may have another lane.
+      stopped |= fullLanes.values().stream().anyMatch(LaneSend::isRoutedByOldLanes);
       List<LaneSend> others = new ArrayList<>();
       for (LaneSend send : sends) {
-        if (stopped || fullLanes.contains(send.lane())) {
+        if (stopped || fullLanes.containsKey(send.lane())) {
           refuse(send, EARLIER);
         } else {
           others.add(send);

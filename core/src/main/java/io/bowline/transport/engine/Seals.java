@@ -26,6 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the seals and fences of a growth: a seal at the end of each parent lane, and then, in each
@@ -106,7 +107,13 @@ public final class Seals {
   }
 
   private Receipt[] confirmed(List<Outgoing> records, Instant end) {
-    List<CompletableFuture<Receipt>> sent = records.stream().map(broker::send).toList();
+    List<CompletableFuture<Receipt>> sent = new ArrayList<>();
+    for (Outgoing record : records) {
+      if (!clock.instant().isBefore(end)) { // a client may block for a lane that it does not know
+        throw notConfirmed(record, "no time was left for it", null);
+      }
+      sent.add(broker.send(record));
+    }
     Receipt[] receipts = new Receipt[records.size()];
     for (int i = 0; i < receipts.length; i++) {
       receipts[i] = confirmed(records.get(i), sent.get(i), end);
@@ -137,7 +144,8 @@ public final class Seals {
     }
   }
 
-  private static TransportException notConfirmed(Outgoing record, String why, Exception cause) {
+  private static TransportException notConfirmed(
+      Outgoing record, String why, @Nullable Exception cause) {
     return new TransportException(
         Verdict.UNKNOWN,
         "Writing a seal or fence to lane %d of topic %s failed: %s"

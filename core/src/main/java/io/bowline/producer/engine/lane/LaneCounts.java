@@ -124,7 +124,12 @@ final class LaneCounts {
   void check(Growable broker, TopicRoute topic) {
     int count = broker.lanes(topic.name);
     Answer answer = count > topic.count() ? ask(broker, topic.name, count) : null;
-    if (answer != null && answer.lanes > topic.count() && !isTemporary(answer.unread)) {
+    if (answer == null || answer.lanes <= topic.count()) {
+      return;
+    }
+    if (answer.unread != null && isTemporary(answer.unread)) {
+      warnOfDelay(topic, answer, answer.unread);
+    } else {
       var unused = move(broker, topic, answer);
     }
   }
@@ -135,15 +140,8 @@ final class LaneCounts {
    */
   void shrink(TopicRoute topic) {
     int own = topic.count();
-    int seen = transport.lanes(topic.name);
-    // A broker that has not heard of a growth yet must not undo a move.
-    int count =
-        transport
-            .growable()
-            .filter(broker -> seen < own)
-            .map(broker -> ask(broker, topic.name, seen).lanes)
-            .orElse(seen);
-    if (count >= 1 && count < own) {
+    int count = transport.lanes(topic.name);
+    if (count >= 1 && count < own && !mayBeOutdated(topic, count)) {
       topic.hold();
       topic.resume(count);
       log.warn(
@@ -153,6 +151,18 @@ final class LaneCounts {
           count,
           own);
     }
+  }
+
+  /** A broker that has not heard of new lanes yet must not undo a move. */
+  private boolean mayBeOutdated(TopicRoute topic, int count) {
+    Growable broker = transport.growable().orElse(null);
+    if (broker == null) {
+      return false;
+    }
+    Answer answer = ask(broker, topic.name, count);
+    return topic.grewWithin(broker.settleTime())
+        || isTemporary(answer.unread)
+        || answer.lanes > count;
   }
 
   /**
@@ -180,15 +190,7 @@ final class LaneCounts {
     try {
       moveInTime(broker, topic, answer);
     } catch (TransportException failure) {
-      if (warnings.allows(topic.name)) {
-        log.warn(
-            "Topic {} has {} lanes, but this producer still uses {}, and tries again. Logged at"
-                + " most once a minute. {}",
-            topic.name,
-            answer.lanes,
-            own,
-            failure.getMessage());
-      }
+      warnOfDelay(topic, answer, failure);
       return failure;
     }
     if (answer.protects(own)) {
@@ -206,6 +208,18 @@ final class LaneCounts {
               : answer.unread.getMessage());
     }
     return null;
+  }
+
+  private void warnOfDelay(TopicRoute topic, Answer answer, TransportException failure) {
+    if (warnings.allows(topic.name)) {
+      log.warn(
+          "Topic {} has {} lanes, but this producer still uses {}, and tries again. Logged at"
+              + " most once a minute. {}",
+          topic.name,
+          answer.lanes,
+          topic.count(),
+          failure.getMessage());
+    }
   }
 
   private void moveInTime(Growable broker, TopicRoute topic, Answer answer) {

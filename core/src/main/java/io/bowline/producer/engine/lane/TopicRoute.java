@@ -2,8 +2,11 @@
 package io.bowline.producer.engine.lane;
 
 import io.bowline.producer.engine.flow.WindowShare;
+import io.bowline.retry.SteadyClock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -28,6 +31,7 @@ final class TopicRoute {
 
   private final List<LaneSend> held = new ArrayList<>();
   private boolean holding;
+  private OptionalLong grewAt = OptionalLong.empty();
   private volatile Routing routing = new Routing(this::divert, List.of());
 
   TopicRoute(String name, SendDispatcher dispatcher, KeyOptions keys) {
@@ -43,6 +47,11 @@ final class TopicRoute {
   /** The number of lanes in use; 0 before the first lookup. */
   int count() {
     return routing.lanes.size();
+  }
+
+  synchronized boolean grewWithin(Duration time) {
+    return grewAt.isPresent()
+        && dispatcher.clock.nanos() - grewAt.getAsLong() < SteadyClock.nanos(time);
   }
 
   /** From now on, no lane accepts a message until {@link #resume}. */
@@ -76,8 +85,9 @@ final class TopicRoute {
   synchronized void resume(int count) {
     if (count != count()) {
       addLanes(count);
-      if (count > count()) {
+      if (count > count() && count() > 0) {
         moveKeys(count);
+        grewAt = OptionalLong.of(dispatcher.clock.nanos());
       }
       routing.replaced = true;
       routing = new Routing(this::divert, all.subList(0, count));
