@@ -99,13 +99,9 @@ final class GroupQueues {
         });
   }
 
-  /**
-   * Creates missing queues, and returns the kind of each lane's queue.
-   *
-   * @param allKeys whether a new queue on a foreign exchange is bound by {@link #ALL}
-   */
-  List<QueueKind> ensure(String topic, String group, Topic kind, boolean allKeys) {
-    Provided provided = provide(topic, group, kind, Mode.MAKE, allKeys);
+  /** Creates missing queues, and returns the kind of each lane's queue. */
+  List<QueueKind> ensure(String topic, String group, Topic kind) {
+    Provided provided = provide(topic, group, kind, Mode.MAKE);
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
       log.info(
           "Group {} is new on topic {}, and receives what is sent from now on. If it should not be"
@@ -118,10 +114,6 @@ final class GroupQueues {
 
   /** The queues of a group that exist or are being created. */
   Provided provide(String topic, String group, Topic kind, Mode mode) {
-    return provide(topic, group, kind, mode, true);
-  }
-
-  private Provided provide(String topic, String group, Topic kind, Mode mode, boolean allKeys) {
     RabbitNames.check(topic, group);
     Provided provided =
         topics.ask(
@@ -130,8 +122,7 @@ final class GroupQueues {
               List<Part> parts = new ArrayList<>();
               List<QueueKind> kinds = new ArrayList<>();
               for (int lane = 0; lane < kind.lanes(); lane++) {
-                Declared queue =
-                    provide(channels, new Place(topic, group, lane, allKeys), kind, mode);
+                Declared queue = provide(channels, new Place(topic, group, lane), kind, mode);
                 parts.add(queue.part());
                 kinds.add(queue.kind());
               }
@@ -147,7 +138,7 @@ final class GroupQueues {
     return provided;
   }
 
-  private record Place(String topic, String group, int lane, boolean allKeys) {
+  private record Place(String topic, String group, int lane) {
     String queue() {
       return RabbitNames.queue(topic, group, lane);
     }
@@ -162,7 +153,7 @@ final class GroupQueues {
     if (made || (kind.ours() && mode == Mode.MAKE && state != State.UNREAD)) {
       bind(channels, place, RabbitNames.routingKey(place.lane()));
     }
-    if (made && place.allKeys() && !kind.ours() && kind.lanes() == 1) {
+    if (made && !kind.ours() && kind.lanes() == 1) {
       bind(channels, place, ALL);
       log.info(
           "Created queue {} on exchange {}, bound by '{}' and '{}'; on a direct exchange bind the"

@@ -100,16 +100,13 @@ final class RabbitTransport implements Transport {
       return subscribe(spec, new NamedQueue(named.get()), lanes);
     }
     Topic topic = topics.findAnew(spec.topic());
-    TagBindings bindings = new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags());
-    List<QueueKind> queues =
-        groups.ensure(spec.topic(), spec.group(), topic, !bindings.markIfNew());
-    boolean filtered = bindings.extend(queues.get(0));
+    List<QueueKind> queues = ensureQueues(spec, topic);
     Membership membership =
         new Membership(
             () -> groups.missing(spec.topic(), spec.group(), topic.lanes()),
             () -> renew(spec, topic.lanes()),
             () -> audit.queues(spec.topic()));
-    return open(membership, target(spec, queues, named), filtered, lanes);
+    return open(membership, target(spec, queues, named), lanes);
   }
 
   private Subscription subscribe(SubscriptionSpec spec, NamedQueue queue, LaneListener lanes) {
@@ -121,7 +118,7 @@ final class RabbitTransport implements Transport {
             () -> topics.ask(what, queue::isDeleted) ? Set.of(0) : Set.of(),
             () -> topics.ask(what, queue::require),
             () -> audit.queues(spec.topic()));
-    return open(membership, target(spec, List.of(kind), Optional.of(queue.name())), false, lanes);
+    return open(membership, target(spec, List.of(kind), Optional.of(queue.name())), lanes);
   }
 
   private ConsumeTarget target(
@@ -131,12 +128,10 @@ final class RabbitTransport implements Transport {
     return new ConsumeTarget(spec.topic(), spec.group(), queues, usual, most, named);
   }
 
-  private Subscription open(
-      Membership membership, ConsumeTarget target, boolean filtered, LaneListener lanes) {
+  private Subscription open(Membership membership, ConsumeTarget target, LaneListener lanes) {
     Connection connection = connections.consuming().await(settings.connectTimeout());
     RabbitSubscription subscription =
-        new RabbitSubscription(
-            connections.consuming(), membership, target, filtered, spillFiles, lanes);
+        new RabbitSubscription(connections.consuming(), membership, target, spillFiles, lanes);
     subscription.open(connection);
     return subscription;
   }
@@ -150,9 +145,13 @@ final class RabbitTransport implements Transport {
           "Topic '%s' had %d lanes when group '%s' subscribed and has %d now; subscribe again"
               .formatted(spec.topic(), lanes, spec.group(), topic.lanes()));
     }
-    // With all keys, since the filters of the other members are unknown.
-    List<QueueKind> queues = groups.ensure(spec.topic(), spec.group(), topic, true);
-    new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags()).extend(queues.get(0));
+    ensureQueues(spec, topic);
+  }
+
+  private List<QueueKind> ensureQueues(SubscriptionSpec spec, Topic topic) {
+    List<QueueKind> queues = groups.ensure(spec.topic(), spec.group(), topic);
+    TagBindings.add(topics, topic, spec, queues.get(0));
+    return queues;
   }
 
   @Override
