@@ -30,8 +30,9 @@ public final class BowlineAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineAutoConfiguration.class);
 
   @Bean
-  Brokers bowlineBrokers(BeanFactory beans, BrokerConnection connection) {
-    return new Brokers(beans, connection);
+  Brokers bowlineBrokers(
+      BeanFactory beans, BrokerConnection connection, BowlineProperties settings) {
+    return new Brokers(beans, connection, settings.topics());
   }
 
   @Bean
@@ -55,7 +56,7 @@ public final class BowlineAutoConfiguration {
             prepare(declared.getIfUnique(BowlineAutoConfiguration::ambiguous), settings);
           }
         };
-    return new BrokerConnection(declared::getObject, connect, () -> {});
+    return new BrokerConnection(declared::getObject, "", connect, () -> {});
   }
 
   private static Bowline ambiguous() {
@@ -73,7 +74,7 @@ public final class BowlineAutoConfiguration {
     BrokerConnection bowlineConnection(BowlineProperties settings, ApplicationContext context) {
       return BrokerAccess.of(settings, context)
           .map(access -> connection(access, settings, context))
-          .orElseGet(() -> new BrokerConnection(null, () -> {}, () -> {}));
+          .orElseGet(() -> new BrokerConnection(null, "", () -> {}, () -> {}));
     }
 
     /** Lazy, since a service that does not inject it needs no address. */
@@ -96,6 +97,7 @@ public final class BowlineAutoConfiguration {
     Bowline broker = builder.connectLazily(reached -> prepare(reached, settings));
     return new BrokerConnection(
         () -> broker,
+        access.system(),
         broker::admin,
         () -> {
           broker.close();

@@ -54,8 +54,13 @@ record BrokerAccess(String address, Map<String, String> properties, Runnable rel
     return own == null ? ofBoot(settings, context) : Optional.of(own.completed(context));
   }
 
+  /** The kind of broker, such as {@code kafka}. */
+  String system() {
+    return Transports.system(parsed());
+  }
+
   private BrokerAccess completed(ApplicationContext context) {
-    return switch (Transports.system(parsed())) {
+    return switch (system()) {
       case "kafka" -> new KafkaAccess(context).beside(this);
       case "rabbitmq" -> new RabbitAccess(context).beside(this);
       case "memory" -> TestBrokers.unshared(this);
@@ -83,7 +88,7 @@ record BrokerAccess(String address, Map<String, String> properties, Runnable rel
   }
 
   private static boolean is(@Nullable BrokerAccess own, String system) {
-    return own != null && Transports.system(own.parsed()).equals(system);
+    return own != null && own.system().equals(system);
   }
 
   private static IllegalStateException both(String what) {

@@ -26,6 +26,7 @@ final class BrokerConnection extends PhasedLifecycle implements Supplier<Bowline
   private static final Logger log = LoggerFactory.getLogger(BrokerConnection.class);
 
   private final @Nullable Supplier<Bowline> broker;
+  private final String system;
   private final Runnable connect;
   private final Runnable disconnect;
   private volatile @Nullable LateStart<AutoCloseable> tries;
@@ -35,11 +36,14 @@ final class BrokerConnection extends PhasedLifecycle implements Supplier<Bowline
    * A connection.
    *
    * @param broker returns it, connected or not; null if no address is known
+   * @param system the kind of broker; empty if it is unknown
    * @param connect reaches and prepares the broker; called again after it threw
    */
-  BrokerConnection(@Nullable Supplier<Bowline> broker, Runnable connect, Runnable disconnect) {
+  BrokerConnection(
+      @Nullable Supplier<Bowline> broker, String system, Runnable connect, Runnable disconnect) {
     super(PHASE);
     this.broker = broker;
+    this.system = system;
     this.connect = connect;
     this.disconnect = disconnect;
   }
@@ -108,6 +112,11 @@ final class BrokerConnection extends PhasedLifecycle implements Supplier<Bowline
   /** Whether there is an address. */
   boolean isKnown() {
     return broker != null;
+  }
+
+  /** The kind of broker, such as {@code kafka}; empty if the application connects by itself. */
+  String system() {
+    return system;
   }
 
   /** Whether the broker was reached. Waits for nothing. */

@@ -3,8 +3,10 @@ package io.bowline.spring;
 
 import io.bowline.Bowline;
 import io.bowline.engine.LateStart;
+import io.bowline.spring.BowlineProperties.Topic;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -19,10 +21,22 @@ final class Brokers {
 
   private final BeanFactory beans;
   private final BrokerConnection connection;
+  private final List<Topic> topics;
 
-  Brokers(BeanFactory beans, BrokerConnection connection) {
+  Brokers(BeanFactory beans, BrokerConnection connection, List<Topic> topics) {
     this.beans = beans;
     this.connection = connection;
+    this.topics = topics;
+  }
+
+  /**
+   * Whether {@code bowline.topics} may put a new group at the oldest message. Kafka's groups get no
+   * position by it, and RabbitMQ's queues begin empty.
+   */
+  boolean startsAtOldest(String topic, String group) {
+    return !List.of("kafka", "rabbitmq").contains(connection.system())
+        && topics.stream()
+            .anyMatch(one -> one.name().equals(topic) && one.groups().contains(group));
   }
 
   /** Whether there is any. */

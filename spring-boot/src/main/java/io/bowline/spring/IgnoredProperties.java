@@ -58,6 +58,17 @@ final class IgnoredProperties {
     }
   }
 
+  /** Of the start of a listener whose group has got its position by {@code bowline.topics}. */
+  static void warnOfStart(ListenerSettings.Declared listener) {
+    log.warn(
+        "The property 'from' of listener {} has no effect, except on Kafka: bowline.topics names"
+            + " its group {}, which therefore began at the oldest message of topic {}. Use a new"
+            + " group that bowline.topics does not name, or remove 'from'",
+        listener.id(),
+        listener.group(),
+        listener.topic());
+  }
+
   /** Of those that describe a connection, where the application makes its own. */
   static void warnOfConnection(Environment environment) {
     Set<String> set = new TreeSet<>();

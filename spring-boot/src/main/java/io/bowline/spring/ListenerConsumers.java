@@ -34,6 +34,12 @@ record ListenerConsumers(
         .filter(one -> !one.settings().tags().passesAll())
         .flatMap(one -> one.methods().stream())
         .forEach(ListenerConsumers::requireNoGuard);
+    listeners.stream()
+        .map(Listener::settings)
+        .filter(ListenerSettings::hasStart)
+        .map(ListenerSettings::declared)
+        .filter(one -> brokers.startsAtOldest(one.topic(), one.group()))
+        .forEach(IgnoredProperties::warnOfStart);
   }
 
   private static void requireNoGuard(ListenerMethod filtered) {

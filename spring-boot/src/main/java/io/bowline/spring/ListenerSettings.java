@@ -102,6 +102,13 @@ final class ListenerSettings {
     return get(one -> one.autoStartup()).orElse(true);
   }
 
+  /** Whether a new group is to start elsewhere than at the oldest message. */
+  boolean hasStart() {
+    return get(one -> one.from())
+        .filter(from -> !from.strip().equalsIgnoreCase("oldest"))
+        .isPresent();
+  }
+
   boolean inbox() {
     return get(one -> one.inbox(), declared.inbox ? Boolean.TRUE : null).orElse(false);
   }

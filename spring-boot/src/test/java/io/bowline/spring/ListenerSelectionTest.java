@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.jdbc.JdbcVersionGuard;
@@ -79,6 +80,19 @@ final class ListenerSelectionTest {
           Patience.until("it arrives", () -> billing.seen().contains("new"));
           assertEquals(List.of(expected), billing.seen());
         });
+  }
+
+  @Test
+  void aStartThatTheTopicsOverrideIsNamedInAWarning() {
+    try (ConnectionLog log = new ConnectionLog()) {
+      new Billing(Audit.class).with("bowline.listener.from=newest").run(context -> {});
+      new Billing(Orders.class).with("bowline.listener.from=oldest").run(context -> {});
+      assertThat(log.warnings(IgnoredProperties.class)).doesNotContain("'from'");
+
+      new Billing(Orders.class).with("bowline.listener.from=newest").run(context -> {});
+      assertThat(log.warnings(IgnoredProperties.class))
+          .contains("'from' of listener billing has no effect");
+    }
   }
 
   @Test
