@@ -9,7 +9,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Flow control is optional in the SPI, but not for the transports of this repository. */
+/**
+ * Flow control and start positions are optional in the SPI, but not for the transports of this
+ * repository.
+ */
 final class TransportKitsTest {
   @Test
   void everyTransportRunsTheWholeKitOfIsolationInTheShortTier() {
@@ -21,14 +24,32 @@ final class TransportKitsTest {
     assertAllRun("Outage");
   }
 
-  private static void assertAllRun(String kit) {
+  /** The kit skips its tests of start positions for a transport that inherits the method. */
+  @Test
+  void everyTransportStartsGroups() {
     List<SourceFile> files = Repository.files();
-    Set<String> without = new TreeSet<>();
+    Set<String> without = transports(files);
+    files.stream()
+        .filter(file -> file.name().endsWith("Transport.java"))
+        .filter(file -> file.text().contains("public boolean startGroup("))
+        .map(SourceFile::module)
+        .forEach(without::remove);
+    assertEquals(Set.of(), without, "transports without startGroup");
+  }
+
+  private static Set<String> transports(List<SourceFile> files) {
+    Set<String> found = new TreeSet<>();
     files.stream()
         .map(SourceFile::module)
         .filter(module -> module.startsWith("transport-"))
-        .forEach(without::add);
-    assertFalse(without.isEmpty(), "no transport was found");
+        .forEach(found::add);
+    assertFalse(found.isEmpty(), "no transport was found");
+    return found;
+  }
+
+  private static void assertAllRun(String kit) {
+    List<SourceFile> files = Repository.files();
+    Set<String> without = transports(files);
     files.stream()
         .filter(file -> file.name().matches(".*" + kit + "(IT|Test)[.]java"))
         .filter(file -> file.text().contains(" extends " + kit + "Conformance "))

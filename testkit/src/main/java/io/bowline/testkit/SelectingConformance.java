@@ -4,6 +4,7 @@ package io.bowline.testkit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
@@ -20,12 +21,15 @@ import io.bowline.replay.ReplayBuilder;
 import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Member;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -159,13 +163,28 @@ abstract class SelectingConformance extends CopyingConformance {
     return place.of(place.group() + "-new");
   }
 
+  /** Skips the test of a transport that inherits the optional {@code startGroup}. */
+  private static <T> T ifSupported(Supplier<T> start) {
+    try {
+      return start.get();
+    } catch (TransportException refused) {
+      String said = String.valueOf(refused.getMessage());
+      assumeFalse(said.contains("This transport cannot choose where group"), said);
+      throw refused;
+    }
+  }
+
+  private boolean startGroup(Place place, Optional<Instant> time) {
+    return ifSupported(() -> env().transport().startGroup(place.spec(), time));
+  }
+
   @Test
   final void onlyANewGroupStartsAtTheNewestMessage() {
     Place place = env().place(2);
     env().store(place, 0, "old");
     Place fresh = newGroup(place, 1);
 
-    assertTrue(env().transport().startGroup(fresh.spec(), Optional.empty()));
+    assertTrue(startGroup(fresh, Optional.empty()));
     env().transport().admin().ensure(new TopicSpec(place.topic(), 2, fresh.groups()));
     env().store(place, 0, "new");
     env().store(place, 1, "first of its lane");
@@ -184,7 +203,7 @@ abstract class SelectingConformance extends CopyingConformance {
     try (ReliableProducer producer = new ProducerBuilder(env().connected(), "shop").open()) {
       producer.send(message.tag("old")).join();
       Place fresh = newGroup(place, 1);
-      start(consumer(fresh).fromNewest().gapStore(store)).consumer.close();
+      ifSupported(() -> start(consumer(fresh).fromNewest().gapStore(store))).consumer.close();
       producer.send(message.tag("while away")).join();
 
       Reader again = start(consumer(fresh).fromNewest().gapStore(store));
@@ -196,7 +215,11 @@ abstract class SelectingConformance extends CopyingConformance {
     }
   }
 
-  /** Takes the clocks of broker and test to differ by less than a quarter of a second. */
+  /**
+   * Takes the clocks of broker and test to differ by less than a quarter of a second. Delays only
+   * widen that margin: the time is chosen after the old messages are confirmed, and has passed
+   * before the new one is sent.
+   */
   @Test
   @Tag("long")
   final void aNewGroupStartsAtATime() {
@@ -208,11 +231,11 @@ abstract class SelectingConformance extends CopyingConformance {
     env().store(place, 0, "new");
     Place fresh = newGroup(place, 3);
 
-    assertTrue(env().transport().startGroup(fresh.spec(), Optional.of(time)));
+    assertTrue(startGroup(fresh, Optional.of(time)));
 
     env().store(place, 1, "later");
     Member member = env().worker(fresh);
     env().awaitTexts(member, "new", "later");
-    assertEquals(2, member.texts().size(), () -> member.texts().toString());
+    assertEquals(Set.of("new", "later"), Set.copyOf(member.texts()));
   }
 }

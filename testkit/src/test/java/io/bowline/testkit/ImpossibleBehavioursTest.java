@@ -5,9 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectMethod;
 
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.Transport;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.TestExecutionResult.Status;
@@ -34,22 +40,52 @@ final class ImpossibleBehavioursTest {
     }
   }
 
+  /** As a transport that was written before {@code startGroup} existed. */
+  static final class WithoutStarts extends BrokenKit {
+    @Override
+    Transport broken(Transport healthy) {
+      Transport older =
+          (Transport)
+              Proxy.newProxyInstance(
+                  Transport.class.getClassLoader(),
+                  new Class<?>[] {Transport.class},
+                  InvocationHandler::invokeDefault);
+      return new Forwarding(healthy) {
+        @Override
+        public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+          return older.startGroup(spec, time);
+        }
+      };
+    }
+  }
+
+  @Test
+  void aTransportWithoutStartPositionsSkipsTheirTests() {
+    for (String behaviour :
+        List.of(
+            "onlyANewGroupStartsAtTheNewestMessage",
+            "skippedMessagesAreNoGapAndARestartSkipsNoMore",
+            "aNewGroupStartsAtATime")) {
+      assertEquals(1, reported(WithoutStarts.class, behaviour, Status.ABORTED).size(), behaviour);
+    }
+  }
+
   @Test
   void anImpossibleBehaviourIsSkippedWithItsReason() {
-    List<String> reported = reported(Excused.class, Status.ABORTED);
+    List<String> reported = reported(Excused.class, BEHAVIOUR, Status.ABORTED);
     assertEquals(1, reported.size(), reported::toString);
     assertTrue(reported.get(0).contains(BEHAVIOUR + ": it has no receipts"), reported.get(0));
   }
 
   @Test
   void anUnknownNameFailsTheClass() {
-    List<String> reported = reported(Mistaken.class, Status.FAILED);
+    List<String> reported = reported(Mistaken.class, BEHAVIOUR, Status.FAILED);
     assertEquals(1, reported.size(), reported::toString);
     assertTrue(reported.get(0).contains("aReceiptNamesItsMassage"), reported.get(0));
   }
 
   /** The messages of all results of this status, of tests and classes. */
-  private static List<String> reported(Class<?> kit, Status status) {
+  private static List<String> reported(Class<?> kit, String behaviour, Status status) {
     List<String> messages = new ArrayList<>();
     TestExecutionListener listener =
         new TestExecutionListener() {
@@ -63,7 +99,7 @@ final class ImpossibleBehavioursTest {
     LauncherFactory.create()
         .execute(
             LauncherDiscoveryRequestBuilder.request()
-                .selectors(selectMethod(kit, BEHAVIOUR))
+                .selectors(selectMethod(kit, behaviour))
                 .build(),
             listener);
     return messages;
