@@ -2,6 +2,7 @@
 package io.bowline.cli;
 
 import static io.bowline.cli.Shell.patient;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,10 +17,7 @@ import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
-import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
-import io.bowline.transport.Transport;
-import io.bowline.transport.Transports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -117,14 +115,22 @@ final class CommandLineKafkaIT {
   }
 
   @Test
-  void aKeyIsSearchedInItsLaneUnlessAllAreAskedFor() {
-    int other = 1 - Lanes.of("anna", 2);
-    try (Transport plain = Transports.open(Patience.config(address))) {
-      plain.send(new Outgoing("a", topic, other, "anna", Map.of(), new byte[1])).join();
-    }
-    assertEquals(Exit.FINDINGS, Shell.run(patient("find", address, topic, "--key=anna")).status());
-    Result all = Shell.run(patient("find", address, topic, "--key=anna", "--all-lanes", "--json"));
+  void aKeyIsSearchedInItsLaneUnlessAllAreAskedFor() throws Exception {
+    // Lane 0 is always read: it had every key if the topic began with one partition.
+    String key = keyOfFirstLane();
+    KafkaTools.send(address, topic, 1, key.getBytes(UTF_8));
+    Result own = Shell.run(patient("find", address, topic, "--key=" + key));
+    assertEquals(Exit.FINDINGS, own.status(), own::toString);
+    Result all =
+        Shell.run(patient("find", address, topic, "--key=" + key, "--all-lanes", "--json"));
     assertEquals("STORED", all.json().at("/places/0/state").asText(), all::toString);
+  }
+
+  private static String keyOfFirstLane() {
+    return Stream.iterate("a", one -> one + "a")
+        .filter(one -> Lanes.of(one, 2) == 0)
+        .findFirst()
+        .orElseThrow();
   }
 
   @Test
@@ -143,11 +149,7 @@ final class CommandLineKafkaIT {
     KafkaTools.commit(address, dead, "service.replay", 0);
     Map<String, String> failed =
         Map.of(DeadLetterHeaders.TOPIC, topic, DeadLetterHeaders.GROUP, "service");
-    String key =
-        Stream.iterate("a", one -> one + "a")
-            .filter(one -> Lanes.of(one, 2) == 0)
-            .findFirst()
-            .orElseThrow();
+    String key = keyOfFirstLane();
     try (Bowline bowline = Patience.connect(address);
         ReliableProducer shop = bowline.producer("shop").open()) {
       for (String id : List.of("removed", "kept")) {
