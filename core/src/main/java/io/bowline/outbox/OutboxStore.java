@@ -133,9 +133,10 @@ public interface OutboxStore {
   List<Parked> parked(int most);
 
   /**
-   * Releases a parked key: its messages are sent in their order and under their ids; where rows are
-   * {@link #numbered}, no number should be skipped. A relay may send the first of many before this
-   * returns.
+   * Releases a parked key: its messages are sent in their order and under their ids. Where rows are
+   * {@link #numbered}, a store should skip no number, since a version guard waits for it. The JDBC
+   * outbox keeps the numbers, except from a row on that has none or one that went back. A relay may
+   * send the first of many before this returns.
    *
    * @param token of {@link Parked}
    * @return false if nothing is parked under it

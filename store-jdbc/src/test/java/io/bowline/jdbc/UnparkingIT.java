@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.jdbc.engine.outbox.OutboxParking;
 import io.bowline.jdbc.engine.outbox.OutboxParking.Part;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
+import io.bowline.sequence.SequenceKey;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -148,20 +150,55 @@ final class UnparkingIT {
   }
 
   @Test
-  void aMessageThatIsRefusedAgainIsDroppedWithoutAHole() {
+  void messagesAreNumberedInPartsAlsoAfterAnInterruption() throws Exception {
+    sql("update bowline_outbox set key_number = key_number - 1");
+    new Transactions(database)
+        .run("A test", t -> KeySequenceRows.takeBack(t, name, new SequenceKey("beans", "k")));
+    assertTrue(unparkSome(null).hasMore());
+    List<OutboxRow> rows = outbox.parkedRows(HexFormat.of().formatHex(line), ROWS, Long.MAX_VALUE);
+    assertEquals(ROWS - 1, rows.get(ROWS - 1).number(), "the last row is not rewritten yet");
+    append(ROWS, ROWS + 1);
     assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
-    assertTrue(outbox.park(lane, read(lane).get(0), "still too large"));
-    assertTrue(outbox.drop(HexFormat.of().formatHex(line), "m0", "test"));
-    assertEquals(1, read(lane).get(0).number());
+    assertNumbered(ROWS + 1);
   }
 
-  /** Such a relay would refuse the number as used, for as long as it runs. */
+  /** Makes the counter start again, so that the next rows repeat numbers. */
+  private void loseCounter() {
+    new Transactions(database)
+        .run("A test", t -> t.update("delete from bowline_key_sequence where source = ?", name));
+  }
+
   @Test
-  void aMessageThatAReleasedRelayParkedIsMarkedAsSentBefore() {
-    sql("update bowline_outbox_parked set reason = 'too large'");
+  void numbersThatWentBackContinueAfterTheEarlierOnes() throws Exception {
+    loseCounter();
+    append(ROWS, ROWS + 2);
     assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
-    assertNumbered(ROWS);
-    assertNext(read(lane).stream().filter(OutboxRow::again).toList(), 0, 1);
+    append(ROWS + 2, ROWS + 3);
+    assertNumbered(ROWS + 3);
+  }
+
+  @Test
+  void aDropLeavesNoHoleWhereNumbersWentBack() throws Exception {
+    loseCounter();
+    append(ROWS, ROWS + 2);
+    assertDroppedWithoutAHole(ROWS + 1);
+  }
+
+  @Test
+  void aMessageThatIsRefusedAgainIsDroppedWithoutAHole() {
+    sql("update bowline_outbox_parked set reason = 'too large'"); // as a released relay stores it
+    assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
+    assertTrue(outbox.park(lane, read(lane).get(0), "still too large"));
+    assertDroppedWithoutAHole(ROWS - 1);
+  }
+
+  private void assertDroppedWithoutAHole(int left) {
+    assertTrue(outbox.drop(HexFormat.of().formatHex(line), "m0", "test"));
+    List<OutboxRow> rows = read(lane);
+    assertNext(rows, 1, left + 1);
+    assertEquals(
+        LongStream.rangeClosed(1, left).boxed().toList(),
+        rows.stream().map(OutboxRow::number).toList());
   }
 
   @Test

@@ -31,12 +31,6 @@ public final class OutboxParking {
   /** The most characters of a reason. */
   private static final int REASON = 1_000;
 
-  /**
-   * Ends each stored reason. Released relays do not write it, and they refuse a number that they
-   * have tried to send, unless its row is marked as sent before.
-   */
-  private static final String END = " ";
-
   private static final String PARK =
       "insert into bowline_outbox_parked (outbox, line_key, lane, topic, key_name, message_id,"
           + " reason, parked_at) values (?, ?, ?, ?, ?, ?, ?, ?)";
@@ -48,7 +42,7 @@ public final class OutboxParking {
   private static final String UNPARK =
       "delete from bowline_outbox_parked where outbox = ? and line_key = ?";
   private static final String STATE =
-      "select lane, parked_at, message_id, reason from bowline_outbox_parked"
+      "select lane, parked_at, message_id from bowline_outbox_parked"
           + " where outbox = ? and line_key = ?";
   private static final String PARKED_ANEW =
       "update bowline_outbox_parked set message_id = ?, reason = ?, parked_at = ?"
@@ -176,7 +170,7 @@ public final class OutboxParking {
     int end =
         reason.offsetByCodePoints(
             0, Math.min(REASON / 2, reason.codePointCount(0, reason.length())));
-    return reason.substring(0, end).replace('\0', '?') + END;
+    return reason.substring(0, end).replace('\0', '?');
   }
 
   private void parkAnew(byte[] line, Shown message, String reason) throws SQLException {
@@ -189,13 +183,10 @@ public final class OutboxParking {
    *
    * @param returned the id of the last row that a running unparking has moved back, as {@link
    *     ParkedKeys} describes; 0 if none is running
-   * @param refusesUsedNumber whether a released relay has parked it: see {@link #END}
    */
-  private record State(int lane, long returned, boolean refusesUsedNumber) {
+  private record State(int lane, long returned) {
     static State of(ResultSet row) throws SQLException {
-      long returned = ParkedKeys.returned(row.getLong(2), row.getString(3));
-      boolean refused = returned == 0 && !row.getString(3).isEmpty();
-      return new State(row.getInt(1), returned, refused && !row.getString(4).endsWith(END));
+      return new State(row.getInt(1), ParkedKeys.returned(row.getLong(2), row.getString(3)));
     }
 
     boolean isReturning() {
@@ -215,11 +206,6 @@ public final class OutboxParking {
     return transaction.first(ONE, OutboxParking::parkedKey, outbox, line);
   }
 
-  /** A stored reason as it was given. */
-  static String reason(String stored) {
-    return stored.endsWith(END) ? stored.substring(0, stored.length() - END.length()) : stored;
-  }
-
   private static Parked parkedKey(ResultSet row) throws SQLException {
     long parkedAt = row.getLong(6);
     return new Parked(
@@ -227,25 +213,30 @@ public final class OutboxParking {
         row.getString(2),
         row.getString(3),
         parkedAt < 0 ? "" : row.getString(4),
-        reason(row.getString(5)),
+        row.getString(5),
         Instant.ofEpochMilli(Math.abs(parkedAt)),
         row.getString(4).isEmpty());
   }
 
-  /** The result of one transaction of an unparking. */
-  public record Part(boolean found, long returned) {
-    static final Part NOTHING = new Part(false, 0);
-    static final Part LAST = new Part(true, 0);
+  /**
+   * The result of one transaction of an unparking.
+   *
+   * @param numbered the id of the last row whose number is settled; 0 if no others need numbers
+   */
+  public record Part(boolean found, long returned, long numbered) {
+    static final Part NOTHING = new Part(false, 0, 0);
+    static final Part LAST = new Part(true, 0, 0);
 
     /** Whether the key has more rows, and is still parked from the next one on. */
     public boolean hasMore() {
-      return returned > 0;
+      return returned > 0 || numbered > 0;
     }
   }
 
   /**
    * Moves some rows of a key back into their lane, the oldest first, so that a relay sends them;
-   * after the last ones the key is no longer parked. The lane is locked only for this transaction.
+   * after the last ones the key is no longer parked. Rows that need numbers get them first, also in
+   * parts. The lane is locked only for this transaction.
    *
    * @param source the source of the numbers, for rows that need new ones; null for none
    * @param before the result of the previous transaction; null for the first. If a message was
@@ -264,8 +255,12 @@ public final class OutboxParking {
     if (still == null || (before != null && before.returned != still.returned)) {
       return Part.NOTHING; // someone else unparked it, or a message was refused again
     }
-    if (before == null) {
-      new ParkedRows(transaction, outbox, line).prepareNumbers(source, still.refusesUsedNumber);
+    if (before == null || before.numbered > 0) {
+      long from = before == null ? 0 : before.numbered;
+      long numbered = new ParkedRows(transaction, outbox, line).numberSome(source, from);
+      if (numbered > 0) {
+        return new Part(true, still.returned, numbered);
+      }
     }
     int aside = OutboxTables.aside(still.lane);
     int most = AT_ONCE;
@@ -279,7 +274,7 @@ public final class OutboxParking {
     if (rows.size() == most) {
       long last = rows.get(rows.size() - 1);
       transaction.update(RETURNED, Long.toString(last), outbox, line);
-      return new Part(true, last);
+      return new Part(true, last, 0);
     }
     transaction.update(UNPARK, outbox, line);
     return Part.LAST;

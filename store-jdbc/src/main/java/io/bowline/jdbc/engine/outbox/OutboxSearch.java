@@ -74,7 +74,7 @@ public final class OutboxSearch {
           String reason = row.getString(7);
           return reason == null
               ? found(row, Place.OUTBOX, "")
-              : found(row, Place.OUTBOX_PARKED, OutboxParking.reason(reason));
+              : found(row, Place.OUTBOX_PARKED, reason);
         });
   }
 

@@ -2,7 +2,6 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
@@ -31,11 +30,9 @@ public final class ParkedRows {
   private static final String NUMBER = "update bowline_outbox set key_number = ? where id = ?";
   private static final String NOT_SENT = " and key_number >= 0";
   private static final String DELETE = "delete from bowline_outbox where id = ?";
-  private static final String LATER = OF_KEY + " and id > ? and key_number > 0";
-  private static final String LOWER =
-      "select count(*) from bowline_outbox" + LATER + " and key_number <= ?";
+  private static final String HIGHER = " and id > ? and key_number > ?";
   private static final String SHIFT =
-      "update bowline_outbox set key_number = key_number - 1" + LATER;
+      "update bowline_outbox set key_number = key_number - 1" + OF_KEY + HIGHER;
 
   private final Transaction transaction;
   private final String outbox;
@@ -64,18 +61,15 @@ public final class ParkedRows {
     return transaction.first(LANE, row -> row.getInt(1), outbox, line);
   }
 
-  private List<Row> rows(String condition, int most) throws SQLException {
+  private List<Row> rows(String condition, int most, Object... values) throws SQLException {
     Integer lane = lane().orElse(null);
-    return lane == null
-        ? List.of()
-        : transaction.limit(
-            ROWS + condition + " order by id",
-            Row::of,
-            outbox,
-            lane,
-            OutboxTables.aside(lane),
-            line,
-            most);
+    if (lane == null) {
+      return List.of();
+    }
+    List<Object> all = new ArrayList<>(List.of(outbox, lane, OutboxTables.aside(lane), line));
+    Collections.addAll(all, values);
+    all.add(most);
+    return transaction.limit(ROWS + condition + " order by id", Row::of, all.toArray());
   }
 
   /** The first messages. Each is read by itself, since they may be large. */
@@ -133,69 +127,93 @@ public final class ParkedRows {
     if (refused == null) {
       return false;
     }
-    int aside = OutboxTables.aside(lane);
-
     if (by != null) {
       transaction.update(REPLACE, OutboxCodec.encode(by), refused.id);
     } else {
-      if (refused.number > 0 && !goesBack(lane, refused)) {
-        takeBack(refused, source);
-        transaction.update(SHIFT, outbox, lane, aside, line, refused.id);
+      if (refused.number > 0) {
+        passOnNumber(lane, refused, source);
       }
       transaction.update(DELETE, refused.id);
     }
     return true;
   }
 
-  /** Whether a later row has no higher number, as after a restore of the database. */
-  private boolean goesBack(int lane, Row from) throws SQLException {
-    int aside = OutboxTables.aside(lane);
-    return transaction.number(LOWER, outbox, lane, aside, line, from.id, from.number) > 0;
-  }
-
-  /**
-   * Prepares the rows for a relay. They keep their numbers where that is possible, since a version
-   * guard would wait for a skipped one. The caller has locked the lane.
-   *
-   * @param marksFirst whether the first row is marked as sent before under its number
-   */
-  void prepareNumbers(@Nullable String source, boolean marksFirst) throws SQLException {
-    int lane = lane().orElseThrow();
-    List<Row> numbered = rows(" and key_number > 0", 1);
-    boolean wentBack = !numbered.isEmpty() && goesBack(lane, numbered.get(0));
-    if (wentBack && source == null) {
-      throw new IllegalStateException(
-          "Unparking a key of outbox %s, whose messages need new sequence numbers: set the source as for its relays (keySequences)"
-              .formatted(outbox));
-    }
-    if (source != null && (wentBack || !rows(" and key_number = 0", 1).isEmpty())) {
-      renumber(source, !wentBack);
-    } else if (marksFirst && !numbered.isEmpty() && numbered.equals(rows("", 1))) {
-      transaction.update(NUMBER, -numbered.get(0).number, numbered.get(0).id);
+  private void passOnNumber(int lane, Row dropped, @Nullable String source) throws SQLException {
+    List<Row> next = rows(NOT_SENT + " and id > ?", 1, dropped.id);
+    if (!next.isEmpty() && next.get(0).number <= dropped.number) {
+      transaction.update(NUMBER, dropped.number, next.get(0).id); // it needs a number anyway
+    } else {
+      takeBack(dropped, source);
+      transaction.update(
+          SHIFT, outbox, lane, OutboxTables.aside(lane), line, dropped.id, dropped.number);
     }
   }
 
+  /** Whether a later row has no higher number than the first, as after the loss of a counter. */
+  private boolean wentBack() throws SQLException {
+    List<Row> first = rows(" and key_number > 0", 1);
+    String lower = " and id > ? and key_number between 1 and ?";
+    return !first.isEmpty() && !rows(lower, 1, first.get(0).id, first.get(0).number).isEmpty();
+  }
+
   /**
-   * Numbers all rows that were not sent before. Appends wait meanwhile, so that none is missed.
+   * Makes the numbers of some rows ascend, if a row has none or they went back. None is skipped,
+   * since a version guard would wait for it. The caller has locked the lane.
    *
-   * @param reuses whether the first rows get the numbers that the rows have now
+   * @param from what the previous transaction returned; 0 for the first
+   * @return the id of the row at which to continue; 0 if all are done
    */
-  private void renumber(String source, boolean reuses) throws SQLException {
-    Message first = message(rows(NOT_SENT, 1).get(0));
+  long numberSome(@Nullable String source, long from) throws SQLException {
+    if (source == null) {
+      if (wentBack()) {
+        throw new IllegalStateException(
+            "Unparking a key of outbox %s, whose messages need new sequence numbers: set the source as for its relays (keySequences)"
+                .formatted(outbox));
+      }
+      return 0;
+    }
+    if (from == 0 && !wentBack() && rows(" and key_number = 0", 1).isEmpty()) {
+      return 0;
+    }
+    List<Row> any = rows(NOT_SENT, 1);
+    Message first = any.isEmpty() ? null : message(any.get(0));
     if (first == null || first.key().isEmpty()) {
-      return;
+      return 0;
     }
     SequenceKey key = new SequenceKey(first.topic(), first.key().orElseThrow());
-    KeySequenceRows.lock(transaction, source, key);
-    List<Row> rows = rows(NOT_SENT, Integer.MAX_VALUE);
+    KeySequenceRows.lock(transaction, source, key); // appends wait, so that none is missed
+    List<Row> part = rows(NOT_SENT + " and id >= ?", OutboxParking.AT_ONCE, from);
+    Iterator<Long> numbers = numbersFor(part, source, key).iterator();
+    transaction.batch(NUMBER, part, row -> List.of(numbers.next(), row.id));
+    return part.size() < OutboxParking.AT_ONCE ? 0 : part.get(part.size() - 1).id;
+  }
+
+  /**
+   * The ascending numbers that these rows have; then those of later rows, which get others in their
+   * own part; then new ones.
+   */
+  private List<Long> numbersFor(List<Row> part, String source, SequenceKey key)
+      throws SQLException {
     List<Long> numbers = new ArrayList<>();
-    rows.stream().filter(row -> reuses && row.number > 0).forEach(row -> numbers.add(row.number));
-    var lacking = Collections.nCopies(rows.size() - numbers.size(), key);
-    numbers.addAll(KeySequenceRows.assigned(transaction, source, lacking));
-    Iterator<Long> next = numbers.iterator();
-    for (List<Row> some : IdList.parts(rows, OutboxParking.AT_ONCE)) {
-      transaction.batch(NUMBER, some, row -> List.of(next.next(), row.id));
+    long highest = 0;
+    for (List<Row> some = part; !some.isEmpty(); ) {
+      for (Row row : some) {
+        if (row.number > highest) {
+          highest = row.number;
+          numbers.add(highest);
+        }
+      }
+      int lacking = part.size() - numbers.size();
+      some =
+          lacking == 0 ? List.of() : rows(HIGHER, lacking, some.get(some.size() - 1).id, highest);
+      if (!some.isEmpty()) {
+        transaction.batch(NUMBER, some, row -> List.of(0L, row.id));
+      }
     }
+    KeySequenceRows.raise(transaction, source, key, highest);
+    var rest = Collections.nCopies(part.size() - numbers.size(), key);
+    numbers.addAll(KeySequenceRows.assigned(transaction, source, rest));
+    return numbers;
   }
 
   private @Nullable Row refused(int lane, String id) throws SQLException {

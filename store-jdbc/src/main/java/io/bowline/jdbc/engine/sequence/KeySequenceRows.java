@@ -35,6 +35,8 @@ public final class KeySequenceRows {
           + TABLE.name()
           + " set last_number = last_number - 1"
           + " where sequence_key = ? and last_number > 0";
+  private static final String RAISE =
+      "update " + TABLE.name() + " set last_number = ? where sequence_key = ? and last_number < ?";
 
   /**
    * The most keys in one statement: drivers limit the number of parameters, and H2 is slow with
@@ -128,6 +130,12 @@ public final class KeySequenceRows {
   public static boolean takeBack(Transaction transaction, String source, SequenceKey key)
       throws SQLException {
     return transaction.update(TAKE_BACK, new Assignment(source, key).row) > 0;
+  }
+
+  /** Raises the existing counter of a key to this number, if it is lower. */
+  public static void raise(Transaction transaction, String source, SequenceKey key, long last)
+      throws SQLException {
+    transaction.update(RAISE, last, new Assignment(source, key).row, last);
   }
 
   private static void assign(Transaction transaction, String source, List<Assignment> sorted)
