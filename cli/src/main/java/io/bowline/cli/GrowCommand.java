@@ -95,7 +95,9 @@ final class GrowCommand extends Subcommand.OnBroker {
       if (shown == Growth.State.PLANNED) {
         output.print("Creating lanes %s to %s".formatted(growth.from(), growth.to() - 1));
       } else if (shown == Growth.State.MOVING) {
-        output.print("Waiting %s for producers to move".formatted(Durations.words(wait)));
+        output.print(
+            "Waiting %s for producers to move. If this is interrupted, repeat the command"
+                .formatted(Durations.words(wait)));
       }
     }
     if (growth.state() == Growth.State.MOVING) {
@@ -108,9 +110,11 @@ final class GrowCommand extends Subcommand.OnBroker {
       return "Topic %s has %s lanes already".formatted(topic, lanes);
     }
     String what = "from %s to %s lanes".formatted(planned.from(), planned.to());
+    String would =
+        planned.state() == Growth.State.MOVING ? "would finish its growth" : "would grow";
     return change.isDryRun()
-        ? "Topic %s would grow %s in about %s; nothing was changed"
-            .formatted(topic, what, Durations.words(wait))
+        ? "Topic %s %s %s in about %s; nothing was changed"
+            .formatted(topic, would, what, Durations.words(wait))
         : "Topic %s has grown %s. In each group, a new lane starts when the older messages of its"
                 .formatted(topic, what)
             + " keys are finished";

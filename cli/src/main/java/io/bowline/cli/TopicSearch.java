@@ -11,10 +11,10 @@ import io.bowline.message.engine.LetterFacts;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TopicSpec;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -32,8 +32,10 @@ final class TopicSearch {
   private final Set<String> groups = new TreeSet<>();
   private final Map<String, Predicate<Origin>> unacknowledged = new TreeMap<>();
 
-  /** The newest messages that match. */
-  private final Deque<Copy> copies = new ArrayDeque<>();
+  /** The newest messages that match. When a topic grows, keys move to higher lanes. */
+  private final NavigableSet<Copy> copies =
+      new TreeSet<>(
+          Comparator.<Copy>comparingInt(copy -> copy.at.lane()).thenComparing(Copy::number));
 
   private long matches;
   private boolean complete;
@@ -41,12 +43,19 @@ final class TopicSearch {
   /**
    * A message without its body.
    *
+   * @param number counts the matches as they are read
    * @param replays how often it was replayed
    * @param source of its producer, which is the reading group for a replay
    * @param restricted whether it was replayed to one group only
    */
   private record Copy(
-      String id, Optional<String> key, Origin at, int replays, String source, boolean restricted) {
+      long number,
+      String id,
+      Optional<String> key,
+      Origin at,
+      int replays,
+      String source,
+      boolean restricted) {
     boolean isReplayOf(String group) {
       return source.equals(TopicSpec.replayGroup(group));
     }
@@ -115,7 +124,7 @@ final class TopicSearch {
     String key = allLanes ? null : findings.key;
     complete =
         findings.check(
-            key == null ? "topic " + topic : "the key's lane of topic " + topic,
+            key == null ? "topic " + topic : "the key's lanes of topic " + topic,
             () -> {
               Optional<BacklogCursor> opened = admin.browse(topic, reader);
               if (opened.isEmpty() && groups.isEmpty()) {
@@ -144,17 +153,18 @@ final class TopicSearch {
 
   private void note(Received message) {
     if (findings.matches(message)) {
-      if (++matches > findings.limit) {
-        copies.removeFirst();
-      }
       copies.add(
           new Copy(
+              ++matches,
               message.id(),
               message.key(),
               message.origin(),
               LetterFacts.replays(message),
               message.stamp().map(Stamp::source).orElse(""),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)));
+      if (matches > findings.limit) {
+        copies.pollFirst();
+      }
     }
   }
 

@@ -283,9 +283,9 @@ final class StartPositions {
     }
     if (!lanes.isEmpty()) {
       LOG.info(
-          "{} is new: without committed offsets for lanes {} it starts with the oldest message. If"
-              + " it should not be new, check the name of the group, and whether it had no member"
-              + " for offsets.retention.minutes",
+          "{} has no committed offsets for lanes {}, and starts with their oldest messages. Unless"
+              + " the group or these lanes are new, check the name of the group, and whether it had"
+              + " no member for offsets.retention.minutes",
           who,
           lanes);
     }

@@ -4,6 +4,7 @@ package io.bowline.backlog.engine;
 import io.bowline.backlog.BacklogAdvice.Limit;
 import io.bowline.backlog.BacklogRates;
 import io.bowline.backlog.Team;
+import io.bowline.engine.Durations;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ final class AdviceText {
 
   String of(Limit limit, OptionalInt workers, OptionalInt members, OptionalInt lanes) {
     if (limit == Limit.UNKNOWN) {
-      return "It was not measured for long enough to say what would help.";
+      return "It was not measured for long enough to say what would help: the log says so later.";
     }
     return String.format(
             Locale.ROOT,
@@ -45,7 +46,7 @@ final class AdviceText {
             rates.growth() > 0 ? "grows" : "shrinks",
             Math.abs(rates.growth()))
         + switch (limit) {
-          case NONE -> "It drains within " + drainWithin + " as it goes.";
+          case NONE -> "It drains within " + Durations.words(drainWithin) + " as it goes.";
           case WORKERS -> "All workers are busy. " + ways(workers, members, lanes);
           case LANES -> "Workers wait for messages. " + ways(workers, members, lanes);
           case KEYS -> keys();
@@ -67,8 +68,12 @@ final class AdviceText {
         });
     String now =
         ways.isEmpty()
-            ? "Members alone cannot drain it within " + drainWithin + "."
-            : "To drain it within " + drainWithin + " takes " + String.join(", or ", ways) + ".";
+            ? "Members alone cannot drain it within " + Durations.words(drainWithin) + "."
+            : "To drain it within "
+                + Durations.words(drainWithin)
+                + " takes "
+                + String.join(", or ", ways)
+                + ".";
     return lanes.isEmpty() ? now : now + beyondLanes(members.orElse(0), lanes.getAsInt());
   }
 

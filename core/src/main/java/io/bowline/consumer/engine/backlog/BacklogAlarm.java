@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.backlog;
 
+import io.bowline.backlog.BacklogAdvice;
 import io.bowline.backlog.BacklogAlert;
 import io.bowline.backlog.BacklogLevel;
 import io.bowline.backlog.BacklogPolicy;
@@ -34,6 +35,9 @@ public final class BacklogAlarm {
   private final BacklogRates rates = new BacklogRates();
   private final OncePerMinute warnings = new OncePerMinute();
   private int owned;
+
+  /** Whether the backlog is high, and was so before there were rates for an advice. */
+  private boolean owesAdvice;
 
   /** Estimates who works on the backlog. */
   @FunctionalInterface
@@ -82,22 +86,14 @@ public final class BacklogAlarm {
     rates.add(new BacklogRates.Sample(nanos, view.messages(), seen.acknowledged(), seen.work()));
     BacklogLevel.Change change = level.next(view);
     if (change == BacklogLevel.Change.NONE) {
+      if (owesAdvice) {
+        logLateAdvice(view);
+      }
       return;
     }
-    Team team = teams.of(owned, view.lanes().size());
     boolean high = change == BacklogLevel.Change.ROSE;
-    BacklogAlert alert =
-        new BacklogAlert(
-            topic,
-            group,
-            high,
-            view,
-            BacklogAdvisor.advise(
-                view,
-                rates.rates(),
-                team,
-                policy.drainWithin(),
-                Optional.of(topic).filter(any -> growable.getAsBoolean())));
+    BacklogAlert alert = new BacklogAlert(topic, group, high, view, advice(view));
+    owesAdvice = high && alert.advice().limit() == BacklogAdvice.Limit.UNKNOWN;
     notifier.notify(alert);
     log.atLevel(high && warnings.allows("high") ? Level.WARN : Level.INFO)
         .log(
@@ -107,6 +103,28 @@ public final class BacklogAlarm {
             view.messages().orElse(0),
             view.quality(),
             alert.advice().text());
+  }
+
+  private void logLateAdvice(BacklogView view) {
+    BacklogAdvice advice = advice(view);
+    if (advice.limit() != BacklogAdvice.Limit.UNKNOWN) {
+      owesAdvice = false;
+      log.warn(
+          "{}: the backlog is still high: {} messages ({}). {}",
+          who,
+          view.messages().orElse(0),
+          view.quality(),
+          advice.text());
+    }
+  }
+
+  private BacklogAdvice advice(BacklogView view) {
+    return BacklogAdvisor.advise(
+        view,
+        rates.rates(),
+        teams.of(owned, view.lanes().size()),
+        policy.drainWithin(),
+        Optional.of(topic).filter(any -> growable.getAsBoolean()));
   }
 
   /** Ends notifications. */
