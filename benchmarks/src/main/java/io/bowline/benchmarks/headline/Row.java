@@ -60,7 +60,7 @@ record Row(String name, String work, String baseline, Source source, int size, b
               "consuming from RabbitMQ, 64 empty handlers",
               "the bare client, acknowledging 100 at once",
               new Source(
-                  "consume rabbitmq --seconds 1 --warm-ups 2",
+                  "consume rabbitmq --seconds 2 --warm-ups 5",
                   "nothing to do",
                   "bare, ack multiple per 100",
                   HANDLERS),
