@@ -75,8 +75,8 @@ public interface Subscription extends AutoCloseable {
   }
 
   /**
-   * The lanes of this member that wait at a {@link Fence}, each with its parent. It is asked
-   * often, and must not wait. Empty by default.
+   * The lanes of this member that wait at a {@link Fence}, each with its parent. It is asked often,
+   * and must not wait. Empty by default.
    */
   default Map<Integer, Integer> waiting() {
     return Map.of();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
+import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
@@ -41,6 +42,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.junit.jupiter.api.AfterEach;
@@ -57,6 +59,14 @@ final class GrowingUnderLoadIT {
   private static final int KEYS = 500;
   private static final int BATCH = 50;
   private static final Duration BATCH_EVERY = Duration.ofMillis(50);
+
+  /** A key that is in lane 0 of 4, in lane 4 of 8 and in lane 12 of 16. */
+  private static final String FAILING =
+      IntStream.range(0, KEYS)
+          .mapToObj(i -> "plain-" + i)
+          .filter(key -> Lanes.of(key, 16) == 12)
+          .findFirst()
+          .orElseThrow();
 
   /** Six of the intervals at which these producers check. */
   private static final Duration SETTLE = Duration.ofSeconds(12);
@@ -79,7 +89,7 @@ final class GrowingUnderLoadIT {
 
   /** What the group did with the messages. */
   private record Journal(
-      Map<String, Set<Integer>> handled, Set<String> overtaken, List<String> gaps) {
+      Map<String, Set<Integer>> handled, Set<String> overtaken, List<String> gaps, int[] byLane) {
     long count() {
       return handled.values().stream().mapToLong(Set::size).sum();
     }
@@ -149,8 +159,17 @@ final class GrowingUnderLoadIT {
     repeat("outbox-", batch -> append(outbox, batch));
     for (int lanes : List.of(8, 16)) {
       awaitCatchingUp();
+      Path failing =
+          JournalMember.failing(folder.resolve("journal"), FAILING, Lanes.of(FAILING, lanes / 2));
+      Files.createFile(failing);
+      int before = sent.getOrDefault(FAILING, 0);
+      Patience.until("the key has a backlog", () -> sent.getOrDefault(FAILING, 0) > before + 1);
       moreLanes.accept(lanes);
-      Patience.until("the new lanes are used", () -> highestLane.get() == lanes - 1);
+      Patience.until("the producer has moved", () -> highestLane.get() == lanes - 1);
+      int handled = journal().byLane[lanes - 1];
+      Patience.until(
+          "another new lane is read", () -> journal().byLane[lanes - 1] > handled + 1_000);
+      Files.delete(failing);
     }
     awaitCatchingUp();
     senders.shutdown();
@@ -242,14 +261,16 @@ final class GrowingUnderLoadIT {
   }
 
   private Journal journal() {
-    Journal journal = new Journal(new HashMap<>(), new TreeSet<>(), new ArrayList<>());
+    Journal journal = new Journal(new HashMap<>(), new TreeSet<>(), new ArrayList<>(), new int[16]);
     for (String line : lines()) {
       if (line.startsWith(JournalMember.GAP)) {
         journal.gaps.add(line);
         continue;
       }
-      String key = line.substring(0, line.indexOf(' '));
-      int number = Integer.parseInt(line.substring(key.length() + 1));
+      String[] fields = line.split(" ", -1);
+      String key = fields[0];
+      int number = Integer.parseInt(fields[1]);
+      journal.byLane[Integer.parseInt(fields[2])]++;
       Set<Integer> handled = journal.handled.computeIfAbsent(key, first -> new HashSet<>());
       if (handled.add(number) && number != handled.size()) {
         journal.overtaken.add(key);

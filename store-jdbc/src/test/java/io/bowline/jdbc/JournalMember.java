@@ -4,20 +4,31 @@ package io.bowline.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.Bowline;
+import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.JavaCommand;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 
-/** A member in a process of its own, which appends what it handles, and each gap, to a file. */
+/**
+ * A member in a process of its own, which appends what it handles, and each gap, to a file. Without
+ * a backlog nothing could be overtaken, so messages of one key can be made to fail in one lane.
+ */
 final class JournalMember {
   static final String GAP = "gap ";
 
   private JournalMember() {}
+
+  /** While this file exists, the messages of this key fail in this lane. */
+  static Path failing(Path journal, String key, int lane) {
+    return journal.resolveSibling("failing-" + key + "-" + lane);
+  }
 
   /** What it logs goes to another file. */
   static Process start(String address, String topic, Path journal, Path log) {
@@ -46,7 +57,16 @@ final class JournalMember {
       bowline
           .consumer(arguments[1], arguments[1])
           .onGap(gap -> write(journal, GAP + gap))
-          .start(message -> write(journal, message.key().orElseThrow() + " " + message.text()));
+          .retry(Retry.forever().backoff(Duration.ofMillis(200), Duration.ofMillis(500)))
+          .start(
+              message -> {
+                String key = message.key().orElseThrow();
+                int lane = message.origin().lane();
+                if (Files.exists(failing(Path.of(arguments[2]), key, lane))) {
+                  throw new IOException("on purpose");
+                }
+                write(journal, key + " " + message.text() + " " + lane);
+              });
       System.in.transferTo(OutputStream.nullOutputStream());
     }
   }
