@@ -35,7 +35,7 @@ public record TransportConfig(
    * @throws IllegalArgumentException if a timeout is not positive
    */
   public TransportConfig {
-    properties = Map.copyOf(properties);
+    properties = withoutByteOrderMark(properties);
     positive("connect timeout", connectTimeout);
     positive("confirm timeout", confirmTimeout);
   }
@@ -86,5 +86,24 @@ public record TransportConfig(
     if (timeout.isNegative() || timeout.isZero()) {
       throw new IllegalArgumentException("A " + what + " must be positive, but was " + timeout);
     }
+  }
+
+  /**
+   * {@link java.util.Properties#load} leaves the mark of a file in its first name, as one character
+   * or as three. That setting would be unknown, even if it is the one that asks for TLS.
+   */
+  private static Map<String, String> withoutByteOrderMark(Map<String, String> given) {
+    Map<String, String> clean = new HashMap<>(given);
+    given.forEach(
+        (name, value) -> {
+          String plain = name.replaceFirst("^(\ufeff|\u00ef\u00bb\u00bf)", "");
+          if (!plain.equals(name)) {
+            clean.remove(name);
+            if (!plain.isEmpty() && !plain.startsWith("#") && !plain.startsWith("!")) { // a comment
+              clean.put(plain, value);
+            }
+          }
+        });
+    return Map.copyOf(clean);
   }
 }
