@@ -17,12 +17,16 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
 import io.bowline.producer.BatchResult;
+import io.bowline.producer.Outcome;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.SendResult;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.InMemoryRetryStore;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
+import io.bowline.sequence.KeySequences;
+import io.bowline.telemetry.Telemetry;
 import io.bowline.testkit.engine.broker.Environment;
 import io.bowline.testkit.engine.scenario.GrowingTopic;
 import io.bowline.testkit.engine.store.Concurrently;
@@ -34,6 +38,13 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.distribution.DistributionStatisticConfig;
+import io.micrometer.core.instrument.distribution.pause.PauseDetector;
+import io.micrometer.core.instrument.noop.NoopTimer;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -49,8 +60,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -170,6 +183,59 @@ final class MovingProducersTest {
     topic.start();
     topic.awaitWaitingLanes(1);
     topic.assertInOrder(topic.place.group());
+  }
+
+  @Test
+  void aBatchLeavesNoHoleInAKeyThatMovesAfterARejection() {
+    AtomicReference<Runnable> atNextRejection = new AtomicReference<>(() -> {});
+    MeterRegistry meters = onRejection(() -> atNextRejection.getAndSet(() -> {}).run());
+    ReliableProducer producer =
+        new ProducerBuilder(env.connected().telemetry(Telemetry.NONE.meters(meters)), "shop")
+            .window(10_000, 1_000)
+            .maxBlock(Duration.ZERO)
+            .open();
+    env.atEnd(producer::close);
+    Message message = Message.to(topic.name()).key(GrowingTopic.SLOW);
+    Patience.until(
+        "the topic is looked up", () -> producer.sendAll(List.of(message)).join().allConfirmed());
+    // The second exceeds its lane's share of the window. The last two are routed after the move.
+    List<Message> batch = new ArrayList<>();
+    batch.add(message.body(new byte[800]));
+    batch.add(message.body(new byte[150]));
+    batch.addAll(Collections.nCopies(KeySequences.MOST_AT_ONCE, message));
+    broker.pause();
+    atNextRejection.set(
+        () -> {
+          broker.resume();
+          grow(4);
+          topic.sendUntilMoved(producer, 4);
+        });
+
+    List<SendResult> results = producer.sendAll(batch).join().results();
+
+    assertEquals(2, topic.send(producer));
+    assertEquals(Outcome.CONFIRMED, results.get(0).outcome());
+    assertEquals(
+        List.of(Outcome.REJECTED),
+        results.stream().skip(1).map(SendResult::outcome).distinct().toList());
+  }
+
+  /** Runs an action on the thread that rejects a message, so also in the middle of a batch. */
+  private static MeterRegistry onRejection(Runnable action) {
+    return new SimpleMeterRegistry() {
+      @Override
+      protected Timer newTimer(
+          Meter.Id id, DistributionStatisticConfig statistics, PauseDetector pauses) {
+        return new NoopTimer(id) {
+          @Override
+          public void record(long amount, TimeUnit unit) {
+            if ("rejected".equals(id.getTag("outcome"))) {
+              action.run();
+            }
+          }
+        };
+      }
+    };
   }
 
   private long fences(int lane) {
