@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -116,6 +117,36 @@ final class MovingRelaysTest {
     topic.start();
     topic.awaitWaitingLanes(1);
     topic.assertInOrder(topic.place.group());
+  }
+
+  @Test
+  void aRelayNamesTheNewLaneThatFailsAfterAGrowth() {
+    OutboxRelay relay = relay(outbox, Duration.ofMillis(20));
+    beginGrowth();
+    Patience.until(
+        "the relay has moved",
+        () -> {
+          relayed(topic.nextRound());
+          return lanesOfSlowKey().contains(2);
+        });
+
+    // It counts the lanes in the background, and rows that it has read keep their destination.
+    Patience.until(
+        "health names the lane among four",
+        () -> reasonWhileLaneFails(relay, 3).contains("lane 3 of topic " + topic.name()));
+  }
+
+  private String reasonWhileLaneFails(OutboxRelay relay, int lane) {
+    Supplier<String> reasons = () -> String.join("\n", relay.health().reasons());
+    Patience.until("no lane is reported", () -> !reasons.get().contains(topic.name()));
+    broker.failMatching(message -> message.lane() == lane);
+    outbox.append(topic.nextRound());
+    Patience.until("a lane is reported", () -> reasons.get().contains(topic.name()));
+    String reported = reasons.get();
+    broker.failMatching(message -> false);
+    relay.retryNow();
+    relayed(topic.nextRound());
+    return reported;
   }
 
   private List<Integer> lanesOfSlowKey() {
