@@ -126,6 +126,17 @@ final class CommandLineKafkaIT {
     assertEquals("STORED", all.json().at("/places/0/state").asText(), all::toString);
   }
 
+  @Test
+  @Tag("long")
+  void aKeyIsFoundInEachLaneThatItHadAsItsTopicGrew() {
+    try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
+      String key = orders.sendWhileGrowing();
+      assertEquals(
+          List.of("first STORED", "second STORED", "third STORED"),
+          TravellingOrders.places(orders.find("--key=" + key, "--json")));
+    }
+  }
+
   private static String keyOfFirstLane() {
     return Stream.iterate("a", one -> one + "a")
         .filter(one -> Lanes.of(one, 2) == 0)

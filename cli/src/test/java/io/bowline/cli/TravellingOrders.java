@@ -18,6 +18,7 @@ import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.scenario.GrowingTopic;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,6 +59,17 @@ final class TravellingOrders implements AutoCloseable {
     try (ReliableProducer shop = bowline.producer("shop").open()) {
       Stream.of(ids).forEach(id -> shop.send(Message.to(topic).key(key).id(id).text(id)).join());
     }
+  }
+
+  /** Sends three messages of a key, each to another lane as the topic grows; returns the key. */
+  String sendWhileGrowing() {
+    String key = GrowingTopic.SLOW;
+    send(key, "first");
+    bowline.admin().grow(topic, 4, Duration.ZERO, (growth, left) -> {});
+    send(key, "second");
+    bowline.admin().grow(topic, 8, Duration.ZERO, (growth, left) -> {});
+    send(key, "third");
+    return key;
   }
 
   /** Lets billing process some orders, and then stops it. */
