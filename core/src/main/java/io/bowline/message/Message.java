@@ -66,7 +66,8 @@ public final class Message {
    * tag, headers, body and everything else that {@link Received#raw} has, but without Bowline's own
    * header, which the new sender writes, and without {@link DeadLetterHeaders#REPLAY_FOR}. Names of
    * headers that Bowline does not allow are percent-encoded here, and sent unchanged. An outbox
-   * stores only the text, binary header values, and that there is no body.
+   * stores only the text, header values that are binary, null or repeated, and that there is no
+   * body.
    *
    * <p>Copies with one id are one message for an inbox, whatever their bodies. To make several
    * messages from one, give each its own {@link #id(String) id}.
@@ -128,7 +129,27 @@ public final class Message {
       return header(name, new String(value, UTF_8));
     }
     Message shown = header(name, HeaderBytes.escaped(value));
-    return new Message(address, shown.headers, body, shown.rawOrNew().with(name, value.clone()));
+    return new Message(address, shown.headers, body, shown.rawOrNew().with(name, value));
+  }
+
+  /**
+   * Adds a {@linkplain #binaryHeader header} and keeps the earlier ones of that name, as Kafka's
+   * clients do. Kafka carries all values of a name in their order. Other brokers carry the last
+   * one, which is also the one in {@link #headers}.
+   *
+   * @param value null for a header without a value, which is empty where only text is carried
+   */
+  public Message appendHeader(String name, byte @Nullable [] value) {
+    if (value != null && !headers.containsKey(name)) {
+      return binaryHeader(name, value);
+    }
+    Message shown = binaryHeader(name, value == null ? new byte[0] : value);
+    RawMessage earlier = rawOrNew();
+    String text = earlier.rest(headers).get(name);
+    if (text != null) {
+      earlier = earlier.with(name, text.getBytes(UTF_8));
+    }
+    return new Message(address, shown.headers, body, earlier.with(name, value));
   }
 
   private RawMessage rawOrNew() {
@@ -261,7 +282,8 @@ public final class Message {
 
   /**
    * For {@linkplain #copyOf copies}: what is sent exactly as in the original, in addition to the
-   * headers set since. Other messages have it only for binary headers or a missing body.
+   * headers set since. Other messages have it only for binary, null or repeated headers, or a
+   * missing body.
    */
   public Optional<RawMessage> raw() {
     return Optional.ofNullable(raw);

@@ -97,9 +97,9 @@ public record RawMessage(
     return new RawMessage(Optional.of(text.getBytes(UTF_8)), headers, hasBody, properties);
   }
 
-  RawMessage with(String name, byte[] value) {
+  RawMessage with(String name, byte @Nullable [] value) {
     List<Header> more = new ArrayList<>(headers);
-    more.add(new Header(name, Optional.of(value)));
+    more.add(new Header(name, Optional.ofNullable(value).map(byte[]::clone)));
     return new RawMessage(key, more, hasBody, properties);
   }
 

@@ -11,6 +11,8 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** What a codec writes besides the body is kept in the format of an outbox. */
@@ -56,5 +58,25 @@ final class OutboxHeadersTest {
   @Test
   void aTombstoneStaysOne() {
     assertFalse(stored(Message.to("orders").withoutBody()).raw().orElseThrow().hasBody());
+  }
+
+  @Test
+  void repeatedAndNullHeadersKeepTheirValuesInOrder() {
+    Message read =
+        stored(
+            Message.to("orders")
+                .header("plain", "text")
+                .header("hop", "a")
+                .appendHeader("none", null)
+                .appendHeader("hop", ID)
+                .appendHeader("hop", null)
+                .appendHeader("hop", new byte[] {'b'}));
+
+    assertEquals(
+        List.of("none=null", "hop=61", "hop=00000000000000c8", "hop=null", "hop=62"),
+        read.raw().orElseThrow().headers().stream()
+            .map(one -> one + "=" + one.bytes().map(HexFormat.of()::formatHex).orElse("null"))
+            .toList());
+    assertEquals(Map.of("plain", "text", "hop", "b", "none", ""), read.headers());
   }
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.testkit.PlainClient.Feature;
 import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Member;
@@ -13,7 +15,8 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that copies, such as dead letters and replays, keep everything that another client wrote.
+ * Tests that copies, such as dead letters and replays, keep everything that another client wrote,
+ * and that such headers can be sent.
  */
 abstract class CopyingConformance extends BacklogConformance {
   private void isCopied(Feature feature) {
@@ -29,18 +32,45 @@ abstract class CopyingConformance extends BacklogConformance {
       env().await("the message", () -> member.arrivals().size() == 1, member::texts);
       Message copy =
           Message.copyOf(member.arrivals().get(0).delivery().asReceived(), place.topic());
-      Outgoing outgoing =
-          new Outgoing(
-              copy.id().orElseThrow(),
-              place.topic(),
-              0,
-              copy.key().orElse(null),
-              copy.headers(),
-              copy.body(),
-              copy.raw());
-      env().confirmed(env().transport().send(outgoing));
+      send(copy);
       assertEquals(original, plain.read(place.topic(), place.groups().get(1)));
     }
+  }
+
+  private void send(Message message) {
+    Outgoing outgoing =
+        new Outgoing(
+            message.id().orElseThrow(),
+            message.topic(),
+            0,
+            message.key().orElse(null),
+            message.headers(),
+            message.body(),
+            message.raw());
+    env().confirmed(env().transport().send(outgoing));
+  }
+
+  @Test
+  final void theLastValueOfABinaryNullOrRepeatedHeaderArrives() {
+    byte[] binary = {0, -1};
+    Place place = env().place(1, 1);
+    Member member = env().worker(place);
+
+    send(
+        Message.to(place.topic())
+            .id("appended")
+            .header("text", "first")
+            .appendHeader("text", new byte[] {'b'})
+            .appendHeader("binary", null)
+            .appendHeader("binary", binary)
+            .appendHeader("none", null)
+            .text("body"));
+
+    env().await("the message", () -> member.arrivals().size() == 1, member::texts);
+    Received received = member.arrivals().get(0).delivery().asReceived();
+    assertEquals("b", received.headers().get("text"));
+    assertArrayEquals(binary, received.binaryHeader("binary").orElse(null));
+    assertEquals("", received.headers().get("none"));
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.bowline.transport.Verdict;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -73,6 +74,28 @@ final class BrokenSends {
                   message.lane(),
                   message.key(),
                   message.headers(),
+                  message.body()));
+        }
+      };
+    }
+  }
+
+  @CaughtBy("theLastValueOfABinaryNullOrRepeatedHeaderArrives")
+  static final class DropsEmptyHeaders extends BrokenKit {
+    @Override
+    Transport broken(Transport healthy) {
+      return new Forwarding(healthy) {
+        @Override
+        public CompletableFuture<Receipt> send(Outgoing message) {
+          Map<String, String> headers = new LinkedHashMap<>(message.headers());
+          headers.values().removeIf(String::isEmpty);
+          return healthy.send(
+              new Outgoing(
+                  message.messageId(),
+                  message.topic(),
+                  message.lane(),
+                  message.key(),
+                  headers,
                   message.body()));
         }
       };

@@ -12,8 +12,11 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -21,12 +24,13 @@ import java.util.Set;
  * the number of headers, and the headers; the body. Each text and the body has its length in 4
  * bytes before it; text is UTF-8, and the byte order is big-endian.
  *
- * <p>Only a message with binary headers or without a body continues: whether it has a body, the
- * number of such headers, and their names and bytes. Released relays ignore that, and send the
- * text.
+ * <p>Only a message with binary, null or repeated headers or without a body continues: whether it
+ * has a body, the number of such headers, and their names and bytes; null has the length -1.
+ * Released relays ignore that, and send the text.
  */
 public final class OutboxCodec {
   private static final int VERSION = 1;
+  private static final int NULL = -1;
 
   private OutboxCodec() {}
 
@@ -57,22 +61,29 @@ public final class OutboxCodec {
 
   private static void writeRaw(DataOutputStream out, RawMessage raw, Set<String> names)
       throws IOException {
-    Map<String, byte[]> binary = new LinkedHashMap<>();
+    Set<String> seen = new HashSet<>();
+    Set<String> beyondText = new HashSet<>();
     for (RawMessage.Header header : raw.headers()) {
-      binary.remove(header.name()); // as in the text, the last of a name counts
-      header
-          .bytes()
-          .filter(value -> names.contains(header.name()) && !HeaderBytes.isText(value))
-          .ifPresent(value -> binary.put(header.name(), value));
+      if (!seen.add(header.name()) || header.bytes().filter(HeaderBytes::isText).isEmpty()) {
+        beyondText.add(header.name());
+      }
     }
-    if (binary.isEmpty() && raw.hasBody()) {
+    beyondText.retainAll(names);
+    if (beyondText.isEmpty() && raw.hasBody()) {
       return;
     }
+    List<RawMessage.Header> kept =
+        raw.headers().stream().filter(header -> beyondText.contains(header.name())).toList();
     out.writeBoolean(raw.hasBody());
-    out.writeInt(binary.size());
-    for (Map.Entry<String, byte[]> header : binary.entrySet()) {
-      write(out, header.getKey().getBytes(UTF_8));
-      write(out, header.getValue());
+    out.writeInt(kept.size());
+    for (RawMessage.Header header : kept) {
+      write(out, header.name().getBytes(UTF_8));
+      Optional<byte[]> value = header.bytes();
+      if (value.isPresent()) {
+        write(out, value.get());
+      } else {
+        out.writeInt(NULL);
+      }
     }
   }
 
@@ -115,8 +126,12 @@ public final class OutboxCodec {
 
   private static Message withRaw(Message text, DataInputStream in) throws IOException {
     Message message = in.readBoolean() ? text : text.withoutBody();
+    Set<String> seen = new HashSet<>();
     for (int left = in.readInt(); left > 0; left--) {
-      message = message.binaryHeader(text(in), read(in));
+      String name = text(in);
+      int length = in.readInt();
+      message = seen.add(name) ? message.withoutHeaders(name::equals) : message;
+      message = message.appendHeader(name, length == NULL ? null : read(in, length));
     }
     return message;
   }
@@ -126,7 +141,10 @@ public final class OutboxCodec {
   }
 
   private static byte[] read(DataInputStream in) throws IOException {
-    int length = in.readInt();
+    return read(in, in.readInt());
+  }
+
+  private static byte[] read(DataInputStream in, int length) throws IOException {
     if (length < 0 || length > in.available()) {
       throw new IOException("A part of " + length + " bytes, where " + in.available() + " follow");
     }
