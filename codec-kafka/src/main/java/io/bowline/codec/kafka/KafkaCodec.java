@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
  * producer.send(Message.to("orders").body(order, orders));
  * }</pre>
  *
- * <p>The codec adds no header of its own. Of a name that the serializer writes twice the last value
- * is sent, and a null value is sent as an empty one. A null body becomes a {@linkplain
- * Message#withoutBody tombstone}. A message that the deserializer reads as null is {@link
- * Undecodable}: where tombstones are expected, check {@code message.raw().hasBody()} first.
+ * <p>The codec adds no header of its own. Repeated and null headers are sent as {@link
+ * Message#appendHeader} describes. A null body becomes a {@linkplain Message#withoutBody
+ * tombstone}. A message that the deserializer reads as null is {@link Undecodable}: where
+ * tombstones are expected, check {@code message.raw().hasBody()} first.
  *
  * <p>Thread-safe. As in Kafka's clients, the serializer is called concurrently, and the
  * deserializer by one thread at a time. Close the codec after its consumers.
@@ -46,7 +46,9 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
   public enum Failure {
     /**
      * Retried without limit and without using up an attempt, see {@link Postponed}: by default if a
-     * schema registry does not answer, fails, throttles or refuses the login.
+     * schema registry does not answer, fails, throttles or refuses the login. That is recognised
+     * for the clients of Apicurio, Confluent and the JDK, and by {@code SocketException}, timeouts,
+     * Kafka's {@code RetriableException} and {@link Postponed} among the causes.
      */
     POSTPONED,
     /**

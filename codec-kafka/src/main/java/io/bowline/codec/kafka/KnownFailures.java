@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.codec.kafka;
 
+import io.bowline.consumer.Postponed;
 import io.bowline.engine.Causes;
+import java.io.FileNotFoundException;
+import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.nio.BufferUnderflowException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.UnresolvedAddressException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -55,6 +58,13 @@ final class KnownFailures {
   /** How Confluent's client ends a message: an HTTP status, perhaps with two more digits. */
   private static final Pattern ERROR_CODE = Pattern.compile("; error code: (\\d{3})(\\d{2})?$");
 
+  /** The packages of the JDK's two HTTP clients. */
+  private static final List<String> HTTP_CLIENTS =
+      List.of("sun.net.www.", "jdk.internal.net.http.");
+
+  /** How {@code HttpURLConnection} reports a status; for 404 it throws FileNotFoundException. */
+  private static final Pattern RESPONSE_CODE = Pattern.compile("HTTP response code: (\\d{3})");
+
   private static final String SCHEMA_NOT_FOUND = "; error code: 40403";
   private static final Set<Integer> REFUSED_FOR_NOW = Set.of(401, 403, 408, 429);
 
@@ -64,6 +74,7 @@ final class KnownFailures {
   static boolean isOutage(Throwable thrown) {
     return Causes.include(
             thrown,
+            Postponed.class,
             SocketException.class,
             UnknownHostException.class,
             UnresolvedAddressException.class,
@@ -78,13 +89,26 @@ final class KnownFailures {
             .anyMatch(
                 cause ->
                     OUTAGES.contains(cause.getClass().getName())
+                        || isBrokenRequest(cause)
                         || status(cause) >= 500
                         || REFUSED_FOR_NOW.contains(status(cause)));
   }
 
+  /** Parsers throw {@code IOException} too, so the place decides. */
+  private static boolean isBrokenRequest(Throwable cause) {
+    return isOfHttpClient(cause) && !(cause instanceof FileNotFoundException) && status(cause) == 0;
+  }
+
+  private static boolean isOfHttpClient(Throwable cause) {
+    return cause instanceof IOException && HTTP_CLIENTS.stream().anyMatch(place(cause)::startsWith);
+  }
+
   /** The HTTP status of a registry's answer; 0 if the exception has none. */
   private static int status(Throwable cause) {
-    Matcher code = ERROR_CODE.matcher(answer(cause));
+    Matcher code =
+        isOfHttpClient(cause)
+            ? RESPONSE_CODE.matcher(Objects.toString(cause.getMessage(), ""))
+            : ERROR_CODE.matcher(answer(cause));
     return code.find() ? Integer.parseInt(code.group(1)) : 0;
   }
 
@@ -121,13 +145,15 @@ final class KnownFailures {
 
   /** By its class alone, an {@code EOFException} could also be of a broken connection. */
   private static boolean isThrownByParser(Throwable cause) {
-    return Stream.of(cause.getStackTrace())
-        .limit(1)
-        .map(StackTraceElement::getClassName)
-        .anyMatch(
-            place ->
-                place.startsWith("org.apache.avro.io.")
-                    || place.equals("org.apache.avro.SystemLimitException")
-                    || place.startsWith("org.apache.kafka.common.serialization."));
+    String place = place(cause);
+    return place.startsWith("org.apache.avro.io.")
+        || place.equals("org.apache.avro.SystemLimitException")
+        || place.startsWith("org.apache.kafka.common.serialization.");
+  }
+
+  /** The name of the class that threw it; empty if that is not known. */
+  private static String place(Throwable cause) {
+    StackTraceElement[] stack = cause.getStackTrace();
+    return stack.length == 0 ? "" : stack[0].getClassName();
   }
 }

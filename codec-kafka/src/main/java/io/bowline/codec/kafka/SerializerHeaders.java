@@ -6,9 +6,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
@@ -17,7 +18,7 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 final class SerializerHeaders {
   private final Message message;
   private final Headers given;
-  private final List<Header> before;
+  private final Headers before;
 
   SerializerHeaders(Message message) {
     this.message = message;
@@ -25,7 +26,7 @@ final class SerializerHeaders {
     Map<String, String> texts =
         message.raw().map(raw -> raw.rest(message.headers())).orElse(message.headers());
     texts.forEach((name, value) -> given.add(name, value.getBytes(UTF_8)));
-    this.before = List.of(given.toArray());
+    this.before = new RecordHeaders(given.toArray());
   }
 
   static Headers of(List<RawMessage.Header> headers) {
@@ -38,19 +39,24 @@ final class SerializerHeaders {
     return given;
   }
 
-  /** The message without the headers that the serializer removed, and with those it added. */
+  /** The message with the values that the serializer has left under each name. */
   Message written() {
-    Message written = message;
-    List<Header> added = new ArrayList<>(List.of(given.toArray()));
-    for (Header header : before) {
-      if (!added.remove(header) && given.lastHeader(header.key()) == null) {
-        written = written.withoutHeaders(header.key()::equals);
+    Set<String> changed = new HashSet<>();
+    before.forEach(header -> changed.add(header.key()));
+    given.forEach(header -> changed.add(header.key()));
+    changed.removeIf(name -> named(before, name).equals(named(given, name)));
+    Message written = changed.isEmpty() ? message : message.withoutHeaders(changed::contains);
+    for (Header header : given) {
+      if (changed.contains(header.key())) {
+        written = written.appendHeader(header.key(), header.value());
       }
     }
-    for (Header header : added) {
-      byte[] value = Objects.requireNonNullElse(header.value(), new byte[0]);
-      written = written.binaryHeader(header.key(), value);
-    }
     return written;
+  }
+
+  private static List<Header> named(Headers headers, String name) {
+    List<Header> named = new ArrayList<>();
+    headers.headers(name).forEach(named::add);
+    return named;
   }
 }

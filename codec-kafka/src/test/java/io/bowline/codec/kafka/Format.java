@@ -7,12 +7,14 @@ import io.apicurio.registry.serde.avro.AvroKafkaDeserializer;
 import io.apicurio.registry.serde.avro.AvroKafkaSerializer;
 import io.apicurio.registry.serde.protobuf.ProtobufKafkaDeserializer;
 import io.apicurio.registry.serde.protobuf.ProtobufKafkaSerializer;
-import java.util.HexFormat;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.avro.SchemaBuilder;
 import org.apache.avro.generic.GenericRecordBuilder;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serializer;
@@ -81,12 +83,12 @@ enum Format {
     return reader;
   }
 
-  /** The headers that Bowline has not added, with their bytes. */
+  /** The headers that Bowline has not added, with their bytes; those of a name in their order. */
   static List<String> ofSerializer(Headers headers) {
     return Stream.of(headers.toArray())
         .filter(header -> !header.key().startsWith("bowline"))
-        .map(header -> header.key() + "=" + HexFormat.of().formatHex(header.value()))
-        .sorted()
+        .sorted(Comparator.comparing(Header::key))
+        .map(header -> header.key() + "=" + Arrays.toString(header.value()))
         .toList();
   }
 }

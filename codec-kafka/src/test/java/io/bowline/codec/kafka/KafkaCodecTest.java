@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.codec.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -24,6 +25,12 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -32,6 +39,8 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.GZIPInputStream;
+import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
@@ -42,6 +51,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -102,6 +112,22 @@ final class KafkaCodecTest {
     }
   }
 
+  @Test
+  void repeatedNullAndRemovedHeadersAreThoseOfThePlainSerializer() {
+    Map<String, String> earlier = Map.of("hop", "0", "stale", "x", "schema", "1", "own", "y");
+    Headers plain = new RecordHeaders();
+    earlier.forEach((name, value) -> plain.add(name, value.getBytes(UTF_8)));
+    new RepeatingSerializer().serialize(TOPIC, plain, "arabica");
+    consumer().start(received::add);
+
+    KafkaCodec<String> codec = KafkaCodec.of(new RepeatingSerializer(), null);
+    producer.send(order().headers(earlier).body("arabica", codec)).join();
+
+    Patience.until("it is handled", () -> !received.isEmpty());
+    Headers seen = SerializerHeaders.of(received.get(0).raw().headers());
+    assertEquals(Format.ofSerializer(plain), Format.ofSerializer(seen));
+  }
+
   @ParameterizedTest
   @EnumSource
   void bodiesThatCanNeverBeReadAreDeadLetteredAtOnce(Format format) {
@@ -152,6 +178,68 @@ final class KafkaCodecTest {
       registry.answers(RegistryStub.HEALTHY);
       Patience.until("it is handled", () -> received.size() == 1);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0,true", "401,true", "503,true", "400,false", "404,false"})
+  void anOutageIsRecognisedByAnOwnRequestWithHttpUrlConnection(int status, boolean outage) {
+    registry.answers(status);
+    KafkaCodec<byte[]> codec =
+        asking(
+            schema -> {
+              try (InputStream in = schema.toURL().openStream()) {
+                return in.readAllBytes();
+              }
+            });
+    Exception thrown = assertThrows(RuntimeException.class, () -> letter().body(codec));
+    assertEquals(outage ? Postponed.class : SerializationException.class, thrown.getClass());
+  }
+
+  @Test
+  void aConnectionThatTheRegistryClosesIsAnOutageForTheJdksHttpClient() {
+    registry.answers(RegistryStub.DISCONNECTS);
+    HttpClient client = HttpClient.newHttpClient();
+    KafkaCodec<byte[]> codec =
+        asking(
+            schema ->
+                client
+                    .send(HttpRequest.newBuilder(schema).build(), BodyHandlers.ofByteArray())
+                    .body());
+    assertThrows(Postponed.class, () -> letter().body(codec));
+  }
+
+  @Test
+  void anIoExceptionOfAParserIsNoOutage() {
+    KafkaCodec<byte[]> codec =
+        asking(schema -> new GZIPInputStream(new ByteArrayInputStream(new byte[9])).readAllBytes());
+    assertThrows(SerializationException.class, () -> letter().body(codec));
+  }
+
+  @Test
+  void aDeserializerCanPostponeByItself() {
+    KafkaCodec<byte[]> codec =
+        asking(
+            schema -> {
+              throw new Postponed("the registry answered 503");
+            });
+    assertThrows(Postponed.class, () -> letter().body(codec));
+  }
+
+  private interface Request {
+    byte[] to(URI schema) throws Exception;
+  }
+
+  /** With a deserializer that wraps whatever its request throws. */
+  private KafkaCodec<byte[]> asking(Request request) {
+    return KafkaCodec.of(
+        null,
+        (topic, body) -> {
+          try {
+            return request.to(URI.create(registry.url() + "/ids/globalIds/1"));
+          } catch (Exception failure) {
+            throw new SerializationException("registry", failure);
+          }
+        });
   }
 
   @Test

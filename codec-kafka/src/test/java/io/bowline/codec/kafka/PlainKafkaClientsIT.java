@@ -29,6 +29,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -68,6 +69,27 @@ final class PlainKafkaClientsIT {
             .map(one -> one.value().toString())
             .toList());
     assertTrue(read.get(1).contains("arabica"), read::toString);
+  }
+
+  @Test
+  void repeatedAndNullHeadersAreStoredAsByThePlainClient() throws Exception {
+    Map<String, Object> properties = Map.of("bootstrap.servers", address.replace("kafka://", ""));
+    try (KafkaCodec<String> codec = KafkaCodec.of(new RepeatingSerializer(), null);
+        Bowline bowline = Patience.connect(address);
+        var plain =
+            new KafkaProducer<>(properties, new StringSerializer(), new RepeatingSerializer())) {
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(1));
+      plain.send(new ProducerRecord<>(topic, "anna", "arabica")).get();
+      bowline
+          .producer("shop")
+          .open()
+          .send(Message.to(topic).key("anna").body("arabica", codec))
+          .join();
+    }
+
+    var stored = firstTwo(properties, new ByteArrayDeserializer());
+    assertEquals(
+        Format.ofSerializer(stored.get(0).headers()), Format.ofSerializer(stored.get(1).headers()));
   }
 
   private <T> List<ConsumerRecord<String, T>> firstTwo(
