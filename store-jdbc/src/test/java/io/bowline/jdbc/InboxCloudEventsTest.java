@@ -96,4 +96,17 @@ final class InboxCloudEventsTest {
     inbox.batchHandler((messages, connection) -> seen.addAll(messages)).handle(List.of(batch));
     return seen;
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1", "/shop/1"})
+  void anEventIsAppliedOnceThoughItsSenderMovesToBowlineOrBack(String id) throws Exception {
+    Map<String, String> stamped = Map.of(StampCodec.HEADER, stamp(id, "shop"));
+    Received first = event(KAFKA, "beans", Map.of());
+    assertEquals(List.of(first), applied(first, event(KAFKA, "beans", stamped)));
+
+    String next = id.replace('1', '2');
+    Received second =
+        event(KAFKA, "beans", Map.of("ce_id", "2", StampCodec.HEADER, stamp(next, "shop")));
+    assertEquals(List.of(second), applied(second, event(KAFKA, "beans", Map.of("ce_id", "2"))));
+  }
 }

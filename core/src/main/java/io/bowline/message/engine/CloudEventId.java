@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The identity of a CloudEvent in binary mode that another client sent. Stores keep the ids that
- * are derived here, so the results for the same message must never change. Pure.
+ * The identity of a CloudEvent in binary mode. Stores keep the ids that are derived here, so the
+ * results for the same message must never change. Pure.
  *
  * @param prefix what its binding puts before the names of attributes
  */
@@ -22,15 +22,22 @@ public record CloudEventId(Received message, String prefix) {
   private static final List<String> REQUIRED = List.of("specversion", "id", "source");
   private static final String REPLAY_SOURCE = ".replay";
 
-  /** Empty unless the message is such an event, or the replayed dead letter of one. */
+  /** Empty unless it is another client's event, its replayed dead letter, or has the event's id. */
   public static Optional<CloudEventId> of(Received message) {
-    if (message.headers().size() < REQUIRED.size() || !isForeign(message)) {
+    if (message.headers().size() < REQUIRED.size()) {
       return Optional.empty();
     }
     return PREFIXES.stream()
         .map(prefix -> new CloudEventId(message, prefix))
         .filter(event -> REQUIRED.stream().noneMatch(name -> event.attribute(name).isBlank()))
-        .findFirst();
+        .findFirst()
+        .filter(event -> isForeign(message) || event.isMessageId());
+  }
+
+  /** By such an id a sender that uses Bowline says that the message is the event. */
+  private boolean isMessageId() {
+    String id = attribute("id");
+    return message.id().equals(id) || message.id().equals(attribute("source") + "/" + id);
   }
 
   /** A sender that uses Bowline decides by the message id what is the same message. */
