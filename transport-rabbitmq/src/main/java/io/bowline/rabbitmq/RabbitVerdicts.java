@@ -33,7 +33,8 @@ final class RabbitVerdicts {
         message,
         "was returned as unroutable (312 " + text + ")",
         "no group has a queue for this lane: ensure the topic with its groups, or start a consumer,"
-            + " before the first send");
+            + " before the first send. If the queues of an existing exchange are bound by routing"
+            + " keys, set one with Message.tag");
   }
 
   /** The broker returned a message that it routed by its tag. */

@@ -2,6 +2,7 @@
 package io.bowline.rabbitmq;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,12 +17,16 @@ import io.bowline.producer.BatchResult;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
+import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TransportException;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -32,7 +37,12 @@ import org.junit.jupiter.api.Test;
 final class RabbitTagsIT {
   private final RabbitEnvironment env = new RabbitEnvironment();
   private final String exchange = env.topic();
-  private final Bowline bowline = Patience.connect(env.server().address());
+  private final MeterRegistry meters = new SimpleMeterRegistry();
+  private final Bowline bowline =
+      Bowline.at(env.server().address())
+          .connectTimeout(Patience.connect())
+          .metrics(meters)
+          .connect();
   private final ReliableProducer producer = bowline.producer("shop").open();
   private final List<Received> handled = new CopyOnWriteArrayList<>();
 
@@ -81,6 +91,28 @@ final class RabbitTagsIT {
 
     assertEquals(List.of("order.created", "order.paid"), routingKeys(orders));
     assertEquals(List.of(), routingKeys(oneWord));
+  }
+
+  @Test
+  void anUntaggedMessageThatNoQueueTakesStopsNoOtherKeyAndItsErrorNamesTheTag() throws IOException {
+    env.plain().exchangeDeclare(exchange, "topic", true);
+    String orders = plainQueue("order.*");
+    Message untagged = Message.to(exchange).key("forgetful");
+    ReliableProducer once = bowline.producer("once").retry(Retry.attempts(1)).open();
+    String said = String.valueOf(once.send(untagged).handle((receipt, e) -> e).join());
+    assertTrue(said.contains("set one with Message.tag"), said);
+
+    CompletableFuture<?> waiting = producer.send(untagged);
+    Patience.until(
+        "its lane is paused",
+        () ->
+            meters.get("bowline.producer.paused.lanes").tag("source", "shop").gauge().value() > 0);
+    assertEquals(List.of(), send("order.created", "order.paid").unconfirmed());
+
+    assertFalse(waiting.isDone(), "it waits for a queue");
+    assertEquals(List.of("order.created", "order.paid"), routingKeys(orders));
+    plainQueue("#");
+    waiting.join();
   }
 
   private void assertRejected(String reason, String tag) {
