@@ -3,6 +3,7 @@ package io.bowline.outbox.engine;
 
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxHealth;
@@ -129,11 +130,7 @@ public final class RelayEngine {
   }
 
   private ThreadFactory named(String what) {
-    return task -> {
-      Thread thread = new Thread(task, "bowline-outbox-" + what + "-" + store.name());
-      thread.setDaemon(true);
-      return thread;
-    };
+    return Threads.daemons("bowline-outbox-" + what + "-" + store.name());
   }
 
   /** Opens the producer and starts the threads. */

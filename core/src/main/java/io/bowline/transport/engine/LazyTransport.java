@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport.engine;
 
+import io.bowline.engine.Threads;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Growable;
@@ -59,9 +60,7 @@ public final class LazyTransport implements Transport {
     }
     if (attempt == null || attempt.isCompletedExceptionally()) {
       CompletableFuture<Transport> fresh = new CompletableFuture<>();
-      Thread thread = new Thread(() -> open(fresh), "bowline-connect");
-      thread.setDaemon(true);
-      thread.start();
+      Threads.start("bowline-connect", () -> open(fresh));
       attempt = fresh;
     }
     return attempt;

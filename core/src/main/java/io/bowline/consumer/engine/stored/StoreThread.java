@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.stored;
 
+import io.bowline.engine.Threads;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -51,11 +52,7 @@ final class StoreThread {
             .machine()
             .pool(
                 1,
-                task -> {
-                  Thread thread = new Thread(task, "bowline-retrystore-" + parts.group());
-                  thread.setDaemon(true);
-                  return thread;
-                },
+                Threads.daemons("bowline-retrystore-" + parts.group()),
                 new ThreadPoolExecutor.DiscardPolicy());
     pool.execute(
         () -> {

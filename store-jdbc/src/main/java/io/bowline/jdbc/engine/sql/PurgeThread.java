@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.sql;
 
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
 import java.time.Duration;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -39,14 +40,7 @@ public final class PurgeThread implements AutoCloseable {
     this.what = what;
     this.some = some;
     this.everyNanos = every.toNanos();
-    this.thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread made = new Thread(task, threadName);
-              made.setDaemon(true);
-              return made;
-            });
+    this.thread = new ScheduledThreadPoolExecutor(1, Threads.daemons(threadName));
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     next(everyNanos);
   }
