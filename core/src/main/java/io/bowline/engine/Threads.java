@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
+import io.bowline.machine.Machine;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Creates daemon threads, which do not keep the process alive, and waits for threads. */
+/** Creates daemon threads, which do not keep the process alive, and waits. */
 public final class Threads {
   private Threads() {}
 
@@ -43,6 +45,11 @@ public final class Threads {
     Thread thread = daemon(name, task);
     thread.start();
     return thread;
+  }
+
+  /** Waits this long. Only for what has no signal to wait for, and must be asked for again. */
+  public static void pause(Machine machine, Duration time) throws InterruptedException {
+    var unused = machine.await(new CountDownLatch(1), time);
   }
 
   /** Whether the thread ends within this time. An interrupt ends the wait, and stays set. */

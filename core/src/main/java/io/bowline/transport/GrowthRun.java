@@ -2,6 +2,7 @@
 package io.bowline.transport;
 
 import io.bowline.engine.Durations;
+import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.transport.Growth.State;
 import io.bowline.transport.engine.Seals;
@@ -9,7 +10,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
 import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -124,7 +124,7 @@ final class GrowthRun {
       Duration left = time;
       do {
         progress.accept(growth, left);
-        Machine.REAL.await(new CountDownLatch(1), Durations.min(left, PROGRESS_INTERVAL));
+        Threads.pause(Machine.REAL, Durations.min(left, PROGRESS_INTERVAL));
         left = time.minus(Duration.between(start, clock.instant()));
       } while (!left.isNegative());
     } catch (InterruptedException interrupted) {

@@ -3,6 +3,8 @@ package io.bowline.rocketmq;
 
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
+import io.bowline.machine.Machine;
 import io.bowline.rocketmq.RocketMessages.SubscribedTopic;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
@@ -22,8 +24,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.apache.rocketmq.acl.common.AclClientRPCHook;
 import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.client.exception.MQBrokerException;
@@ -224,9 +224,7 @@ final class RocketAdmin implements TopicAdmin {
 
   static void pause() {
     try {
-      if (new CountDownLatch(1).await(POLL.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new IllegalStateException("A latch opened without a countdown");
-      }
+      Threads.pause(Machine.REAL, POLL);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting for RocketMQ", e);

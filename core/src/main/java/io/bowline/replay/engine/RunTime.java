@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay.engine;
 
+import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
@@ -45,7 +45,8 @@ final class RunTime {
   /** Waits a moment before a question is repeated; false if the thread is interrupted. */
   boolean pause() {
     try {
-      return !machine.await(new CountDownLatch(1), IDLE_WAIT);
+      Threads.pause(machine, IDLE_WAIT);
+      return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

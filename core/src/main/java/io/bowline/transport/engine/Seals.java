@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport.engine;
 
+import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.message.RawMessage;
 import io.bowline.message.Watermark;
@@ -21,7 +22,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
@@ -132,7 +132,7 @@ public final class Seals {
             throw failure;
           }
           if (sent != first) {
-            machine.await(new CountDownLatch(1), RETRY_PAUSE);
+            Threads.pause(machine, RETRY_PAUSE);
           }
         }
       }

@@ -2,6 +2,7 @@
 package io.bowline.producer.engine.lane;
 
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.producer.engine.send.SendOutcomes;
 import io.bowline.retry.SteadyClock;
@@ -15,7 +16,6 @@ import io.bowline.transport.engine.Seals;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -239,7 +239,6 @@ final class LaneCounts {
   }
 
   private void awaitOutcomes(TopicRoute topic, long end) {
-    CountDownLatch never = new CountDownLatch(1);
     try {
       for (LaneSend send : topic.unresolved()) {
         while (send.unresolved) {
@@ -247,7 +246,7 @@ final class LaneCounts {
             throw notMoved(
                 topic, "earlier messages had no outcome within " + LONGEST_HOLD.toSeconds() + " s");
           }
-          machine.await(never, OUTCOME_CHECKS);
+          Threads.pause(machine, OUTCOME_CHECKS);
         }
       }
     } catch (InterruptedException interrupted) {
