@@ -21,13 +21,9 @@ public final class WindowShare {
     this.reservedByTopic = reservedByTopic;
   }
 
-  public static WindowShare[] ofTopic(int lanes) {
-    AtomicLong reserved = new AtomicLong();
-    WindowShare[] shares = new WindowShare[lanes];
-    for (int lane = 0; lane < lanes; lane++) {
-      shares[lane] = new WindowShare(lane, lanes, reserved);
-    }
-    return shares;
+  /** The share of lane 0 of a new topic, which has one lane until {@link #topicHas}. */
+  public static WindowShare ofFirstLane() {
+    return new WindowShare(0, 1, new AtomicLong());
   }
 
   /** The share of another lane of this topic. */

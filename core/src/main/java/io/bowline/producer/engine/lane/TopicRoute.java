@@ -104,7 +104,7 @@ final class TopicRoute {
   private void addLanes(int count) {
     while (all.size() < count) {
       WindowShare share =
-          all.isEmpty() ? WindowShare.ofTopic(1)[0] : all.get(0).share.ofLane(all.size());
+          all.isEmpty() ? WindowShare.ofFirstLane() : all.get(0).share.ofLane(all.size());
       LaneId id = new LaneId(name, all.size());
       all.add(new LaneSender(id, dispatcher, new KeyQueues(idleKeys(count), keys), share));
     }

@@ -18,11 +18,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SendWindowTest {
   private final SendWindow window = new SendWindow(new Window(2, 106)); // 100 without reserve
-  private final WindowShare lane = WindowShare.ofTopic(1)[0];
+  private final WindowShare lane = WindowShare.ofFirstLane();
 
   /** Asks for room on another thread, and returns once that waits. */
   private FutureTask<Entry> waiting(int size) {
@@ -122,9 +123,15 @@ class SendWindowTest {
   private static long fill(SendWindow window, int size) {
     long all = 0;
     for (long more = 1; more > 0; all += more) {
-      more = fill(window, size, WindowShare.ofTopic(1));
+      more = fill(window, size, WindowShare.ofFirstLane());
     }
     return all;
+  }
+
+  private static WindowShare[] topicOf(int lanes) {
+    WindowShare first = WindowShare.ofFirstLane();
+    first.topicHas(lanes);
+    return IntStream.range(0, lanes).mapToObj(first::ofLane).toArray(WindowShare[]::new);
   }
 
   /** Enters for these lanes in rotation, until none finds room; returns how often. */
@@ -142,7 +149,7 @@ class SendWindowTest {
   @Test
   void aThirdOfTheLanesOfATopicLeavesRoomForTheOthers() {
     SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
-    WindowShare[] lanes = WindowShare.ofTopic(64);
+    WindowShare[] lanes = topicOf(64);
     assertEquals(9_375, fill(usual, 1, Arrays.copyOfRange(lanes, 0, 21)));
     assertEquals(312, fill(usual, 1, Arrays.copyOfRange(lanes, 21, 64)));
   }
@@ -151,21 +158,21 @@ class SendWindowTest {
   void eachFurtherTopicGetsHalfOfWhatIsLeftOfTheReserve() {
     SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
     for (long expected : List.of(9_375L, 312L, 156L, 78L)) {
-      assertEquals(expected, fill(usual, 1, WindowShare.ofTopic(16)));
+      assertEquals(expected, fill(usual, 1, topicOf(16)));
     }
   }
 
   @Test
   void largeMessagesForManyLanesOfATopicLeaveRoomForAnotherTopic() {
     SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
-    assertEquals(31, fill(usual, 1 << 19, WindowShare.ofTopic(64)));
+    assertEquals(31, fill(usual, 1 << 19, topicOf(64)));
     assertEquals(Entry.RESERVED, usual.tryEnter(lane, 1 << 19));
   }
 
   @Test
   void leavingTheReserveMakesRoomInIt() {
     SendWindow small = new SendWindow(new Window(32, 1_000));
-    assertEquals(30, fill(small, 1, WindowShare.ofTopic(1)));
+    assertEquals(30, fill(small, 1, WindowShare.ofFirstLane()));
     for (int i = 0; i < 3; i++) {
       assertEquals(Entry.RESERVED, small.tryEnter(lane, 1));
       assertEquals(Entry.SHARE_FULL, small.tryEnter(lane, 1));
