@@ -7,6 +7,7 @@ import io.apicurio.registry.serde.avro.AvroKafkaDeserializer;
 import io.apicurio.registry.serde.avro.AvroKafkaSerializer;
 import io.apicurio.registry.serde.protobuf.ProtobufKafkaDeserializer;
 import io.apicurio.registry.serde.protobuf.ProtobufKafkaSerializer;
+import io.bowline.message.Message;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -44,15 +45,15 @@ enum Format {
         : StringValue.of(text);
   }
 
-  /** As for a plain client. */
-  Map<String, Object> properties(RegistryStub registry) {
+  /** As for a plain client of the registry at this URL. */
+  Map<String, Object> properties(String registry) {
     return Map.of(
         "value.serializer",
         serializerClass().getName(),
         "value.deserializer",
         deserializerClass().getName(),
         SerdeConfig.REGISTRY_URL,
-        registry.url(),
+        registry,
         SerdeConfig.AUTO_REGISTER_ARTIFACT,
         "true",
         SerdeConfig.RETRY_COUNT,
@@ -70,17 +71,27 @@ enum Format {
   }
 
   @SuppressWarnings("unchecked") // it is only given values of this format
-  Serializer<Object> serializer(RegistryStub registry) {
+  Serializer<Object> serializer(String registry) {
     Serializer<Object> serializer = (Serializer<Object>) Utils.newInstance(serializerClass());
     serializer.configure(properties(registry), false);
     return serializer;
   }
 
   @SuppressWarnings("unchecked") // every value is an object
-  Deserializer<Object> deserializer(RegistryStub registry) {
+  Deserializer<Object> deserializer(String registry) {
     Deserializer<Object> reader = (Deserializer<Object>) Utils.newInstance(deserializerClass());
     reader.configure(properties(registry), false);
     return reader;
+  }
+
+  /** The message with an id that its registry has not given. */
+  Message withUnknownId(Message message) {
+    if (hasIdInHeader()) {
+      return message.binaryHeader("apicurio.value.globalId", new byte[] {1, 0, 0, 0, 0, 0, 0, 0});
+    }
+    byte[] body = message.body().clone();
+    body[1] = 1;
+    return message.body(body);
   }
 
   /** The headers that Bowline has not added, with their bytes; those of a name in their order. */

@@ -77,9 +77,9 @@ final class KafkaCodecTest {
   void bothDirectionsHaveThePlainSerializersBytesAlsoAfterAReplay(Format format) {
     Object value = format.value("arabica");
     Headers headers = new RecordHeaders();
-    byte[] body = format.serializer(registry).serialize(TOPIC, headers, value);
+    byte[] body = format.serializer(registry.url()).serialize(TOPIC, headers, value);
     assertEquals(format.hasIdInHeader(), headers.lastHeader("apicurio.value.globalId") != null);
-    Object plainValue = format.deserializer(registry).deserialize(TOPIC, headers, body);
+    Object plainValue = format.deserializer(registry.url()).deserialize(TOPIC, headers, body);
     Message plain = order().body(body);
     for (Header header : headers) {
       plain = plain.binaryHeader(header.key(), header.value());
@@ -133,17 +133,13 @@ final class KafkaCodecTest {
   void bodiesThatCanNeverBeReadAreDeadLetteredAtOnce(Format format) {
     try (KafkaCodec<Object> codec = codec(format)) {
       Message good = order().body(format.value("s3cret"), codec);
-      byte[] otherId = good.body().clone();
-      otherId[1] = 1;
       List<Message> bad =
           List.of(
               order().text("s3cret"),
               order().body(new byte[0]),
               order().withoutBody(),
               good.body(Arrays.copyOf(good.body(), good.body().length - 1)),
-              format.hasIdInHeader()
-                  ? good.binaryHeader("apicurio.value.globalId", new byte[8])
-                  : good.body(otherId));
+              format.withUnknownId(good));
       consumer().start(Handler.typed(codec, (value, message) -> received.add(message)));
       bad.forEach(message -> producer.send(message).join());
       producer.send(good).join();
@@ -302,7 +298,7 @@ final class KafkaCodecTest {
   }
 
   private KafkaCodec<Object> codec(Format format) {
-    return KafkaCodec.of(format.serializer(registry), format.deserializer(registry));
+    return KafkaCodec.of(format.serializer(registry.url()), format.deserializer(registry.url()));
   }
 
   private ConsumerBuilder consumer() {

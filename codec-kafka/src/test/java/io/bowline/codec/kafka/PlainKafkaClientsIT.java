@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
 import io.bowline.consumer.Handler;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
@@ -18,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -33,17 +37,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Kafka's own clients and Bowline on one topic, with the same serializers. */
+/** Kafka's own clients and Bowline on one topic, with the same serializers and a real registry. */
 @Tag("long")
 final class PlainKafkaClientsIT {
+  @AutoClose private static final ApicurioRegistry registry = new ApicurioRegistry();
+
   private final String topic = "orders-" + UUID.randomUUID();
   private final String address = Servers.kafka().address();
-  @AutoClose private final RegistryStub registry = new RegistryStub();
 
   @ParameterizedTest
   @EnumSource
   void bothWriteTheSameBytesAndReadEachOther(Format format) throws Exception {
-    Map<String, Object> properties = new HashMap<>(format.properties(registry));
+    Map<String, Object> properties = new HashMap<>(format.properties(registry.url()));
     properties.put("bootstrap.servers", address.replace("kafka://", ""));
     Object value = format.value("arabica");
     List<String> read = new CopyOnWriteArrayList<>();
@@ -65,10 +70,51 @@ final class PlainKafkaClientsIT {
         Format.ofSerializer(stored.get(0).headers()), Format.ofSerializer(stored.get(1).headers()));
     assertEquals(
         read,
-        firstTwo(properties, format.deserializer(registry)).stream()
+        firstTwo(properties, format.deserializer(registry.url())).stream()
             .map(one -> one.value().toString())
             .toList());
     assertTrue(read.get(1).contains("arabica"), read::toString);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"AVRO_ID_IN_BODY", "PROTOBUF_ID_IN_HEADER"})
+  void messagesOutlastARestartOfTheRegistryAndOnlyAnUnknownIdIsDead(Format format) {
+    String dead = topic + ".dead";
+    Duration pause = Duration.ofMillis(20);
+    AtomicInteger calls = new AtomicInteger();
+    List<String> read = new CopyOnWriteArrayList<>();
+    List<Received> letters = new CopyOnWriteArrayList<>();
+    try (KafkaCodec<Object> codec = KafkaCodec.configured(format.properties(registry.url()));
+        Bowline bowline = Patience.connect(address)) {
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(1).groups(topic).deadLetters(dead));
+      Message good = Message.to(topic).key("anna").body(format.value("arabica"), codec);
+      List<Message> sent = List.of(good.id("1"), format.withUnknownId(good).id("2"), good.id("3"));
+      assertEquals(List.of(), bowline.producer("shop").open().sendAll(sent).join().unconfirmed());
+      bowline.consumer(dead, dead).start(letters::add);
+
+      registry.kill();
+      try {
+        bowline
+            .consumer(topic, topic)
+            .deadLetters(dead)
+            .retry(Retry.attempts(2).backoff(pause, pause))
+            .start(
+                message -> {
+                  calls.incrementAndGet();
+                  message.body(codec);
+                  read.add(message.id());
+                });
+        Patience.until(
+            "there are more calls than all have attempts",
+            () -> calls.get() > 6 || !letters.isEmpty());
+      } finally {
+        registry.start();
+      }
+      Patience.until("all have ended", () -> read.size() + letters.size() >= sent.size());
+    }
+
+    assertEquals(List.of("1", "3"), read);
+    assertEquals("1", letters.get(0).headers().get(DeadLetterHeaders.ATTEMPTS));
   }
 
   @Test

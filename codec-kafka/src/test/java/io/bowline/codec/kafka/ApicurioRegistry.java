@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.codec.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.servers.FreePorts;
+import io.bowline.testkit.servers.JavaCommand;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Apicurio's registry as a child process on loopback. Its schemas survive a kill. */
+final class ApicurioRegistry implements AutoCloseable {
+  /** Where the build of the long tier unpacks it. */
+  private static final Path JARS = Path.of("target", "registry").toAbsolutePath();
+
+  private final int port = FreePorts.take(1).get(0);
+  private final ServerFolder folder = ServerFolder.create("registry");
+  private final ServerProcess process;
+
+  ApicurioRegistry() {
+    assertTrue(Files.isDirectory(JARS), JARS + " is missing: run this test by ./verify --long");
+    String database = "jdbc:h2:file:" + folder.path().resolve("schemas") + ";WRITE_DELAY=0";
+    JavaCommand java =
+        JavaCommand.of(JARS + "/*", "io.quarkus.runner.GeneratedMain", List.of())
+            .maxHeap("384m")
+            .options(
+                List.of(
+                    "-Dquarkus.http.host=127.0.0.1",
+                    "-Dquarkus.http.port=" + port,
+                    "-Dquarkus.datasource.jdbc.url=" + database));
+    process = folder.process("registry", java.toList(), ServerFolder.ENVIRONMENT);
+    start();
+  }
+
+  String url() {
+    return "http://127.0.0.1:" + port + "/apis/registry/v2";
+  }
+
+  void start() {
+    process.start();
+    process.awaitReady(() -> process.logged("Listening on"), Patience.limit());
+  }
+
+  void kill() {
+    process.kill();
+  }
+
+  @Override
+  public void close() {
+    folder.close();
+  }
+}
