@@ -12,6 +12,7 @@ import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -82,6 +83,26 @@ class ConsumerCloseTest {
             new DrainReport.Left("orders/0/2", 0, "2", false),
             new DrainReport.Left("orders/1/3", 1, "3", false)),
         Set.copyOf(report.left()));
+  }
+
+  @Test
+  void aMessageThatIsAcknowledgedWhileTheGroupIsLeftIsNotListed() throws InterruptedException {
+    ScriptedSubscription member = fixture.startWithOneBehind();
+    member.whileClosing(
+        () -> {
+          fixture.release("a1");
+          Await.until(
+              "a1 is acknowledged",
+              () -> {
+                member.listener().revoking(Set.of(0));
+                return !member.accepted().isEmpty();
+              });
+        });
+    DrainReport report = fixture.consumer().close(Duration.ZERO);
+    assertEquals(1, report.settled());
+    assertEquals(1, report.returned());
+    assertEquals(Map.of(0, 1), report.returnedByLane());
+    assertEquals(List.of(new DrainReport.Left("orders/0/1", 0, "1", false)), report.left());
   }
 
   @Test

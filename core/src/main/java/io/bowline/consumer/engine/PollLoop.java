@@ -96,9 +96,6 @@ final class PollLoop implements LaneAssignments.Settler {
   private boolean closed;
   private long settled;
 
-  /** Watermarks, which are not counted as messages. */
-  private long skipped;
-
   /** Every wait for handlers ends by then. */
   private Instant leaveBy = Instant.MAX;
 
@@ -347,8 +344,8 @@ final class PollLoop implements LaneAssignments.Settler {
     if (inFlight.skipped) {
       // If the lane is no longer ours, its next owner skips it.
       subscription.accept(inFlight.delivery);
-      skipped++;
     } else if (subscription.accept(inFlight.delivery)) {
+      inFlight.acknowledged = true;
       settled++;
       meters.acknowledged(inFlight);
     } else {
@@ -408,17 +405,16 @@ final class PollLoop implements LaneAssignments.Settler {
             : Collections.min(List.of(longest, settings.leaveWithin()));
     whileClosing(() -> finishBeforeLeaving(lane -> true, finishing));
     closed = true;
-    int before = held.messages();
-    long settledBefore = settled + skipped;
+    List<InFlightMessage> arrived = held.list();
     List<LaneMessages> leaving = held.close();
     whileClosing(() -> awaitRunning(leaving));
-    int stillRunning = running(leaving);
-    UnfinishedMessages left = new UnfinishedMessages(held);
+    List<InFlightMessage> inMemory = held.list();
     held.remove(held.lanes());
-    close();
-    int returned = before - (int) (settled + skipped - settledBefore);
+    close(); // revokes the lanes, which acknowledges what has finished since
+    int returned = (int) arrived.stream().filter(UnfinishedMessages::isReturned).count();
+    UnfinishedMessages left = new UnfinishedMessages(inMemory);
     return new DrainReport(
-        settledEarlier + settled, returned, stillRunning, left.byLane(), left.named());
+        settledEarlier + settled, returned, running(leaving), left.byLane(), left.named());
   }
 
   private void awaitRunning(List<LaneMessages> leaving) {

@@ -81,6 +81,17 @@ public final class HeldMessages {
     return lanes.values();
   }
 
+  /** A copy of the messages, lane by lane and the oldest first. */
+  public List<InFlightMessage> list() {
+    List<InFlightMessage> all = new ArrayList<>(messages);
+    for (LaneMessages lane : lanes.values()) {
+      for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {
+        all.add(inFlight);
+      }
+    }
+    return all;
+  }
+
   /** Starts no more messages of any lane; they still count until their lanes are removed. */
   public List<LaneMessages> close() {
     lanes.values().forEach(LaneMessages::close);

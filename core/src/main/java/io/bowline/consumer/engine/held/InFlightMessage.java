@@ -101,6 +101,9 @@ public final class InFlightMessage {
   /** It is a watermark, which no handler sees. */
   public boolean skipped;
 
+  /** The subscription has accepted it; confined to the polling thread. */
+  public boolean acknowledged;
+
   /** Values of {@link System#nanoTime}, set only if there are metrics. */
   public long arrived;
 

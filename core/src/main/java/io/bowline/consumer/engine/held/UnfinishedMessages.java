@@ -17,12 +17,13 @@ public final class UnfinishedMessages {
   private final List<Left> running = new ArrayList<>();
   private final List<Left> waiting = new ArrayList<>();
 
-  public UnfinishedMessages(HeldMessages held) {
-    for (LaneMessages lane : held.all()) {
-      for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {
-        add(inFlight);
-      }
-    }
+  public UnfinishedMessages(List<InFlightMessage> held) {
+    held.stream().filter(UnfinishedMessages::isReturned).forEach(this::add);
+  }
+
+  /** Whether it will be delivered again, once the group is left. A watermark is no message. */
+  public static boolean isReturned(InFlightMessage inFlight) {
+    return !inFlight.acknowledged && !inFlight.skipped;
   }
 
   private void add(InFlightMessage inFlight) {
