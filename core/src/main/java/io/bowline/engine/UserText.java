@@ -1,12 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Makes text from users and messages safe for a line of a log or an error. Pure. */
 public final class UserText {
+  private static final int MOST_LISTED = 10;
+
   private UserText() {}
+
+  /**
+   * The first ten items in brackets, {@linkplain #escaped escaped}, and the number of the others.
+   */
+  public static String listed(List<?> items) {
+    int more = items.size() - MOST_LISTED;
+    return items.stream()
+        .limit(MOST_LISTED)
+        .map(UserText::escaped)
+        .collect(Collectors.joining(", ", "[", more > 0 ? " and " + more + " more]" : "]"));
+  }
 
   /**
    * Cuts a text, marks the cut with an ellipsis, and {@linkplain #escaped escapes} control

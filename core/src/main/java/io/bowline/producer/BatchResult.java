@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
+import io.bowline.engine.UserText;
 import java.util.List;
 
 /**
@@ -24,5 +25,13 @@ public record BatchResult(List<SendResult> results) {
   /** The rejected and the unknown ones, in order. */
   public List<SendResult> unconfirmed() {
     return results.stream().filter(result -> result.outcome() != Outcome.CONFIRMED).toList();
+  }
+
+  /** The number of confirmed messages, and the first ten others. */
+  @Override
+  public String toString() {
+    List<SendResult> unconfirmed = unconfirmed();
+    return "BatchResult[confirmed=%s, unconfirmed=%s]"
+        .formatted(results.size() - unconfirmed.size(), UserText.listed(unconfirmed));
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
+import io.bowline.engine.UserText;
 import java.util.List;
 
 /**
@@ -18,5 +19,12 @@ public record SendReport(long confirmed, long rejected, long unknown, List<SendR
   /** Keeps a copy of the list. */
   public SendReport {
     closing = List.copyOf(closing);
+  }
+
+  /** The counts, and the first ten results. */
+  @Override
+  public String toString() {
+    return "SendReport[confirmed=%s, rejected=%s, unknown=%s, closing=%s]"
+        .formatted(confirmed, rejected, unknown, UserText.listed(closing));
   }
 }

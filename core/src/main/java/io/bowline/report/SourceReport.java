@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.report;
 
+import io.bowline.engine.UserText;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.report.engine.ChainAccount;
@@ -75,5 +76,19 @@ public record SourceReport(String source, long sent, Counts counts, List<Missing
       numbers = List.copyOf(numbers);
       keys = List.copyOf(keys);
     }
+
+    /** The chain, and the first ten of each list. */
+    @Override
+    public String toString() {
+      return "Missing[lane=%s, epoch=%s, numbers=%s, keys=%s]"
+          .formatted(lane, epoch, UserText.listed(numbers), UserText.listed(keys));
+    }
+  }
+
+  /** The counts, and the first ten chains with missing messages. */
+  @Override
+  public String toString() {
+    return "SourceReport[source=%s, sent=%s, counts=%s, missing=%s]"
+        .formatted(source, sent, counts, UserText.listed(missing));
   }
 }

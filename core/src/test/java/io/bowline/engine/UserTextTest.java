@@ -3,6 +3,8 @@ package io.bowline.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.Collections;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class UserTextTest {
@@ -10,6 +12,15 @@ final class UserTextTest {
   void longTextIsCutBetweenCodePoints() {
     assertEquals("a😀", UserText.shown("a😀", 2));
     assertEquals("a😀…", UserText.shown("a😀b", 2));
+  }
+
+  @Test
+  void aListNamesTenItemsAndCountsTheOthers() {
+    assertEquals("[]", UserText.listed(List.of()));
+    assertEquals("[a\\x0ab]", UserText.listed(List.of("a\nb")));
+    assertEquals("[1, 1, 1, 1, 1, 1, 1, 1, 1, 1]", UserText.listed(Collections.nCopies(10, 1)));
+    assertEquals(
+        "[1, 1, 1, 1, 1, 1, 1, 1, 1, 1 and 1 more]", UserText.listed(Collections.nCopies(11, 1)));
   }
 
   @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.UserText;
 import java.util.List;
 
 /**
@@ -19,5 +20,12 @@ public record Resent<T>(List<String> resent, List<String> waiting, List<T> missi
     resent = List.copyOf(resent);
     waiting = List.copyOf(waiting);
     missing = List.copyOf(missing);
+  }
+
+  /** The first ten of each list. */
+  @Override
+  public String toString() {
+    return "Resent[resent=%s, waiting=%s, missing=%s]"
+        .formatted(UserText.listed(resent), UserText.listed(waiting), UserText.listed(missing));
   }
 }

@@ -42,4 +42,11 @@ public record SimulationResult(
               + String.join("\n", last));
     }
   }
+
+  /** The seed and the counts; {@link #check} names broken guarantees and the last events. */
+  @Override
+  public String toString() {
+    return "SimulationResult[seed=%s, %s events, %s wrongs, counts=%s]"
+        .formatted(seed, events.size(), wrongs.size(), counts);
+  }
 }
