@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Health.Status;
+import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
@@ -12,7 +13,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -125,6 +129,36 @@ class ConsumerIsolationTest {
     ConsumerFixture.turns(member, 1);
     fixture.release("hot0");
     fixture.awaitBegun("hot20");
+  }
+
+  /** The test ends one open stage at a time, the oldest first, as if all took equally long. */
+  @Test
+  void aKeyWithAFifthOfABacklogKeepsUpWithTheOtherKeysOfItsLane() throws Exception {
+    record Call(Received message, CompletableFuture<Void> stage) {}
+    BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
+    AsyncHandler handler =
+        message -> {
+          Call call = new Call(message, new CompletableFuture<>());
+          calls.add(call);
+          return call.stage();
+        };
+    ReliableConsumer consumer = fixture.builder.concurrency(3).startAsync(handler);
+    try {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      for (int i = 0; i < 2_000; i++) {
+        member.deliver(i % 5 == 0 ? "hot" : "k" + i % 61, "" + i);
+      }
+      int hot = 0;
+      for (int ended = 0; ended < 1_000; ended++) {
+        Await.until("three calls are open", () -> calls.size() == 3);
+        Call call = calls.remove();
+        hot += call.message().key().orElseThrow().equals("hot") ? 1 : 0;
+        call.stage().complete(null);
+      }
+      assertTrue(hot >= 100, hot + " calls; its share is 200, and equal turns give it 17");
+    } finally {
+      consumer.close(Duration.ZERO);
+    }
   }
 
   @Test

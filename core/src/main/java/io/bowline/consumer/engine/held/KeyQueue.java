@@ -41,12 +41,35 @@ public final class KeyQueue {
   /** Whether its present turn counts among those of failing keys. */
   public boolean takenAsFailing;
 
+  /** Whether its lane had overtaken its front when its owner last took one; for that thread. */
+  boolean overtaken;
+
+  /** The lane in which it goes first; null if it waits for regular turns. For its owner. */
+  private @Nullable LaneMessages catchesUpIn;
+
   /** The lane of its newest message, in whose turn it runs. Any thread may read it. */
   LaneMessages lane;
 
   KeyQueue(@Nullable String key, LaneMessages lane) {
     this.key = key;
     this.lane = lane;
+  }
+
+  /** Counts it among the keys that go first in this lane, until {@link #endCatchingUp}. */
+  void catchUp(LaneMessages in) {
+    catchesUpIn = in;
+    in.catchingUp.incrementAndGet();
+  }
+
+  boolean catchesUp() {
+    return catchesUpIn != null;
+  }
+
+  void endCatchingUp() {
+    if (catchesUpIn != null) {
+      catchesUpIn.catchingUp.decrementAndGet();
+      catchesUpIn = null;
+    }
   }
 
   /** Drops messages of revoked assignments, except the front, which may be running. */

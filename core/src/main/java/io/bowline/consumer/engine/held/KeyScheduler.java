@@ -136,6 +136,7 @@ public final class KeyScheduler {
     lock.lock();
     try {
       queue.paused = true;
+      queue.endCatchingUp();
       if (queue.waitsForRevoked() || queue.continuesAtOnce()) {
         queue.paused = false;
         return OptionalInt.empty();
@@ -206,6 +207,10 @@ public final class KeyScheduler {
   private @Nullable InFlightMessage frontOf(KeyQueue queue) {
     InFlightMessage front = queue.messages.peek();
     queue.length = queue.messages.size();
+    queue.overtaken = front != null && front.lane.hasOvertaken(front);
+    if (front == null) {
+      queue.endCatchingUp();
+    }
     if (front == null && queue.key != null) {
       queues.remove(queue.key);
     }

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * so that messages of an earlier one are never taken for current.
  */
 public final class LaneMessages {
+  /** A message is overtaken once this many later ones were acknowledged before it. */
+  private static final int OVERTAKEN_BY = 100;
+
   public final int lane;
 
   /** What has arrived and is not acknowledged; these two are confined to the polling thread. */
@@ -33,6 +36,12 @@ public final class LaneMessages {
 
   /** How many queues are {@link #ready}. */
   public final AtomicInteger readyKeys = new AtomicInteger();
+
+  /** How many of its keys {@linkplain KeyQueue#catchUp catch up}. */
+  final AtomicInteger catchingUp = new AtomicInteger();
+
+  /** How often they have gone first since another key had a turn; guarded like {@link #ready}. */
+  int firstInARow;
 
   /** How many queues wait at the gate, without those of failing keys. */
   public final AtomicInteger gatedKeys = new AtomicInteger();
@@ -117,6 +126,14 @@ public final class LaneMessages {
   /** How many messages arrived after this one. */
   public long takenAfter(InFlightMessage inFlight) {
     return taken - inFlight.number;
+  }
+
+  /**
+   * Whether many later messages were acknowledged before this one. Any thread may ask, and may get
+   * an answer that is slightly out of date.
+   */
+  boolean hasOvertaken(InFlightMessage inFlight) {
+    return taken - messages - inFlight.number >= OVERTAKEN_BY;
   }
 
   /** Starts work on a message; false if the lane is no longer assigned. */

@@ -50,7 +50,7 @@ final class LaneTurns {
     return queue;
   }
 
-  /** Reverses {@link #poll}. */
+  /** Makes the queue the next one of its lane; the lane keeps its turn. */
   void addFirst(KeyQueue queue, LaneMessages lane) {
     Deque<KeyQueue> queues = line.apply(lane);
     if (queues.isEmpty()) {

@@ -41,7 +41,10 @@ public final class ReadyKeys {
     this.free = concurrency;
   }
 
-  /** Adds queues, each behind the others of its lane. */
+  /**
+   * Adds queues, each behind the others of its lane unless it {@linkplain #mayGoFirst may go
+   * first}.
+   */
   public void add(List<KeyQueue> queues) {
     lock.lock();
     try {
@@ -52,10 +55,30 @@ public final class ReadyKeys {
   }
 
   private void append(KeyQueue queue) {
-    (queue.failing ? failing : healthy).add(queue, queue.lane);
+    LaneMessages lane = queue.lane;
+    queue.endCatchingUp();
+    if (queue.overtaken && !queue.failing && mayGoFirst(lane)) {
+      queue.catchUp(lane);
+      lane.firstInARow++;
+      healthy.addFirst(queue, lane);
+    } else {
+      (queue.failing ? failing : healthy).add(queue, lane);
+    }
     if (!waiting) {
       waiting = true;
     }
+  }
+
+  /**
+   * With equal turns a key with more messages than the others falls ever further behind, and a
+   * broker with one position for each lane redelivers all that was handled ahead of it. So
+   * overtaken keys go first in their lane. As they may be slow, they get at most half of its
+   * running calls, and only while its other keys get turns too, which they do not if those calls
+   * hang.
+   */
+  private static boolean mayGoFirst(LaneMessages lane) {
+    int otherCalls = lane.running();
+    return 2 * lane.catchingUp.get() < otherCalls && lane.firstInARow <= otherCalls;
   }
 
   /**
@@ -76,6 +99,10 @@ public final class ReadyKeys {
       failingIsNext = !retries;
       runningFailing += retries ? 1 : 0;
       queue.takenAsFailing = retries;
+      LaneMessages lane = queue.lane;
+      if (lane.firstInARow > 0 && !retries && !queue.catchesUp()) {
+        lane.firstInARow = 0;
+      }
       if (healthy.isEmpty() && failing.isEmpty()) {
         waiting = false;
       }

@@ -62,6 +62,83 @@ class ReadyKeysTest {
     assertEquals(List.of("s"), takeAll());
   }
 
+  private KeyQueue overtaken(String key) {
+    KeyQueue queue = new KeyQueue(key, one);
+    queue.overtaken = true;
+    return queue;
+  }
+
+  private KeyQueue take(String expected) {
+    KeyQueue queue = Objects.requireNonNull(ready.take(false));
+    assertEquals(expected, queue.key);
+    return queue;
+  }
+
+  @Test
+  void anOvertakenKeyGoesFirstInItsLaneButNotBeforeOtherLanes() {
+    one.begin();
+    add(two, "x", "y");
+    add(one, "a", "b");
+    ready.add(List.of(overtaken("hot")));
+    assertEquals(List.of("x", "hot", "y", "a", "b"), takeAll());
+  }
+
+  @Test
+  void overtakenKeysGetAtMostHalfOfTheCallsOfTheirLane() {
+    add(one, "a");
+    ready.add(List.of(overtaken("p")));
+    assertEquals(List.of("a", "p"), takeAll(), "the lane has only one handler");
+    one.begin();
+    one.begin();
+    add(one, "a");
+    ready.add(List.of(overtaken("p"), overtaken("q")));
+    assertEquals(List.of("p", "a", "q"), takeAll(), "it has three");
+  }
+
+  @Test
+  void anOvertakenKeyGoesFirstOnlyWhileOtherHealthyKeysGetTurns() {
+    one.begin();
+    add(one, "a", "b");
+    ready.add(List.of(overtaken("slow")));
+    ready.add(List.of(take("slow")));
+    KeyQueue slow = take("slow");
+    take("a");
+    ready.add(List.of(slow));
+    ready.add(List.of(take("slow")));
+    take("slow");
+    KeyQueue failing = overtaken("failing");
+    failing.failing = true;
+    ready.add(List.of(failing));
+    take("failing");
+    ready.add(List.of(slow));
+    assertEquals(List.of("b", "slow"), takeAll());
+  }
+
+  @Test
+  void aKeyThatPausesOrBecomesIdleLetsAnotherOneCatchUp() {
+    KeyScheduler scheduler = new KeyScheduler(1);
+    one.begin();
+    add(one, "a", "b", "c");
+    ready.add(List.of(overtaken("pauses")));
+    scheduler.pause(take("pauses"));
+    take("a");
+    ready.add(List.of(overtaken("idle")));
+    assertNull(scheduler.front(take("idle")));
+    take("b");
+    ready.add(List.of(overtaken("hot")));
+    take("hot");
+  }
+
+  @Test
+  void aFailingKeyDoesNotGoFirst() {
+    one.begin();
+    KeyQueue failing = overtaken("failing");
+    failing.failing = true;
+    add(one, "a");
+    ready.add(List.of(failing));
+    assertEquals(List.of("a", "failing"), takeAll());
+  }
+
   @Test
   void threadsAreWokenOneAtATimeWhileQueuesWait() {
     add(one, "a", "b");
