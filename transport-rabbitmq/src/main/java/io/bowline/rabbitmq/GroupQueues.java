@@ -99,9 +99,13 @@ final class GroupQueues {
         });
   }
 
-  /** Creates missing queues, and returns the kind of each lane's queue. */
-  List<QueueKind> ensure(String topic, String group, Topic kind) {
-    Provided provided = provide(topic, group, kind, Mode.MAKE);
+  /**
+   * Creates missing queues, and returns the kind of each lane's queue.
+   *
+   * @param allKeys whether a new queue on a foreign exchange is bound by {@link #ALL}
+   */
+  List<QueueKind> ensure(String topic, String group, Topic kind, boolean allKeys) {
+    Provided provided = provide(topic, group, kind, Mode.MAKE, allKeys);
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
       log.info(
           "Group {} is new on topic {}, and receives what is sent from now on. If it should not be"
@@ -114,6 +118,10 @@ final class GroupQueues {
 
   /** The queues of a group that exist or are being created. */
   Provided provide(String topic, String group, Topic kind, Mode mode) {
+    return provide(topic, group, kind, mode, true);
+  }
+
+  private Provided provide(String topic, String group, Topic kind, Mode mode, boolean allKeys) {
     RabbitNames.check(topic, group);
     Provided provided =
         topics.ask(
@@ -122,7 +130,8 @@ final class GroupQueues {
               List<Part> parts = new ArrayList<>();
               List<QueueKind> kinds = new ArrayList<>();
               for (int lane = 0; lane < kind.lanes(); lane++) {
-                Declared queue = provide(channels, new Place(topic, group, lane), kind, mode);
+                Declared queue =
+                    provide(channels, new Place(topic, group, lane, allKeys), kind, mode);
                 parts.add(queue.part());
                 kinds.add(queue.kind());
               }
@@ -138,7 +147,7 @@ final class GroupQueues {
     return provided;
   }
 
-  private record Place(String topic, String group, int lane) {
+  private record Place(String topic, String group, int lane, boolean allKeys) {
     String queue() {
       return RabbitNames.queue(topic, group, lane);
     }
@@ -153,10 +162,11 @@ final class GroupQueues {
     if (made || (kind.ours() && mode == Mode.MAKE && state != State.UNREAD)) {
       bind(channels, place, RabbitNames.routingKey(place.lane()));
     }
-    if (made && !kind.ours() && kind.lanes() == 1) {
+    if (made && place.allKeys() && !kind.ours() && kind.lanes() == 1) {
       bind(channels, place, ALL);
       log.info(
-          "Created queue {} on exchange {}, bound by '{}' and '{}'; on a direct exchange bind the"
+          "Created queue {} on exchange {}, bound by '{}' and '{}'. A topic exchange then returns"
+              + " no message and gives none to its alternate exchange; on a direct one bind the"
               + " routing keys of other writers yourself",
           place.queue(),
           place.topic(),

@@ -43,6 +43,11 @@ final class RabbitNames {
     return prefix(topic, group) + "members";
   }
 
+  /** The exchange that marks the queue of a group as bound by tags only. */
+  static String filtered(String topic, String group) {
+    return prefix(topic, group) + "tags";
+  }
+
   private static String prefix(String topic, String group) {
     return topic + "." + group.replace("%", "%25").replace(".", "%2E") + ".";
   }

@@ -56,6 +56,7 @@ final class RabbitSubscription implements Subscription {
   private final DeliveryLimits deliveryLimits;
   private final DeletedQueues deletedQueues;
   private final boolean exclusive;
+  private final boolean filtered;
   private boolean idle;
 
   /** Null until a demand is reported: then a poll that finds nothing asks for more. */
@@ -77,11 +78,13 @@ final class RabbitSubscription implements Subscription {
       SupervisedConnection consuming,
       GroupQueues.Membership membership,
       ConsumeTarget target,
+      boolean filtered,
       SpillFiles files,
       LaneListener listener) {
     this.consuming = consuming;
     this.membership = membership;
     this.target = target;
+    this.filtered = filtered;
     this.listener = listener;
     this.exclusive = target.exclusive();
     this.deliveryLimits = new DeliveryLimits(target, membership.facts(), listener);
@@ -384,6 +387,11 @@ final class RabbitSubscription implements Subscription {
             && !ours.isSettled()
         ? ours
         : null;
+  }
+
+  @Override
+  public boolean filtersAtBroker() {
+    return filtered;
   }
 
   @Override

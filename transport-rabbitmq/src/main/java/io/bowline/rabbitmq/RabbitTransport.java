@@ -100,13 +100,16 @@ final class RabbitTransport implements Transport {
       return subscribe(spec, new NamedQueue(named.get()), lanes);
     }
     Topic topic = topics.findAnew(spec.topic());
-    List<QueueKind> queues = ensureQueues(spec, topic);
+    TagBindings bindings = new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags());
+    List<QueueKind> queues =
+        groups.ensure(spec.topic(), spec.group(), topic, !bindings.markIfNew());
+    boolean filtered = bindings.extend(queues.get(0));
     Membership membership =
         new Membership(
             () -> groups.missing(spec.topic(), spec.group(), topic.lanes()),
             () -> renew(spec, topic.lanes()),
             () -> audit.queues(spec.topic()));
-    return open(membership, target(spec, queues, named), lanes);
+    return open(membership, target(spec, queues, named), filtered, lanes);
   }
 
   private Subscription subscribe(SubscriptionSpec spec, NamedQueue queue, LaneListener lanes) {
@@ -118,7 +121,7 @@ final class RabbitTransport implements Transport {
             () -> topics.ask(what, queue::isDeleted) ? Set.of(0) : Set.of(),
             () -> topics.ask(what, queue::require),
             () -> audit.queues(spec.topic()));
-    return open(membership, target(spec, List.of(kind), Optional.of(queue.name())), lanes);
+    return open(membership, target(spec, List.of(kind), Optional.of(queue.name())), false, lanes);
   }
 
   private ConsumeTarget target(
@@ -128,10 +131,12 @@ final class RabbitTransport implements Transport {
     return new ConsumeTarget(spec.topic(), spec.group(), queues, usual, most, named);
   }
 
-  private Subscription open(Membership membership, ConsumeTarget target, LaneListener lanes) {
+  private Subscription open(
+      Membership membership, ConsumeTarget target, boolean filtered, LaneListener lanes) {
     Connection connection = connections.consuming().await(settings.connectTimeout());
     RabbitSubscription subscription =
-        new RabbitSubscription(connections.consuming(), membership, target, spillFiles, lanes);
+        new RabbitSubscription(
+            connections.consuming(), membership, target, filtered, spillFiles, lanes);
     subscription.open(connection);
     return subscription;
   }
@@ -145,13 +150,9 @@ final class RabbitTransport implements Transport {
           "Topic '%s' had %d lanes when group '%s' subscribed and has %d now; subscribe again"
               .formatted(spec.topic(), lanes, spec.group(), topic.lanes()));
     }
-    ensureQueues(spec, topic);
-  }
-
-  private List<QueueKind> ensureQueues(SubscriptionSpec spec, Topic topic) {
-    List<QueueKind> queues = groups.ensure(spec.topic(), spec.group(), topic);
-    TagBindings.add(topics, topic, spec, queues.get(0));
-    return queues;
+    // With all keys, since the filters of the other members are unknown.
+    List<QueueKind> queues = groups.ensure(spec.topic(), spec.group(), topic, true);
+    new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags()).extend(queues.get(0));
   }
 
   @Override

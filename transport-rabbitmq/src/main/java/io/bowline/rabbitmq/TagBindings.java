@@ -1,43 +1,82 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.BuiltinExchangeType;
+import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.rabbitmq.RabbitTopics.Topic;
-import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
+import java.io.IOException;
+import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Binds the queue of a group to a foreign direct exchange by the tags of a member's filter, since
- * messages of other clients arrive there only by their own keys.
+ * Binds the queue of a group to a foreign exchange by the patterns of a member's filter. Other
+ * exchanges, and those with several lanes, route by lane. For one subscription.
  *
- * <p>Bindings never narrow what a queue gets, and consumers filter: a message that no queue takes
- * is returned, so a filter at the broker would fail its producer.
+ * <p>Bindings are only added, so that no member, rollback or race takes away what another member
+ * wants; consumers filter the rest. So only a new queue can do without {@link GroupQueues#ALL}.
+ * AMQP cannot list bindings: an exchange, which is deleted with the queue, marks such a queue.
  */
 final class TagBindings {
   private static final Logger log = LoggerFactory.getLogger(TagBindings.class);
 
-  private TagBindings() {}
+  private final RabbitTopics topics;
+  private final boolean routesByTag;
+  private final String exchange;
+  private final TagFilter filter;
+  private final ExchangeType type;
+  private final String queue;
+  private final String marker;
 
-  /** Adds the bindings that this member needs. */
-  static void add(RabbitTopics topics, Topic topic, SubscriptionSpec spec, QueueKind kind) {
-    TagFilter filter = spec.tags();
-    if (filter.passesAll() || topic.ours() || topic.lanes() != 1 || topic.queue() != null) {
-      return;
+  TagBindings(RabbitTopics topics, Topic topic, String group, String exchange, TagFilter filter) {
+    RabbitNames.check(exchange, group);
+    this.topics = topics;
+    this.routesByTag = !topic.ours() && topic.lanes() == 1 && topic.queue() == null;
+    this.exchange = exchange;
+    this.filter = filter;
+    this.type = routesByTag && !filter.passesAll() ? topics.findType(exchange) : ExchangeType.OTHER;
+    this.queue = RabbitNames.queue(exchange, group, 0);
+    this.marker = RabbitNames.filtered(exchange, group);
+  }
+
+  /** Whether the patterns alone route all that this member needs. */
+  private boolean patternsSuffice() {
+    return filter.atBroker()
+        && (type == ExchangeType.TOPIC || (type == ExchangeType.DIRECT && filter.isExact()));
+  }
+
+  /**
+   * Call it before the queue is created, so that each member that finds the queue finds its mark.
+   *
+   * @return whether the queue is missing, and is to be bound by tags only
+   */
+  boolean markIfNew() {
+    return patternsSuffice() && topics.ask("look for queue " + queue, this::markIfNew);
+  }
+
+  private boolean markIfNew(Channels channels) {
+    boolean missing = channels.isDeleted(queue);
+    if (missing) {
+      channels.run(
+          "declare exchange " + marker,
+          on -> on.exchangeDeclare(marker, BuiltinExchangeType.FANOUT, true, true, true, Map.of()));
     }
-    String exchange = spec.topic();
-    String queue = RabbitNames.queue(exchange, spec.group(), 0);
-    ExchangeType type = topics.findType(exchange);
-    if (kind.single() && (type == ExchangeType.DIRECT || type == ExchangeType.UNREAD)) {
-      String what = "bind queue " + queue + " to exchange " + exchange;
-      topics.ask(
-          what,
-          channels -> {
-            for (String tag : filter.patterns()) {
-              channels.run(what, on -> on.queueBind(queue, exchange, tag));
-            }
-            return true;
-          });
+    return missing;
+  }
+
+  /** Adds the bindings that this member needs; returns whether the queue may lack other tags. */
+  boolean extend(QueueKind kind) {
+    return routesByTag && topics.ask("bind queue " + queue, channels -> extend(channels, kind));
+  }
+
+  private boolean extend(Channels channels, QueueKind kind) {
+    boolean marked = isMarked(channels);
+    // On a direct exchange, messages of other clients arrive only by their own keys.
+    boolean mayBeDirect = type == ExchangeType.DIRECT || type == ExchangeType.UNREAD;
+    if (marked || (mayBeDirect && kind.single())) {
+      filter.patterns().forEach(pattern -> bind(channels, exchange, pattern));
     }
     if (type == ExchangeType.DIRECT && !filter.isExact()) {
       log.warn(
@@ -47,5 +86,47 @@ final class TagBindings {
           filter,
           exchange);
     }
+    if (!marked) {
+      return false;
+    }
+    bind(channels, marker, "");
+    if (patternsSuffice()) {
+      return true;
+    }
+    bind(channels, exchange, GroupQueues.ALL);
+    return !unmarkIfIdle(channels);
+  }
+
+  /** Without messages and consumers, nothing is left that was selected by the earlier bindings. */
+  private boolean unmarkIfIdle(Channels channels) {
+    boolean[] idle = {false};
+    channels.run(
+        "delete exchange " + marker,
+        on -> {
+          AMQP.Queue.DeclareOk seen = on.queueDeclarePassive(queue);
+          idle[0] = seen.getMessageCount() == 0 && seen.getConsumerCount() == 0;
+          if (idle[0]) {
+            on.exchangeDelete(marker);
+          }
+        });
+    return idle[0];
+  }
+
+  /** A user who may not look for the exchange has not created it either. */
+  private boolean isMarked(Channels channels) {
+    try {
+      channels.attempt(on -> on.exchangeDeclarePassive(marker));
+      return true;
+    } catch (IOException | ShutdownSignalException e) {
+      int code = RabbitVerdicts.code(e).orElse(0);
+      if (code != AMQP.NOT_FOUND && code != AMQP.ACCESS_REFUSED) {
+        throw RabbitVerdicts.asking("look for exchange " + marker, e);
+      }
+      return false;
+    }
+  }
+
+  private void bind(Channels channels, String to, String key) {
+    channels.run("bind queue " + queue + " to exchange " + to, on -> on.queueBind(queue, to, key));
   }
 }

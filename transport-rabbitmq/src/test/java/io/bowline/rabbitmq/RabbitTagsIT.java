@@ -11,6 +11,8 @@ import com.rabbitmq.client.GetResponse;
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.GapStore;
+import io.bowline.gap.InMemoryGapStore;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.BatchResult;
@@ -19,13 +21,18 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -126,18 +133,38 @@ final class RabbitTagsIT {
     return bowline.consumer(exchange, "g");
   }
 
+  private long queued() {
+    return bowline.admin().backlog(exchange, "g").messages();
+  }
+
   @Test
-  void theFilterOfTheOnlyGroupFailsNoSendAndLeavesOutNoNumber() throws IOException {
+  void aNewGroupIsBoundByItsTagsAndMissesNoOthers() throws IOException {
     env.plain().exchangeDeclare(exchange, "topic", true);
-    ReliableConsumer filtering = group().tags("order.*").start(handled::add);
-    assertEquals(List.of(), send("order.a", "user.new", "order.b").unconfirmed());
-    awaitTags("order.a", "order.b");
-    filtering.close();
+    plainQueue("#");
+    group().tags("order.*").start(handled::add).close();
+    String[] tags = {"order.a", "order.b", "order.c", "order.d", "user.new", "order.e"};
+    assertEquals(List.of(), send(tags).unconfirmed());
+    Patience.until("its tags are queued", () -> queued() >= 5);
+    assertEquals(5, queued());
 
-    assertEquals(List.of(), send("order.c", "user.old", "order.d").unconfirmed());
-    group().start(handled::add);
+    GapStore store = new InMemoryGapStore();
+    ReliableConsumer unfiltered = group().gapStore(store).start(handled::add);
+    assertEquals(List.of(), send("user.old").unconfirmed());
 
-    awaitTags("order.a", "order.b", "order.c", "user.old", "order.d");
+    awaitTags("order.a", "order.b", "order.c", "order.d", "order.e", "user.old");
+    unfiltered.close();
+    assertEquals(Map.of(), store.read(exchange, "g"), "numbers were checked");
+  }
+
+  @Test
+  void aFilteringGroupLeavesOtherTagsUnroutable() throws IOException {
+    env.plain().exchangeDeclare(exchange, "topic", true);
+    group().tags("order.*").start(handled::add);
+
+    assertRejected("no queue is bound for its tag 'ordr.created'", "ordr.created");
+    assertEquals(List.of(), send("order.created").unconfirmed());
+
+    awaitTags("order.created");
   }
 
   @Test
@@ -146,6 +173,36 @@ final class RabbitTagsIT {
     String said =
         assertThrows(TransportException.class, () -> consumer.start(handled::add)).toString();
     assertTrue(said.contains("keeps no messages for a group before its queues exist"), said);
+  }
+
+  private boolean filtersAtBroker(String pattern) {
+    SubscriptionSpec spec =
+        new SubscriptionSpec(exchange, "g", 10, 10, Duration.ZERO, TagFilter.of(List.of(pattern)));
+    try (Subscription member = env.transport().subscribe(spec, new RabbitEnvironment.Diary())) {
+      return member.filtersAtBroker();
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void membersOnlyAddBindingsAndAnIdleGroupWithoutFilterChecksNumbersAgain() throws IOException {
+    env.plain().exchangeDeclare(exchange, "topic", true);
+    plainQueue("#");
+    assertTrue(filtersAtBroker("order.*"));
+    assertTrue(filtersAtBroker("user.*"));
+    assertTrue(filtersAtBroker("order.*"));
+    assertEquals(List.of(), send("mail.sent", "order.paid", "user.new").unconfirmed());
+    Patience.until("its tags are queued", () -> queued() >= 2);
+    assertTrue(filtersAtBroker("#"), "the backlog lacks a message");
+
+    ReliableConsumer unfiltered = group().start(handled::add);
+    awaitTags("order.paid", "user.new");
+    unfiltered.close();
+
+    Patience.until("its queue has no consumer", () -> !filtersAtBroker("#"));
+    assertFalse(filtersAtBroker("order.*"), "an existing group keeps all tags");
+    assertEquals(List.of(), send("mail.sent").unconfirmed());
+    Patience.until("it is queued", () -> queued() == 1);
   }
 
   @Test
