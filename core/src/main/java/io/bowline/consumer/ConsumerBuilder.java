@@ -135,8 +135,9 @@ public final class ConsumerBuilder {
    * and numbers are not checked; with {@link #onGap}, {@link #gapStore} or {@link #sentLog} the
    * consumer filters instead. Not for a version guard.
    *
-   * @throws IllegalArgumentException if there is no pattern, or one is blank, has more than 255
-   *     bytes, blanks at an end, a {@code |}, a control character, or a wildcard within a word
+   * @throws IllegalArgumentException if there is no pattern or only {@code *}, or one is blank, has
+   *     more than 255 bytes, blanks at an end, a {@code |}, a control character, or a wildcard
+   *     within a word
    */
   public ConsumerBuilder tags(String... patterns) {
     this.tags = TagFilter.of(List.of(patterns));

@@ -36,14 +36,20 @@ public final class TagFilter {
   /**
    * Passes the tags that match any of these patterns, and lets the broker drop the others.
    *
-   * @throws IllegalArgumentException if there is no pattern, or one is blank, has more than 255
-   *     bytes, blanks at an end, a {@code |}, a control character, or a wildcard within a word
+   * @throws IllegalArgumentException if there is no pattern or only {@code *}, or one is blank, has
+   *     more than 255 bytes, blanks at an end, a {@code |}, a control character, or a wildcard
+   *     within a word
    */
   public static TagFilter of(Collection<String> patterns) {
     if (patterns.isEmpty()) {
       throw new IllegalArgumentException("A filter needs at least one pattern; # passes all tags");
     }
     List<String> sorted = patterns.stream().map(TagFilter::checked).distinct().sorted().toList();
+    if (sorted.equals(List.of("*"))) { // which in RocketMQ's own clients passes everything
+      throw new IllegalArgumentException(
+          "Pattern of tags '*' alone would skip untagged messages and tags with dots; # passes"
+              + " all");
+    }
     return sorted.contains("#") ? ALL : new TagFilter(sorted, true);
   }
 

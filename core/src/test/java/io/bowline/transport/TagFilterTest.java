@@ -23,7 +23,7 @@ final class TagFilterTest {
   void aStarIsOneWordAndAHashAnyNumber() {
     assertEquals(List.of("a", "b.a"), passing("a", "b.a"));
     assertEquals(List.of("a.b"), passing("a.*"));
-    assertEquals(List.of("a", "b", "ab"), passing("*"));
+    assertEquals(List.of("a", "b", "b.a", "ab"), passing("*", "b.a"));
     assertEquals(List.of("a", "a.b", "a.b.b", "a.c.b"), passing("a.#"));
     assertEquals(List.of("a.b", "a.b.b", "a.c.b"), passing("a.#.b"));
     assertEquals(List.of("a.b", "a.b.b", "a.c.b"), passing("#.*.b"));
@@ -36,10 +36,12 @@ final class TagFilterTest {
   }
 
   @Test
-  void aPatternThatWouldMatchNothingIsRefusedWithTheReason() {
+  void aMisleadingPatternIsRefusedWithTheReason() {
     Map.of(
             "a || b",
             "of its own",
+            "*",
+            "# passes all",
             "order*",
             "whole words",
             "a ",
