@@ -98,7 +98,7 @@ final class InboxCloudEventsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"1", "/shop/1"})
+  @ValueSource(strings = {"1", "/shop 1"})
   void anEventIsAppliedOnceThoughItsSenderMovesToBowlineOrBack(String id) throws Exception {
     Map<String, String> stamped = Map.of(StampCodec.HEADER, stamp(id, "shop"));
     Received first = event(KAFKA, "beans", Map.of());

@@ -34,10 +34,13 @@ public record CloudEventId(Received message, String prefix) {
         .filter(event -> isForeign(message) || event.isMessageId());
   }
 
-  /** By such an id a sender that uses Bowline says that the message is the event. */
+  /**
+   * By such an id a sender that uses Bowline says that the message is the event. A source is a URI,
+   * so it has no space.
+   */
   private boolean isMessageId() {
     String id = attribute("id");
-    return message.id().equals(id) || message.id().equals(attribute("source") + "/" + id);
+    return message.id().equals(id) || message.id().equals(attribute("source") + " " + id);
   }
 
   /** A sender that uses Bowline decides by the message id what is the same message. */
