@@ -162,7 +162,10 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
           try {
             value = deserializer.deserialize(message.originalTopic(), headers, body);
           } catch (RuntimeException thrown) {
-            throw failed(message, thrown);
+            if (body != null || classified(thrown) != Failure.RETRIED) {
+              throw failed(message, thrown);
+            }
+            value = null; // many deserializers expect no tombstone
           }
           if (value == null) {
             String why =

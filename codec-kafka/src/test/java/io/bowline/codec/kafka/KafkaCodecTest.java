@@ -259,6 +259,18 @@ final class KafkaCodecTest {
   }
 
   @Test
+  void aTombstoneIsUndecodableThoughTheDeserializerFailsOnIt() {
+    KafkaCodec<Integer> codec = KafkaCodec.of(null, (topic, body) -> body.length);
+    consumer().start(Handler.typed(codec, (value, message) -> received.add(message)));
+
+    producer.send(order().withoutBody()).join();
+
+    Patience.until("it is dead", () -> !deadLetters().isEmpty());
+    String reason = String.valueOf(deadLetters().get(0).headers().get(DeadLetterHeaders.REASON));
+    assertTrue(reason.contains("it is a tombstone"), reason);
+  }
+
+  @Test
   void aNullBodyIsATombstone() {
     KafkaCodec<String> codec = KafkaCodec.of(new StringSerializer(), null);
     assertFalse(codec.write(null, order()).raw().orElseThrow().hasBody());
