@@ -56,15 +56,17 @@ final class GroupQueues {
 
   private final RabbitTopics topics;
   private final Optional<Duration> expiry;
+  private final QueueMapping mapping;
   private final OncePerMinute warnings = new OncePerMinute();
 
   /** Queues on exchanges that Bowline did not create, each with whether it was created here. */
   private final Map<String, Boolean> created = new ConcurrentHashMap<>();
 
   /** Uses this limit for unused new queues; without one they stay until they are deleted. */
-  GroupQueues(RabbitTopics topics, Optional<Duration> expiry) {
+  GroupQueues(RabbitTopics topics, Optional<Duration> expiry, QueueMapping mapping) {
     this.topics = topics;
     this.expiry = expiry;
+    this.mapping = mapping;
   }
 
   /**
@@ -142,9 +144,24 @@ final class GroupQueues {
               return new Provided(parts, kinds);
             });
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
+      warnOfResemblingProperties(topic, group, kind);
       new Signal().await(0, SETTLED_AFTER.toNanos()); // there is no event for this
     }
     return provided;
+  }
+
+  private void warnOfResemblingProperties(String topic, String group, Topic kind) {
+    List<String> resembling = mapping.resembling(topic, group);
+    if (!kind.ours() && !resembling.isEmpty()) {
+      log.warn(
+          "Group {} got a new queue on exchange {}, since the address names none for it. If {} was"
+              + " meant, correct that to queue.{}/{} and delete the new queue",
+          group,
+          topic,
+          resembling,
+          topic,
+          group);
+    }
   }
 
   private record Place(String topic, String group, int lane, boolean allKeys) {

@@ -4,6 +4,7 @@ package io.bowline.rabbitmq;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -64,6 +65,15 @@ final class QueueMapping {
               .formatted(topic, queues.get(topic), group));
     }
     return Optional.ofNullable(queue);
+  }
+
+  /** The properties that may be meant for this group: those with its name, or its topic's. */
+  List<String> resembling(String topic, String group) {
+    return queues.keySet().stream()
+        .filter(place -> place.startsWith(topic + "/") || place.endsWith("/" + group))
+        .map(place -> PREFIX + place)
+        .sorted()
+        .toList();
   }
 
   /** The group that consumes a queue for a topic; empty if none is named. */

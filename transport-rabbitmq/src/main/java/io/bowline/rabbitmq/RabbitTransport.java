@@ -41,7 +41,7 @@ final class RabbitTransport implements Transport {
     this.settings = settings;
     this.connections = new RabbitConnections(settings);
     this.topics = new RabbitTopics(connections.consuming(), settings);
-    this.groups = new GroupQueues(topics, settings.queuesExpire());
+    this.groups = new GroupQueues(topics, settings.queuesExpire(), settings.mapping());
     this.spillFiles = new SpillFiles(settings.prefetchDiskBytes());
     this.audit = new RabbitAudit(topics, settings);
     this.admin = new RabbitAdmin(topics, groups, audit, settings.mapping());

@@ -91,6 +91,18 @@ final class RabbitNamedQueuesIT {
   }
 
   @Test
+  void aGroupThatGetsANewQueueIsWarnedOfAMisspelledProperty() throws IOException {
+    env.plain().exchangeDeclare(topic, "topic", true);
+    String misspelled = "queue." + topic + "/h";
+    Transport transport = env.open(Map.of(misspelled, queue, "queue.other/other", queue));
+
+    try (CapturedLog log = CapturedLog.begin()) {
+      transport.subscribe(spec, new Diary()).close();
+      assertEquals(1, log.with("If [" + misspelled + "] was meant").size());
+    }
+  }
+
+  @Test
   void theLogNamesOnlyWhatThisQueueLacksAndNumbersAreNotChecked() throws IOException {
     env.plain()
         .queueDeclare(
