@@ -10,7 +10,6 @@ import io.bowline.rabbitmq.PendingConfirms.Address;
 import io.bowline.rabbitmq.Publication.Returned;
 import io.bowline.transport.Outgoing;
 import java.io.IOException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,18 +107,28 @@ final class PublishChannel {
 
   private void acked(long number, boolean multiple) {
     PublishLane user = lane;
-    for (Publication each :
-        user == null ? List.<Publication>of() : user.acked(this, number, multiple)) {
+    if (user == null) {
+      return;
+    }
+    for (Publication each : user.acked(this, number, multiple)) {
       all.answered(each);
       Returned returned = each.returned();
       if (returned == null) {
+        if (each.route().byTag()) {
+          user.routesByTag = true;
+        }
         each.confirm();
-      } else if (each.route().byTag() && returned.code() == AMQP.NO_ROUTE) {
+      } else if (returned.code() == AMQP.NO_ROUTE && isOwnFault(each, user)) {
         each.fail(RabbitVerdicts.unboundTag(each.message()));
       } else {
         each.fail(RabbitVerdicts.returned(each.message(), returned.code(), returned.text()));
       }
     }
+  }
+
+  /** An untagged message waits for the first group, unless tags are known to be the way there. */
+  private static boolean isOwnFault(Publication unroutable, PublishLane lane) {
+    return unroutable.route().byTag() || (lane.routesByTag && unroutable.message().tag() == null);
   }
 
   private void nacked(long number, boolean multiple) {

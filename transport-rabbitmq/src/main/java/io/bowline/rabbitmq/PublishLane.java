@@ -45,6 +45,9 @@ final class PublishLane {
   private boolean lookingUp;
   private boolean retired;
 
+  /** Whether a tag has led a message of this lane to a queue. */
+  volatile boolean routesByTag;
+
   /** The failures of sends whose time is over. */
   interface Timeouts {
     TransportException unanswered(Outgoing message);

@@ -37,13 +37,16 @@ final class RabbitVerdicts {
             + " keys, set one with Message.tag");
   }
 
-  /** The broker returned a message that it routed by its tag. */
+  /** The broker returned a message from an exchange that routes by tags. */
   static TransportException unboundTag(Outgoing message) {
+    String tag = message.tag();
     return failed(
         VerdictRule.UNBOUND_TAG,
         message,
-        "was returned as unroutable: no queue is bound for its tag '%s'"
-            .formatted(UserText.escaped(message.tag())),
+        tag == null
+            ? "was returned as unroutable: it has no tag, and the exchange routes by tags"
+            : "was returned as unroutable: no queue is bound for its tag '%s'"
+                .formatted(UserText.escaped(tag)),
         "check the tag, bind a queue for it, or give the exchange an alternate exchange");
   }
 

@@ -101,7 +101,7 @@ final class RabbitTagsIT {
   }
 
   @Test
-  void anUntaggedMessageThatNoQueueTakesStopsNoOtherKeyAndItsErrorNamesTheTag() throws IOException {
+  void anUntaggedMessageWaitsForAQueueOnlyUntilATagHasFoundOne() throws IOException {
     env.plain().exchangeDeclare(exchange, "topic", true);
     String orders = plainQueue("order.*");
     Message untagged = Message.to(exchange).key("forgetful");
@@ -116,10 +116,10 @@ final class RabbitTagsIT {
             meters.get("bowline.producer.paused.lanes").tag("source", "shop").gauge().value() > 0);
     assertEquals(List.of(), send("order.created", "order.paid").unconfirmed());
 
-    assertFalse(waiting.isDone(), "it waits for a queue");
+    Patience.until("the untagged one has ended", waiting::isDone);
+    said = String.valueOf(waiting.handle((receipt, e) -> e).join());
+    assertTrue(said.contains("REJECTED") && said.contains("it has no tag"), said);
     assertEquals(List.of("order.created", "order.paid"), routingKeys(orders));
-    plainQueue("#");
-    waiting.join();
   }
 
   private void assertRejected(String reason, String tag) {
