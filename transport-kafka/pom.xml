@@ -55,6 +55,11 @@
           <version>4.1.1</version>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>tools.jackson.core</groupId>
+          <artifactId>jackson-databind</artifactId>
+          <scope>test</scope>
+        </dependency>
       </dependencies>
     </profile>
     <profile>

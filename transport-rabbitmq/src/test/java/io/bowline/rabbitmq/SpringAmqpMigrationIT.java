@@ -8,31 +8,31 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.broker.Migration;
+import io.bowline.testkit.memory.InMemoryDedupeStore;
 import java.io.IOException;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.amqp.core.MessagePostProcessor;
 import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 
-/** From Spring AMQP, on a queue that is bound to a topic exchange by a pattern. */
-final class SpringAmqpMigrationIT implements Migration.Pair {
+/** From Spring AMQP, whose producer sends to a topic exchange or directly to the queue. */
+final class SpringAmqpMigrationIT {
   private static final String ROUTING_KEY = "order.placed";
 
   private final RabbitEnvironment env = new RabbitEnvironment();
-  private final String exchange = env.topic();
-  private final String queue = exchange + "-billing";
+  private final String topic = env.topic();
+  private final String queue = topic + "-billing";
   private final String host = env.config().address().hosts(5672).get(0);
+  private final String address = "rabbitmq://%s?queue.%s/billing=%s".formatted(host, topic, queue);
   private final CachingConnectionFactory connections = new CachingConnectionFactory();
-  private final Bowline bowline =
-      Patience.connect("rabbitmq://%s?queue.%s/billing=%s".formatted(host, exchange, queue));
 
   SpringAmqpMigrationIT() throws IOException {
-    env.plain().exchangeDeclare(exchange, "topic", true);
     env.plain().queueDeclare(queue, true, false, false, Map.of());
-    env.plain().queueBind(queue, exchange, "order.*");
     connections.setAddresses(host);
     connections.setPublisherConfirmType(CachingConnectionFactory.ConfirmType.SIMPLE);
   }
@@ -40,47 +40,106 @@ final class SpringAmqpMigrationIT implements Migration.Pair {
   @AfterEach
   void close() {
     connections.destroy();
-    bowline.close();
     env.close();
   }
 
   @Test
-  void aPairMovesConsumerFirst() throws Exception {
-    new Migration(bowline, this).consumerFirst();
+  void aPairWithAnExchangeMovesConsumerFirst() throws Exception {
+    try (Bowline bowline = withExchange()) {
+      new Migration(bowline, new SpringPair(bowline, true)).consumerFirst();
+    }
   }
 
   @Test
-  void aPairMovesProducerFirst() throws Exception {
-    new Migration(bowline, this).producerFirst();
+  @Tag("long")
+  void aPairWithAnExchangeMovesProducerFirst() throws Exception {
+    try (Bowline bowline = withExchange()) {
+      new Migration(bowline, new SpringPair(bowline, true)).producerFirst();
+    }
   }
 
-  @Override
-  public void send(String key, String text) {
-    new RabbitTemplate(connections)
-        .invoke(
-            template -> {
-              template.convertAndSend(exchange, ROUTING_KEY, text);
-              template.waitForConfirmsOrDie(Patience.limit().toMillis());
-              return true;
-            });
+  @Test
+  @Tag("long")
+  void aPairWithOnlyAQueueMovesConsumerFirst() throws Exception {
+    try (Bowline bowline = withOnlyAQueue()) {
+      new Migration(bowline, new SpringPair(bowline, false)).consumerFirst();
+    }
   }
 
-  @Override
-  public AutoCloseable consume(Consumer<String> handler) {
-    SimpleMessageListenerContainer container = new SimpleMessageListenerContainer(connections);
-    container.setQueueNames(queue);
-    container.setMessageListener(message -> handler.accept(new String(message.getBody(), UTF_8)));
-    container.start();
-    return container::stop;
+  @Test
+  void aPairWithOnlyAQueueMovesProducerFirst() throws Exception {
+    try (Bowline bowline = withOnlyAQueue()) {
+      new Migration(bowline, new SpringPair(bowline, false)).producerFirst();
+    }
   }
 
-  @Override
-  public ConsumerBuilder consumer() {
-    return bowline.consumer(exchange, "billing").concurrency(1);
+  private Bowline withExchange() throws IOException {
+    env.plain().exchangeDeclare(topic, "topic", true);
+    env.plain().queueBind(queue, topic, "order.*");
+    return Patience.connect(address);
   }
 
-  @Override
-  public Message message() {
-    return Message.to(exchange).tag(ROUTING_KEY);
+  private Bowline withOnlyAQueue() {
+    return Patience.connect(address + "&queue." + topic + "=" + queue);
+  }
+
+  private final class SpringPair implements Migration.Pair {
+    private final Bowline bowline;
+    private final boolean hasExchange;
+
+    /** Set when the old consumer has stopped, since only the new one recognises duplicates. */
+    private volatile boolean sendsTwice;
+
+    SpringPair(Bowline bowline, boolean hasExchange) {
+      this.bowline = bowline;
+      this.hasExchange = hasExchange;
+    }
+
+    @Override
+    public void send(String key, String text) {
+      MessagePostProcessor withId =
+          message -> {
+            message.getMessageProperties().setMessageId("order-" + text);
+            return message;
+          };
+      new RabbitTemplate(connections)
+          .invoke(
+              template -> {
+                for (int copies = sendsTwice ? 2 : 1; copies > 0; copies--) {
+                  if (hasExchange) {
+                    template.convertAndSend(topic, ROUTING_KEY, text, withId);
+                  } else {
+                    template.convertAndSend(queue, (Object) text, withId);
+                  }
+                }
+                template.waitForConfirmsOrDie(Patience.limit().toMillis());
+                return true;
+              });
+    }
+
+    @Override
+    public AutoCloseable consume(Consumer<String> handler) {
+      SimpleMessageListenerContainer container = new SimpleMessageListenerContainer(connections);
+      container.setQueueNames(queue);
+      container.setMessageListener(message -> handler.accept(new String(message.getBody(), UTF_8)));
+      container.setShutdownTimeout(Patience.limit().toMillis());
+      container.start();
+      return () -> {
+        container.stop();
+        sendsTwice = true;
+      };
+    }
+
+    /** A dedupe store knows a message by the same id as an inbox, and needs no database. */
+    @Override
+    public ConsumerBuilder consumer() {
+      return bowline.consumer(topic, "billing").concurrency(1).dedupe(new InMemoryDedupeStore());
+    }
+
+    @Override
+    public Message message(String text) {
+      Message message = Message.to(topic).text(text);
+      return hasExchange ? message.tag(ROUTING_KEY) : message;
+    }
   }
 }

@@ -11,7 +11,9 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.broker.Migration;
 import io.bowline.testkit.servers.Servers;
 import java.util.List;
+import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.Test;
 /** From the classic client, which runs here on the jars that the transport brings. */
 final class ClassicMigrationIT {
   private static final String TAG = "placed";
+  private static final String OTHER_TAG = "viewed";
 
   private final String topic = "migrated-" + UUID.randomUUID();
   private final String group = topic + "-work";
@@ -79,6 +82,8 @@ final class ClassicMigrationIT {
 
   private final class ClassicPair implements Migration.Pair {
     private final boolean orderly;
+    private final Queue<MessageExt> handled = new ConcurrentLinkedQueue<>();
+    private long unacknowledged;
 
     ClassicPair(boolean orderly) {
       this.orderly = orderly;
@@ -86,8 +91,13 @@ final class ClassicMigrationIT {
 
     @Override
     public void send(String key, String text) throws Exception {
+      send(TAG, key, text);
+      send(OTHER_TAG, key, "-1");
+    }
+
+    private void send(String tag, String key, String text) throws Exception {
       var message =
-          new org.apache.rocketmq.common.message.Message(topic, TAG, key, text.getBytes(UTF_8));
+          new org.apache.rocketmq.common.message.Message(topic, tag, key, text.getBytes(UTF_8));
       SendResult result =
           orderly
               ? producer.send(message, new SelectMessageQueueByHash(), key)
@@ -103,7 +113,10 @@ final class ClassicMigrationIT {
       consumer.setAwaitTerminationMillisWhenShutdown(Patience.limit().toMillis());
       consumer.subscribe(topic, TAG);
       Consumer<List<MessageExt>> all =
-          messages -> messages.forEach(each -> handler.accept(new String(each.getBody(), UTF_8)));
+          messages -> {
+            messages.forEach(each -> handler.accept(new String(each.getBody(), UTF_8)));
+            handled.addAll(messages);
+          };
       MessageListenerOrderly inOrder =
           (messages, context) -> {
             all.accept(messages);
@@ -128,22 +141,38 @@ final class ClassicMigrationIT {
       if (orderly) {
         classic.group(group, true, GroupSetup.NEVER_TO_DLQ);
       }
-      return bowline.consumer(topic, group);
+      for (GroupQueue queue : GroupQueue.of(operator.tools, topic, group)) {
+        long next = queue.position().orElse(0);
+        unacknowledged +=
+            handled.stream()
+                .filter(each -> each.getQueueId() == queue.queue().getQueueId())
+                .filter(each -> each.getQueueOffset() >= next)
+                .count();
+      }
+      return bowline.consumer(topic, group).tags(TAG);
+    }
+
+    /** The classic client does not wait until the broker has its last offsets. */
+    @Override
+    public long unacknowledged() {
+      return unacknowledged;
     }
 
     @Override
-    public Message message() {
-      return Message.to(topic).tag(TAG);
+    public Message message(String text) {
+      return Message.to(topic).tag(TAG).text(text);
     }
 
     /** Bowline puts a key into another queue than the selector did. */
     @Override
-    public void beforeNewProducer() throws Exception {
+    public void beforeNewProducer(Runnable resume) throws Exception {
       if (orderly) {
         classic.topic(topic, "FIFO");
+        resume.run();
         Patience.until(
             "the group has no backlog",
-            () -> bowline.admin().backlog(topic, group).messages() == 0);
+            () -> bowline.admin().backlog(topic, group).messages() == 0,
+            () -> bowline.admin().backlog(topic, group));
       }
     }
 

@@ -2,20 +2,23 @@
 package io.bowline.testkit.engine.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -23,7 +26,8 @@ import java.util.stream.IntStream;
 
 /**
  * Moves a running producer and consumer of another library to Bowline, by the steps of {@code
- * docs/migration.md}. A thread sends numbers all the time, also while no consumer runs.
+ * docs/migration.md}. A thread sends numbers all the time, also while no consumer runs. Each must
+ * be handled once, and those of a key in order.
  */
 public final class Migration {
   private static final int KEYS = 7;
@@ -31,8 +35,8 @@ public final class Migration {
   /** The messages between two steps. */
   private static final int PROGRESS = 40;
 
-  /** The most messages that are sent and not handled. */
-  private static final int AHEAD = 10 * PROGRESS;
+  /** The most messages that are sent and not handled, beside those that a step asks for. */
+  private static final int AHEAD = 3 * PROGRESS;
 
   /** The old programs, and what their replacements need. */
   public interface Pair {
@@ -45,11 +49,30 @@ public final class Migration {
     /** Prepares the broker for the new consumer, and configures it. */
     ConsumerBuilder consumer() throws Exception;
 
-    /** A message of the new producer, without key and body. */
-    Message message();
+    /** The text in a message that the new consumer received. */
+    default String read(Received message) {
+      return message.text();
+    }
 
-    /** Runs between the old producer's last message and the new one's first. */
-    default void beforeNewProducer() throws Exception {}
+    /** A message of the new producer, without a key. */
+    Message message(String text);
+
+    /**
+     * Runs between the old producer's last message and the new one's first.
+     *
+     * @param resume lets the consumer work; otherwise it waits until both producers have sent
+     */
+    default void beforeNewProducer(Runnable resume) throws Exception {}
+
+    /** Whether the new consumer joins the group before the old one stops. */
+    default boolean consumersOverlap() {
+      return false;
+    }
+
+    /** How many handled messages the old consumer left unacknowledged, which may be repeated. */
+    default long unacknowledged() {
+      return 0;
+    }
 
     /** Whether the old pair kept the order of a key. */
     default boolean keepsOrder() {
@@ -63,12 +86,15 @@ public final class Migration {
 
   private final Bowline bowline;
   private final Pair pair;
-  private final List<Integer> handled = new ArrayList<>();
+  private final List<Integer> repeated = new ArrayList<>();
   private final Set<Integer> distinct = new LinkedHashSet<>();
   private final Semaphore room = new Semaphore(AHEAD);
   private final ReentrantLock sending = new ReentrantLock(true);
   private final FutureTask<Boolean> traffic = new FutureTask<>(this::sendAll);
   private final List<AutoCloseable> running = new ArrayList<>();
+  private final AtomicInteger byOld = new AtomicInteger();
+  private final AtomicInteger byNew = new AtomicInteger();
+  private volatile CompletableFuture<Boolean> resumed = CompletableFuture.completedFuture(true);
   private Sender sender;
   private volatile int sent;
   private volatile boolean over;
@@ -91,7 +117,7 @@ public final class Migration {
 
   private void run(boolean consumerFirst) throws Exception {
     try {
-      running.add(pair.consume(this::handle));
+      running.add(pair.consume(text -> handle(text, byOld)));
       new Thread(traffic, "migration-traffic").start();
       awaitHandled(PROGRESS);
       if (consumerFirst) {
@@ -105,6 +131,7 @@ public final class Migration {
       traffic.get();
       awaitHandled(sent);
     } finally {
+      resume();
       stopTraffic();
       for (AutoCloseable each : running) {
         each.close();
@@ -114,24 +141,44 @@ public final class Migration {
   }
 
   private void moveConsumer() throws Exception {
-    running.remove(0).close();
-    int waiting = count() + PROGRESS;
-    await("messages wait for the new consumer", () -> sent >= waiting);
-    running.add(pair.consumer().start(message -> handle(message.text())));
+    if (pair.consumersOverlap()) {
+      startNewConsumer();
+      int before = byOld.get();
+      await("the old consumer continues", () -> byOld.get() >= before + PROGRESS);
+      running.remove(0).close();
+    } else {
+      running.remove(0).close();
+      awaitMoreSent();
+      startNewConsumer();
+    }
     awaitHandled(sent + PROGRESS);
   }
 
+  private void startNewConsumer() throws Exception {
+    running.add(pair.consumer().start(message -> handle(pair.read(message), byNew)));
+    await("the new consumer handles messages", () -> byNew.get() >= PROGRESS);
+  }
+
+  /** With a backlog from both producers, since without one any routing keeps the order. */
   private void moveProducer() throws Exception {
+    resumed = new CompletableFuture<>();
+    awaitMoreSent();
     sending.lock();
     try {
-      pair.beforeNewProducer();
+      pair.beforeNewProducer(this::resume);
       ReliableProducer producer = bowline.producer("migrated").open();
       running.add(producer);
-      sender = (key, text) -> producer.send(pair.message().key(key).text(text)).get();
+      sender = (key, text) -> producer.send(pair.message(text).key(key)).get();
     } finally {
       sending.unlock();
     }
+    awaitMoreSent();
+    resume();
     awaitHandled(sent + PROGRESS);
+  }
+
+  private void resume() {
+    resumed.complete(true);
   }
 
   private boolean sendAll() throws Exception {
@@ -153,16 +200,28 @@ public final class Migration {
     room.release();
   }
 
-  private synchronized void handle(String text) {
-    Integer number = Integer.valueOf(text);
-    handled.add(number);
+  private void handle(String text, AtomicInteger calls) {
+    resumed.join();
+    record(Integer.parseInt(text));
+    calls.incrementAndGet();
+  }
+
+  private synchronized void record(int number) {
     if (distinct.add(number)) {
       room.release();
+    } else {
+      repeated.add(number);
     }
   }
 
   private synchronized int count() {
     return distinct.size();
+  }
+
+  private void awaitMoreSent() throws InterruptedException, ExecutionException {
+    int messages = sent + PROGRESS;
+    room.release(PROGRESS);
+    await(messages + " messages are sent", () -> sent >= messages);
   }
 
   private void awaitHandled(int messages) throws InterruptedException, ExecutionException {
@@ -183,7 +242,7 @@ public final class Migration {
 
   private synchronized void check() {
     assertEquals(IntStream.range(0, sent).boxed().toList(), distinct.stream().sorted().toList());
-    assertEquals(1, Collections.frequency(handled, handled.get(0)), "the group started again");
+    assertTrue(repeated.size() <= pair.unacknowledged(), () -> "Handled again: " + repeated);
     for (int key = 0; key < KEYS && pair.keepsOrder(); key++) {
       int wanted = key;
       List<Integer> ofKey = distinct.stream().filter(number -> number % KEYS == wanted).toList();
