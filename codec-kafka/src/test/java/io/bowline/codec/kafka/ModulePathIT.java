@@ -45,6 +45,7 @@ final class ModulePathIT {
       import io.bowline.message.Message;
       import io.bowline.transport.TopicSpec;
       import java.time.Duration;
+      import java.util.Map;
       import java.util.concurrent.CompletableFuture;
       import org.apache.kafka.common.serialization.LongDeserializer;
       import org.apache.kafka.common.serialization.LongSerializer;
@@ -52,7 +53,9 @@ final class ModulePathIT {
       public class Shop {
         public static void main(String[] arguments) {
           String topic = arguments[1];
-          var codec = KafkaCodec.of(new LongSerializer(), new LongDeserializer());
+          KafkaCodec<Long> codec = KafkaCodec.configured(Map.of(
+              "value.serializer", LongSerializer.class.getName(),
+              "value.deserializer", LongDeserializer.class.getName()));
           var received = new CompletableFuture<Long>();
           try (var bowline = Bowline.at(arguments[0]).connectTimeout(Duration.ofMinutes(2)).connect()) {
             bowline.admin().ensure(TopicSpec.of(topic).lanes(1).groups(topic));
