@@ -60,6 +60,9 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
     RETRIED
   }
 
+  private static final String TOMBSTONE =
+      "it is a tombstone: check raw().hasBody() before decoding";
+
   private record Rule(Predicate<Throwable> applies, Failure failure) {}
 
   private final Serializers<T> serializers;
@@ -138,7 +141,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
     } catch (RuntimeException thrown) {
       String what =
           "%s could not write a value for %s: %s".formatted(this, message.topic(), kinds(thrown));
-      throw classified(thrown) == Failure.POSTPONED
+      throw classified(thrown, false) == Failure.POSTPONED
           ? new Postponed(what + ". Check its schema registry, and send again", thrown)
           : new IllegalArgumentException(what, thrown);
     }
@@ -162,24 +165,18 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
           try {
             value = deserializer.deserialize(message.originalTopic(), headers, body);
           } catch (RuntimeException thrown) {
-            if (body != null || classified(thrown) != Failure.RETRIED) {
-              throw failed(message, thrown);
-            }
-            value = null; // many deserializers expect no tombstone
+            throw failed(message, thrown, body == null);
           }
           if (value == null) {
-            String why =
-                body == null
-                    ? "it is a tombstone: check raw().hasBody() before decoding"
-                    : this + " read it as null";
-            throw new Undecodable(message, why);
+            throw new Undecodable(message, body == null ? TOMBSTONE : this + " read it as null");
           }
           return value;
         });
   }
 
-  private RuntimeException failed(Received message, RuntimeException thrown) {
-    return switch (classified(thrown)) {
+  private RuntimeException failed(Received message, RuntimeException thrown, boolean tombstone) {
+    Optional<String> defect = tombstone ? Optional.of(TOMBSTONE) : KnownFailures.defect(thrown);
+    return switch (classified(thrown, defect.isPresent())) {
       case POSTPONED ->
           new Postponed(
               "%s cannot read %s now: %s. Check its schema registry"
@@ -189,15 +186,12 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
           new Undecodable(
               message,
               "%s (%s threw %s)"
-                  .formatted(
-                      KnownFailures.defect(thrown).orElse("a rule of the codec says so"),
-                      this,
-                      kinds(thrown)));
+                  .formatted(defect.orElse("a rule of the codec says so"), this, kinds(thrown)));
       case RETRIED -> thrown;
     };
   }
 
-  private Failure classified(RuntimeException thrown) {
+  private Failure classified(RuntimeException thrown, boolean defective) {
     List<Throwable> causes = Causes.of(thrown);
     Optional<Rule> own =
         rules.stream().filter(rule -> causes.stream().anyMatch(rule.applies)).findFirst();
@@ -207,7 +201,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
     if (KnownFailures.isOutage(thrown)) {
       return Failure.POSTPONED;
     }
-    return KnownFailures.defect(thrown).isPresent() ? Failure.UNDECODABLE : Failure.RETRIED;
+    return defective ? Failure.UNDECODABLE : Failure.RETRIED;
   }
 
   /** Without their messages, which may quote the body. */
