@@ -118,6 +118,11 @@ final class GroupQueues {
     return provided.kinds();
   }
 
+  /** False if its first queue is one that {@link #requireKnownBindings} would not create. */
+  boolean mayCreate(String topic, String group) {
+    return created.getOrDefault(RabbitNames.queue(topic, group, 0), true);
+  }
+
   /** The queues of a group that exist or are being created. */
   Provided provide(String topic, String group, Topic kind, Mode mode) {
     return provide(topic, group, kind, mode, true);
@@ -144,15 +149,14 @@ final class GroupQueues {
               return new Provided(parts, kinds);
             });
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
-      warnOfResemblingProperties(topic, group, kind);
       new Signal().await(0, SETTLED_AFTER.toNanos()); // there is no event for this
     }
     return provided;
   }
 
-  private void warnOfResemblingProperties(String topic, String group, Topic kind) {
+  private void warnOfResemblingProperties(String topic, String group) {
     List<String> resembling = mapping.resembling(topic, group);
-    if (!kind.ours() && !resembling.isEmpty()) {
+    if (!resembling.isEmpty()) {
       log.warn(
           "Group {} got a new queue on exchange {}, since the address names none for it. If {} was"
               + " meant, correct that to queue.{}/{} and delete the new queue",
@@ -178,6 +182,9 @@ final class GroupQueues {
     // of ours may not bind it either, but it was bound when it was created.
     if (made || (kind.ours() && mode == Mode.MAKE && state != State.UNREAD)) {
       bind(channels, place, RabbitNames.routingKey(place.lane()));
+    }
+    if (made && !kind.ours() && place.lane() == 0) {
+      warnOfResemblingProperties(place.topic(), place.group());
     }
     if (made && place.allKeys() && !kind.ours() && kind.lanes() == 1) {
       bind(channels, place, ALL);

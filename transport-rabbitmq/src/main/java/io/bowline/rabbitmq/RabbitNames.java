@@ -43,9 +43,12 @@ final class RabbitNames {
     return prefix(topic, group) + "members";
   }
 
-  /** The exchange that marks the queue of a group as bound by tags only. */
+  /**
+   * The exchange that marks the queue of a group as bound by tags only. Its suffix must be none
+   * that users choose, and no longer than that of {@link #members}.
+   */
   static String filtered(String topic, String group) {
-    return prefix(topic, group) + "tags";
+    return prefix(topic, group) + "bl-tags";
   }
 
   private static String prefix(String topic, String group) {

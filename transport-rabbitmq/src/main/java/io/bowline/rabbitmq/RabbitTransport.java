@@ -101,8 +101,8 @@ final class RabbitTransport implements Transport {
     }
     Topic topic = topics.findAnew(spec.topic());
     TagBindings bindings = new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags());
-    List<QueueKind> queues =
-        groups.ensure(spec.topic(), spec.group(), topic, !bindings.markIfNew());
+    boolean byTags = groups.mayCreate(spec.topic(), spec.group()) && bindings.markIfNew();
+    List<QueueKind> queues = groups.ensure(spec.topic(), spec.group(), topic, !byTags);
     boolean filtered = bindings.extend(queues.get(0));
     Membership membership =
         new Membership(

@@ -55,7 +55,8 @@ record Route(String key, List<String> hidden, boolean byTag, boolean toQueue) {
       hidden.add(GroupQueues.ALL); // an ordinary key there, which the queues of groups bind
     }
     // Earlier versions routed copies by their lane, and queues may be bound for that.
-    if (topic.lanes() > 1 || (message.raw().isPresent() && !returns)) {
+    boolean copy = message.copiesTagHeader() || !original.isEmpty();
+    if (topic.lanes() > 1 || (copy && !returns)) {
       hidden.add(lane);
     }
     return new Route(tag, hidden, true);

@@ -6,6 +6,7 @@ import com.rabbitmq.client.BuiltinExchangeType;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.rabbitmq.RabbitTopics.Topic;
 import io.bowline.transport.TagFilter;
+import io.bowline.transport.TransportException;
 import java.io.IOException;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -86,15 +87,27 @@ final class TagBindings {
           filter,
           exchange);
     }
-    if (!marked) {
+    if (!marked || !holdMarker(channels)) {
       return false;
     }
-    bind(channels, marker, "");
     if (patternsSuffice()) {
       return true;
     }
     bind(channels, exchange, GroupQueues.ALL);
     return !unmarkIfIdle(channels);
+  }
+
+  /** Makes the marker last as long as the queue; false if another member has just deleted it. */
+  private boolean holdMarker(Channels channels) {
+    try {
+      bind(channels, marker, "");
+      return true;
+    } catch (TransportException failure) {
+      if (isMarked(channels)) {
+        throw failure;
+      }
+      return false;
+    }
   }
 
   /** Without messages and consumers, nothing is left that was selected by the earlier bindings. */

@@ -12,7 +12,8 @@ enum VerdictRule {
   ACKED(Verdict.UNKNOWN),
   // basic.return 312 NO_ROUTE. It comes before the confirm, and only if no queue took the message.
   UNROUTABLE(Verdict.NOT_STORED),
-  // basic.return 312 NO_ROUTE for a tag. Other tags are routed, so the lane must not wait for it.
+  // basic.return 312 NO_ROUTE for a tag, or for none where tags route. Other tags are routed, so
+  // the lane must not wait for it.
   UNBOUND_TAG(Verdict.REFUSED),
   // basic.return with any other code. RabbitMQ sends none; what it would mean is not known.
   RETURNED(Verdict.UNKNOWN),

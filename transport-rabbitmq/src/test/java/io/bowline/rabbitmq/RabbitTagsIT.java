@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -162,6 +163,8 @@ final class RabbitTagsIT {
     group().tags("order.*").start(handled::add);
 
     assertRejected("no queue is bound for its tag 'ordr.created'", "ordr.created");
+    Message binary = Message.to(exchange).tag("ordr.paid").binaryHeader("id", new byte[] {-1});
+    assertThrows(CompletionException.class, producer.send(binary)::join);
     assertEquals(List.of(), send("order.created").unconfirmed());
 
     awaitTags("order.created");
@@ -203,6 +206,21 @@ final class RabbitTagsIT {
     assertFalse(filtersAtBroker("order.*"), "an existing group keeps all tags");
     assertEquals(List.of(), send("mail.sent").unconfirmed());
     Patience.until("it is queued", () -> queued() == 1);
+  }
+
+  @Test
+  @Tag("long")
+  void aForeignQueueThatIsDeletedAndDeclaredAgainIsNotMarkedAsFiltered() throws IOException {
+    env.plain().exchangeDeclare(exchange, "topic", true);
+    String queue = RabbitNames.queue(exchange, "g", 0);
+    env.plain().queueDeclare(queue, true, false, false, Map.of());
+    assertFalse(filtersAtBroker("order.*"));
+    env.plain().queueDelete(queue);
+    assertThrows(TransportException.class, () -> filtersAtBroker("order.*"));
+
+    env.plain().queueDeclare(queue, true, false, false, Map.of());
+
+    assertFalse(filtersAtBroker("order.*"));
   }
 
   @Test

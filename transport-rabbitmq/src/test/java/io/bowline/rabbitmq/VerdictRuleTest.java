@@ -80,7 +80,7 @@ final class VerdictRuleTest {
     return switch (row) {
       case ACKED -> "`basic.ack` without `basic.return`";
       case UNROUTABLE -> "unroutable (312)";
-      case UNBOUND_TAG -> "unroutable by its tag";
+      case UNBOUND_TAG -> "unroutable by its tag, or without one where tags route";
       case RETURNED -> "any other `basic.return`";
       case NACKED -> "`basic.nack`, since another group's queue may have stored it";
       case LATE -> "no answer in time";
