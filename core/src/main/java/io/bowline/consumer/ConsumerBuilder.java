@@ -128,7 +128,7 @@ public final class ConsumerBuilder {
    * Handles only messages whose {@linkplain Received#tag tag} matches one of these patterns; all by
    * default. A pattern is words separated by dots, where {@code *} stands for one word and {@code
    * #} for any number: {@code order.*}. Messages without a tag pass only {@code #}. Dead letters
-   * that this group replays pass every filter; on RocketMQ that needs {@code onlyToGroup()}.
+   * that this group replays pass every filter; at a broker that needs {@code onlyToGroup()}.
    *
    * <p>Other messages are acknowledged for the whole group, also while its members have different
    * filters, and a later filter does not bring them back. Where the broker can, it leaves them out,

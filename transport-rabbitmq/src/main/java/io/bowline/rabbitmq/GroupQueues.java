@@ -104,7 +104,8 @@ final class GroupQueues {
   /**
    * Creates missing queues, and returns the kind of each lane's queue.
    *
-   * @param allKeys whether a new queue on a foreign exchange is bound by {@link #ALL}
+   * @param allKeys whether a new queue is bound by its lane, and on a foreign exchange by {@link
+   *     #ALL}
    */
   List<QueueKind> ensure(String topic, String group, Topic kind, boolean allKeys) {
     Provided provided = provide(topic, group, kind, Mode.MAKE, allKeys);
@@ -180,7 +181,7 @@ final class GroupQueues {
     boolean made = state == State.MADE;
     // Foreign queues on a foreign exchange keep their bindings. A user who may not declare a queue
     // of ours may not bind it either, but it was bound when it was created.
-    if (made || (kind.ours() && mode == Mode.MAKE && state != State.UNREAD)) {
+    if ((made && place.allKeys()) || (kind.ours() && mode == Mode.MAKE && state != State.UNREAD)) {
       bind(channels, place, RabbitNames.routingKey(place.lane()));
     }
     if (made && !kind.ours() && place.lane() == 0) {

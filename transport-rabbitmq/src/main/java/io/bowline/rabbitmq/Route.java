@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.RawMessage;
 import io.bowline.rabbitmq.RabbitTopics.Topic;
 import io.bowline.transport.Outgoing;
@@ -38,6 +39,16 @@ record Route(String key, List<String> hidden, boolean byTag, boolean toQueue) {
     if (queue != null) {
       return new Route(queue, List.of(), false, true);
     }
+    Route route = toExchange(message, topic, type);
+    if (topic.ours() || !message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)) {
+      return route;
+    }
+    List<String> hidden = new ArrayList<>(route.hidden);
+    hidden.add(TagBindings.REPLAYS);
+    return new Route(route.key, hidden, route.byTag);
+  }
+
+  private static Route toExchange(Outgoing message, Topic topic, @Nullable ExchangeType type) {
     String lane = RabbitNames.routingKey(message.lane());
     Map<String, String> original = message.raw().map(RawMessage::properties).orElse(Map.of());
     boolean returns = message.topic().equals(original.get(RabbitMessages.EXCHANGE));

@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
 final class TagBindings {
   private static final Logger log = LoggerFactory.getLogger(TagBindings.class);
 
+  /** The key by which a replay for one group reaches queues that are not bound for its tag. */
+  static final String REPLAYS = "bowline.replay.for.one.group";
+
   private final RabbitTopics topics;
   private final boolean routesByTag;
   private final String exchange;
@@ -91,8 +94,10 @@ final class TagBindings {
       return false;
     }
     if (patternsSuffice()) {
+      bind(channels, exchange, REPLAYS);
       return true;
     }
+    bind(channels, exchange, RabbitNames.routingKey(0));
     bind(channels, exchange, GroupQueues.ALL);
     return !unmarkIfIdle(channels);
   }

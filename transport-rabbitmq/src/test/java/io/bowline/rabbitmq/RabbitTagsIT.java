@@ -11,6 +11,7 @@ import com.rabbitmq.client.GetResponse;
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.message.Message;
@@ -24,6 +25,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -166,8 +168,49 @@ final class RabbitTagsIT {
     Message binary = Message.to(exchange).tag("ordr.paid").binaryHeader("id", new byte[] {-1});
     assertThrows(CompletionException.class, producer.send(binary)::join);
     assertEquals(List.of(), send("order.created").unconfirmed());
+    assertThrows(CompletionException.class, producer.send(Message.to(exchange))::join);
 
     awaitTags("order.created");
+  }
+
+  @Test
+  @Tag("long")
+  void aReplayForAGroupReachesItThoughItsQueueIsNotBoundForTheTag() throws IOException {
+    env.plain().exchangeDeclare(exchange, "topic", true);
+    plainQueue("#");
+    String dead = exchange + "-dead";
+    bowline.admin().ensure(TopicSpec.of(dead).lanes(1).groups("g", "g.replay"));
+    ReliableConsumer failing =
+        group()
+            .tags("user.*")
+            .deadLetters(dead)
+            .start(
+                message -> {
+                  throw new Unprocessable("not yet");
+                });
+    assertEquals(List.of(), send("user.new").unconfirmed());
+    env.plain().basicPublish(exchange, "user.old", null, new byte[0]);
+    Patience.until("both are dead", () -> bowline.admin().backlog(dead, "g").messages() == 2);
+    failing.close();
+    env.plain().queueDelete(RabbitNames.queue(exchange, "g", 0));
+    group().tags("order.*").start(handled::add);
+
+    assertEquals(2, bowline.replay(dead, "g").all().onlyToGroup().run(Patience.limit()).replayed());
+
+    Patience.until("both are handled", () -> handled.size() == 2, () -> handled);
+  }
+
+  @Test
+  @Tag("long")
+  void aFilteredQueueOfADirectExchangeGetsUntaggedMessagesForAMemberWithoutFilter()
+      throws IOException {
+    env.plain().exchangeDeclare(exchange, "direct", true);
+    group().tags("paid").start(handled::add).close();
+    group().start(handled::add);
+
+    producer.send(Message.to(exchange)).join();
+
+    awaitTags("");
   }
 
   @Test
