@@ -352,6 +352,19 @@ final class OutboxRelayTest {
   }
 
   @Test
+  void healthNamesTheFailureOfAttemptsThatTheProducerRepeats() throws Exception {
+    append(outbox, message("k", "1"));
+    broker.failMatching(any -> true);
+    OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("trades")).start();
+    relays.add(relay);
+
+    Patience.until(
+        "it is named",
+        () -> relay.health().toString().contains("offline on purpose"),
+        relay::health);
+  }
+
+  @Test
   void aRelayUsesTheRegistryOfItsConnection() {
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     try (Bowline measured = Bowline.at(broker.address()).metrics(registry).connect()) {

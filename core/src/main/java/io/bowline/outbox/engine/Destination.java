@@ -68,6 +68,10 @@ final class Destination {
     return topic;
   }
 
+  int lane() {
+    return lane;
+  }
+
   boolean isLookedUp() {
     return lane != UNKNOWN_LANE;
   }

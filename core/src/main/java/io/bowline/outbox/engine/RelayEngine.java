@@ -339,7 +339,11 @@ public final class RelayEngine {
     if (closed.get()) {
       return new OutboxHealth(OutboxHealth.Status.CLOSED, List.of("It was closed"), pending);
     }
-    List<Stall> stalls = lanes.stream().flatMap(lane -> lane.stalls().stream()).toList();
+    List<Stall> stalls =
+        lanes.stream()
+            .flatMap(lane -> lane.stalls().stream())
+            .map(stall -> stall.explainedBy(producer))
+            .toList();
     List<String> stalled = new ArrayList<>(Stall.reasons(stalls, warnAfter, clock.nanos()));
     stalled.addAll(due.reasons(warnAfter));
     if (starting) {

@@ -3,6 +3,8 @@ package io.bowline.outbox.engine;
 
 import io.bowline.engine.UserText;
 import io.bowline.outbox.OutboxHealth;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.engine.ImmediateSends;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -33,6 +35,17 @@ record Stall(
   static String causeOf(Throwable failure) {
     Throwable source = failure.getCause() instanceof TransportException broker ? broker : failure;
     return source.getMessage() == null ? source.getClass().getName() : source.getMessage();
+  }
+
+  /** With the failure of the attempts that the producer repeats, if it has no other cause. */
+  Stall explainedBy(ReliableProducer producer) {
+    if (cause != null || !(producer instanceof ImmediateSends engine)) {
+      return this;
+    }
+    return engine
+        .lastFailure(destination.topic(), destination.lane())
+        .map(failure -> new Stall(destination, messageId, since, causeOf(failure)))
+        .orElse(this);
   }
 
   /** The reasons for {@link OutboxHealth}: one for each topic. */

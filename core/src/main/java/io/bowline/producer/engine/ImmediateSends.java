@@ -3,11 +3,13 @@ package io.bowline.producer.engine;
 
 import io.bowline.message.Message;
 import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The batch path of a producer as a relay needs it. It never waits for room, since a lease may end
+ * What a relay needs of its producer. The batch path never waits for room, since a lease may end
  * meanwhile, and each message has its own future, so that a slow one holds back no other key.
  */
 public interface ImmediateSends {
@@ -32,4 +34,12 @@ public interface ImmediateSends {
    * sooner or later. Later messages wait for a new lookup of their lanes. Does not wait.
    */
   void lookUpLanesAgain();
+
+  /**
+   * Why attempts in a lane fail, which the futures do not show while they are repeated; empty after
+   * a confirm. Does not wait.
+   *
+   * @param lane negative for any lane
+   */
+  Optional<TransportException> lastFailure(String topic, int lane);
 }

@@ -21,9 +21,11 @@ import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.KeySequences;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -109,6 +111,11 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
   @Override
   public void lookUpLanesAgain() {
     topics.lookUpAgain();
+  }
+
+  @Override
+  public Optional<TransportException> lastFailure(String topic, int lane) {
+    return topics.lastFailure(topic, lane);
   }
 
   private static CompletableFuture<?>[] completions(List<LaneSend> sends) {

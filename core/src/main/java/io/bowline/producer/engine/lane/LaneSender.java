@@ -64,7 +64,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private boolean lineChanged;
 
   /** The last failure since the last confirm, other than a refusal. */
-  private @Nullable TransportException lastFailure;
+  private volatile @Nullable TransportException lastFailure;
 
   LaneSender(LaneId laneId, SendDispatcher dispatcher, KeyQueues queues, WindowShare share) {
     this.share = share;
@@ -477,6 +477,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
   }
 
+  /** Any thread may ask. */
+  @Nullable TransportException lastFailure() {
+    return lastFailure;
+  }
+
   /** Frees the room of a message, if an attempt is still counted. */
   private void stopCounting(LaneSend send) {
     if (send.stopCounting() != 0) {
@@ -485,7 +490,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   private void laneConfirmed() {
-    lastFailure = null;
+    if (lastFailure != null) { // a volatile write for each confirm would be slow
+      lastFailure = null;
+    }
     if (pause.confirmed()) {
       flow.restart();
       lineChanged = true;

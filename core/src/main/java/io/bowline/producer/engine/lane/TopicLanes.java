@@ -15,6 +15,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -140,6 +141,11 @@ public final class TopicLanes {
     if (transport.growable().isPresent()) {
       lookups.clear();
     }
+  }
+
+  /** See {@link TopicRoute#lastFailure}. */
+  public Optional<TransportException> lastFailure(String topic, int lane) {
+    return Optional.ofNullable(known.get(topic)).flatMap(route -> route.lastFailure(lane));
   }
 
   private void planChecks(Growable broker) {

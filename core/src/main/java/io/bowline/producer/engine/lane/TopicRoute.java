@@ -3,11 +3,15 @@ package io.bowline.producer.engine.lane;
 
 import io.bowline.producer.engine.flow.WindowShare;
 import io.bowline.retry.SteadyClock;
+import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.IntStream;
 
 /**
  * The lanes of one topic in a producer, and the change to another number of them. Meanwhile new
@@ -132,5 +136,14 @@ final class TopicRoute {
     LaneSender to = routing.lane(send);
     send.lane().pass(send, to);
     to.acceptDiverted(send);
+  }
+
+  /** The last failure since the last confirm in a lane; in any, if the lane is negative. */
+  synchronized Optional<TransportException> lastFailure(int lane) {
+    return IntStream.range(0, all.size())
+        .filter(one -> lane < 0 || one == lane)
+        .mapToObj(one -> all.get(one).lastFailure())
+        .filter(Objects::nonNull)
+        .findFirst();
   }
 }
