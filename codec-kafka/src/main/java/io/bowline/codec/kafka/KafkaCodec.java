@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * tombstones are expected, check {@code message.raw().hasBody()} first.
  *
  * <p>Thread-safe. As in Kafka's clients, the serializer is called concurrently, and the
- * deserializer by one thread at a time. Close the codec after its consumers.
+ * deserializer by one thread at a time, unless the codec is {@link #concurrent}. Close the codec
+ * after its consumers.
  *
  * @param <T> the type of the values
  */
@@ -67,8 +68,14 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
 
   private final Serializers<T> serializers;
   private final List<Rule> rules;
+  private final boolean concurrent;
 
-  private KafkaCodec(Serializers<T> serializers, List<Rule> rules) {
+  private KafkaCodec(Serializers<T> serializers) {
+    this(serializers, List.of(), false);
+  }
+
+  private KafkaCodec(Serializers<T> serializers, List<Rule> rules, boolean concurrent) {
+    this.concurrent = concurrent;
     this.serializers = serializers;
     this.rules = rules;
   }
@@ -82,7 +89,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    */
   public static <T> KafkaCodec<T> of(
       @Nullable Serializer<T> serializer, @Nullable Deserializer<T> deserializer) {
-    return new KafkaCodec<>(new Serializers<>(serializer, deserializer), List.of());
+    return new KafkaCodec<>(new Serializers<>(serializer, deserializer));
   }
 
   /**
@@ -93,7 +100,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    */
   public static <T> KafkaCodec<T> configured(Map<String, ?> properties) {
     return ContextLoader.finding(
-        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.configured(properties), List.of()));
+        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.configured(properties)));
   }
 
   /**
@@ -104,7 +111,16 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
   public KafkaCodec<T> when(Predicate<Throwable> condition, Failure failure) {
     List<Rule> more = new ArrayList<>(rules);
     more.add(new Rule(Objects.requireNonNull(condition), Objects.requireNonNull(failure)));
-    return new KafkaCodec<>(serializers, List.copyOf(more));
+    return new KafkaCodec<>(serializers, List.copyOf(more), concurrent);
+  }
+
+  /**
+   * A codec that calls the deserializer from several threads at once, so that a slow call delays no
+   * other key. The deserializer must be thread-safe. It shares the serializers with this codec:
+   * closing one closes both.
+   */
+  public KafkaCodec<T> concurrent() {
+    return new KafkaCodec<>(serializers, rules, true);
   }
 
   /** {@code application/octet-stream}, since the format is not known; it is not sent. */
@@ -160,6 +176,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
     byte[] body = raw.hasBody() || message.body().length > 0 ? message.body() : null;
     Headers headers = SerializerHeaders.of(raw.headers());
     return serializers.withDeserializer(
+        concurrent,
         deserializer -> {
           T value;
           try {

@@ -88,8 +88,11 @@ final class Serializers<T> {
     return usable(serializer, "write", SERIALIZER);
   }
 
-  /** Calls this while no other thread uses the deserializer. */
-  T withDeserializer(Function<Deserializer<T>, T> read) {
+  /** Calls this; unless it is concurrent, while no other such call uses the deserializer. */
+  T withDeserializer(boolean concurrent, Function<Deserializer<T>, T> read) {
+    if (concurrent) {
+      return read.apply(usable(deserializer, "read", DESERIALIZER));
+    }
     try {
       reading.lockInterruptibly();
     } catch (InterruptedException interrupted) {

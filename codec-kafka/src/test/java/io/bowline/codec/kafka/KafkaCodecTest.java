@@ -36,9 +36,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.GZIPInputStream;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.header.Header;
@@ -268,6 +270,32 @@ final class KafkaCodecTest {
     Patience.until("it is dead", () -> !deadLetters().isEmpty());
     String reason = String.valueOf(deadLetters().get(0).headers().get(DeadLetterHeaders.REASON));
     assertTrue(reason.contains("it is a tombstone"), reason);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSlowDeserializerDelaysOtherThreadsUnlessTheCodecIsConcurrent(boolean concurrent) {
+    CompletableFuture<String> answer = new CompletableFuture<>();
+    AtomicInteger calls = new AtomicInteger();
+    KafkaCodec<String> plain =
+        KafkaCodec.of(null, (topic, body) -> calls.incrementAndGet() == 1 ? answer.join() : "fast");
+    KafkaCodec<String> codec =
+        (concurrent ? plain.concurrent() : plain).when(any -> false, Failure.RETRIED);
+    Thread slow = new Thread(() -> codec.decode(letter()));
+    Thread other = new Thread(() -> codec.decode(letter()));
+
+    try {
+      slow.start();
+      Patience.until("the slow call runs", () -> calls.get() == 1);
+      other.start();
+      Patience.until(
+          "the other one waits or has ended",
+          () -> !other.isAlive() || other.getState() == Thread.State.WAITING);
+      assertEquals(concurrent ? 2 : 1, calls.get());
+    } finally {
+      answer.complete("slow");
+    }
+    Patience.until("both were called", () -> calls.get() == 2);
   }
 
   @Test
