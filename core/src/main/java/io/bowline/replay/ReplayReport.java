@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  *     earlier replay had left them behind it and too far away to be read ahead
  * @param complete whether all dead letters were seen, by the broker's own count or positions. It is
  *     false despite {@link End#DONE} if the broker cannot count them, so that silence ended the run
- * @param warnings what an operator should know: an end that is not certain, and other groups that
- *     receive the replayed messages
+ * @param warnings what an operator should know: an end that is not certain, the first refusal, and
+ *     other groups that receive the replayed messages
  */
 public record ReplayReport(
     boolean dryRun,

@@ -81,7 +81,7 @@ class RefusedDeadLetterTest {
     log.detachAppender(reported);
     String why = ThrowableProxyUtil.asString(reported.list.get(0).getThrowableProxy());
     assertTrue(why.contains("topic dead cannot store this message with a body of 1 bytes"), why);
-    assertTrue(why.contains("Change that topic's limits") && why.contains("Too large."), why);
+    assertTrue(why.contains("Change that topic so that") && why.contains("Too large."), why);
   }
 
   private Health health() {

@@ -116,6 +116,7 @@ final class MarkingRun {
         confirmed.add(letter);
       } else if (failure instanceof SendException send && send.isRefused()) {
         letter.key().ifPresent(refusedKeys::add);
+        tally.refusedWith(failure);
         tally.add(letter, Fate.REFUSED);
       } else {
         fail("message " + letter.id() + " was not confirmed: " + failure);

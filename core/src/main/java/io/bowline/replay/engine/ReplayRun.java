@@ -412,6 +412,7 @@ final class ReplayRun implements LaneListener {
       givenUp |= completing;
       return;
     }
+    tally.refusedWith(failure);
     letter.fate = Fate.REFUSED;
     begin(letter);
   }

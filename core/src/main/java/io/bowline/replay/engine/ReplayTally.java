@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +36,7 @@ final class ReplayTally {
   private final Set<String> topics = new TreeSet<>();
   private long comesAgain;
   private long outOfOrder;
+  private @Nullable String refusal;
 
   ReplayTally(Selection selection, Consumer<Entry> results) {
     this.selection = selection;
@@ -55,6 +57,14 @@ final class ReplayTally {
       entries.add(entry);
     }
     results.accept(entry);
+  }
+
+  /** Notes why a topic refused a letter, if it is the first such one. */
+  void refusedWith(@Nullable Throwable failure) {
+    if (refusal == null && failure != null) {
+      refusal = "Refused dead letters stay. The first refusal: " + failure.getMessage();
+      log.warn("Replay of {} for {}: {}", selection.topic(), selection.group(), refusal);
+    }
   }
 
   long count(Fate fate) {
@@ -129,6 +139,7 @@ final class ReplayTally {
     ending.losses().forEach(this::missed);
     List<String> all = new ArrayList<>(warnings);
     Optional.ofNullable(ending.doubt()).ifPresent(all::add);
+    Optional.ofNullable(refusal).ifPresent(all::add);
     return new ReplayReport(
         dryRun,
         counts,

@@ -37,6 +37,9 @@ class ReplayTroubleTest {
     assertEquals(End.DONE, report.end());
     assertEquals(Map.of(Fate.REFUSED, 1L, Fate.KEY_WAITS, 1L, Fate.REPLAYED, 1L), report.counts());
     assertEquals(List.of("c"), fixture.ids("orders"));
+    assertTrue(
+        report.warnings().stream().anyMatch(said -> said.matches(".*first refusal.*topic gone.*")),
+        report.warnings()::toString);
     fixture.bowline.admin().ensure(TopicSpec.of("gone").lanes(1).groups("billing"));
     assertEquals(2, fixture.replay().all().run(LONG).replayed());
     assertEquals(List.of("a"), fixture.ids("gone"));

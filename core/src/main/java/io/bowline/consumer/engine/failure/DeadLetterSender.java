@@ -99,8 +99,8 @@ public final class DeadLetterSender {
         && broker.isOfMessage()) {
       String advice =
           ("The %s topic %s cannot store this message with a body of %d bytes, also with shorter"
-               + " headers. Change that topic's limits so that it accepts the message, or let the"
-               + " handler return normally for it. The broker's refusal: %s")
+                  + " headers. The broker's refusal: %s. Change that topic so that it accepts the"
+                  + " message, or let the handler return normally for it")
               .formatted(copying.kind, topic, copy.body().length, broker.getMessage());
       return new SendException(send.outcome(), send.messageId(), send.attempts(), advice, broker);
     }
