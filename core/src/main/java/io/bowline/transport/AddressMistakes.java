@@ -37,7 +37,15 @@ final class AddressMistakes {
     }
   }
 
+  private static final Pattern FURTHER_SETTING = Pattern.compile("\\?[\\w./-]+=");
+  private static final Pattern ANY_TEXT = Pattern.compile("url|password|secret|jaas|token");
+
   private AddressMistakes() {}
+
+  /** Whether a second {@code ?} seems to have made another setting a part of this one's value. */
+  static boolean hidesSetting(String name, String value) {
+    return FURTHER_SETTING.matcher(value).find() && !ANY_TEXT.matcher(name).find();
+  }
 
   /** Why a text does not begin with a scheme, as a clause. */
   static String withoutScheme(String text) {

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.UserText;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * How to connect to a broker. Immutable.
@@ -23,6 +26,8 @@ public record TransportConfig(
     Duration connectTimeout,
     Duration confirmTimeout,
     BrokerEvents events) {
+  private static final Logger log = LoggerFactory.getLogger(TransportConfig.class);
+
   /** The default connect timeout: 10 s. */
   public static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -42,6 +47,18 @@ public record TransportConfig(
 
   /** The defaults for an address, with the properties of its query. */
   public static TransportConfig of(BrokerAddress address) {
+    address
+        .query()
+        .forEach(
+            (name, value) -> {
+              if (AddressMistakes.hidesSetting(name, value)) {
+                log.warn(
+                    "In {}, what follows the second ? is a part of the value of {}. If it is a"
+                        + " setting, write & instead",
+                    address,
+                    UserText.escaped(name));
+              }
+            });
     return new TransportConfig(
         address, address.query(), CONNECT_TIMEOUT, CONFIRM_TIMEOUT, BrokerEvents.NONE);
   }
