@@ -183,6 +183,7 @@ final class ConsumeChannel {
   private RabbitDelivery delivery(int lane, Delivery message) {
     String counter = target.queues.get(lane).counts() ? QueueKind.countHeader(server) : null;
     AMQP.BasicProperties properties = message.getProperties();
+    String namedFor = target.named.isPresent() ? target.group : null;
     Content content =
         new Content(
             target.topic,
@@ -191,7 +192,7 @@ final class ConsumeChannel {
             RabbitMessages.headers(properties),
             message.getBody(),
             RabbitMessages.id(properties),
-            () -> RabbitMessages.raw(target.topic, lane, message));
+            () -> RabbitMessages.raw(target.topic, namedFor, lane, message));
     int returns = RabbitMessages.returns(properties, message.getEnvelope().isRedeliver(), counter);
     return new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
   }

@@ -5,6 +5,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
+import io.bowline.engine.UserText;
 import io.bowline.rabbitmq.RabbitTopics.Topic;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
@@ -170,7 +171,7 @@ final class PublishLoop implements PublishChannels.Events {
         lookups.execute(() -> lookUp(lane, this::findType));
         break;
       }
-      first.route(Route.of(first.message(), topic, type));
+      first.route(Route.of(first.message(), topic, type, settings.mapping()));
       TransportException refusal = refusal(first, topic, open);
       if (refusal != null) {
         lane.refuse(first, refusal);
@@ -220,6 +221,15 @@ final class PublishLoop implements PublishChannels.Events {
     String objection = publication.route().objection(topic);
     if (objection != null) {
       return RabbitVerdicts.failed(VerdictRule.NOT_ALLOWED, message, objection, "choose another");
+    }
+    String place = publication.route().toQueue() ? null : Route.namedReplay(message);
+    if (place != null) {
+      return RabbitVerdicts.failed(
+          VerdictRule.NOT_ALLOWED,
+          message,
+          "is the replay of a message that an existing queue got from another exchange",
+          "add queue.%s=QUEUE to the address, as for its consumers"
+              .formatted(UserText.escaped(place)));
     }
     if (message.body().length > open.largestBody()) {
       return RabbitVerdicts.tooLarge(message, open.largestBody());

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The existing queues that an address names: {@code queue.TOPIC=QUEUE} for sending, and {@code
@@ -65,6 +66,11 @@ final class QueueMapping {
               .formatted(topic, queues.get(topic), group));
     }
     return Optional.ofNullable(queue);
+  }
+
+  /** The queue of the property with this name after its prefix, or null. */
+  @Nullable String at(String place) {
+    return queues.get(place);
   }
 
   /** The properties that may be meant for this group: those with its name, or its topic's. */

@@ -69,12 +69,15 @@ final class RabbitMessages {
   static final String EXCHANGE = "exchange";
   static final String ROUTING_KEY = "routing-key";
 
+  /** {@code TOPIC/GROUP} of a {@link NamedQueue} that got the message from another exchange. */
+  static final String QUEUE_OF = "queue-of";
+
   /**
    * Properties by which the broker reorders, deletes, refuses or redirects messages: copies have
    * them in headers.
    */
   private static final List<String> ACTED_ON =
-      List.of("priority", "expiration", "user-id", EXCHANGE, ROUTING_KEY);
+      List.of("priority", "expiration", "user-id", EXCHANGE, ROUTING_KEY, QUEUE_OF);
 
   private RabbitMessages() {}
 
@@ -150,8 +153,12 @@ final class RabbitMessages {
     }
   }
 
-  /** Reads a message that was received from this lane of a topic. */
-  static RawMessage raw(String topic, int lane, Delivery message) {
+  /**
+   * Reads a message that was received from this lane of a topic.
+   *
+   * @param namedFor the group, if it consumes a {@link NamedQueue}
+   */
+  static RawMessage raw(String topic, @Nullable String namedFor, int lane, Delivery message) {
     AMQP.BasicProperties from = message.getProperties();
     Map<String, String> properties = new HashMap<>();
     put(properties, CONTENT_TYPE, from.getContentType());
@@ -180,6 +187,9 @@ final class RabbitMessages {
                 headers.add(new RawMessage.Header(plain(name), Optional.ofNullable(value)));
               }
             });
+    if (namedFor != null && !message.getEnvelope().getExchange().equals(topic)) {
+      properties.put(QUEUE_OF, topic + "/" + namedFor);
+    }
     String text = key(from);
     return new RawMessage(
         Optional.ofNullable(text).map(given -> given.getBytes(UTF_8)), headers, true, properties);

@@ -3,8 +3,10 @@ package io.bowline.rabbitmq;
 
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.RawMessage;
+import io.bowline.message.StampCodec;
 import io.bowline.rabbitmq.RabbitTopics.Topic;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.TopicSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +36,29 @@ record Route(String key, List<String> hidden, boolean byTag, boolean toQueue) {
     return !topic.ours() && topic.queue() == null && message.tag() != null;
   }
 
-  static Route of(Outgoing message, Topic topic, @Nullable ExchangeType type) {
-    String queue = topic.queue();
+  /**
+   * {@code TOPIC/GROUP}, if it is that group's replay of a message that its named queue did not get
+   * from the topic's exchange. No key may lead from there to that queue.
+   */
+  static @Nullable String namedReplay(Outgoing message) {
+    String place =
+        message.raw().map(raw -> raw.properties().get(RabbitMessages.QUEUE_OF)).orElse("");
+    if (place.isEmpty() || !place.startsWith(message.topic() + "/")) {
+      return null;
+    }
+    String replays = TopicSpec.replayGroup(place.substring(message.topic().length() + 1));
+    return StampCodec.read(message.headers().getOrDefault(StampCodec.HEADER, ""))
+            .filter(stamp -> stamp.source().equals(replays))
+            .isPresent()
+        ? place
+        : null;
+  }
+
+  static Route of(
+      Outgoing message, Topic topic, @Nullable ExchangeType type, QueueMapping mapping) {
+    String place = namedReplay(message);
+    String named = place == null ? null : mapping.at(place);
+    String queue = named == null ? topic.queue() : named;
     if (queue != null) {
       return new Route(queue, List.of(), false, true);
     }

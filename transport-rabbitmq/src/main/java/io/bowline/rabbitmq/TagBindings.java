@@ -28,6 +28,7 @@ final class TagBindings {
 
   private final RabbitTopics topics;
   private final boolean routesByTag;
+  private final boolean byLanes;
   private final String exchange;
   private final TagFilter filter;
   private final ExchangeType type;
@@ -38,6 +39,7 @@ final class TagBindings {
     RabbitNames.check(exchange, group);
     this.topics = topics;
     this.routesByTag = !topic.ours() && topic.lanes() == 1 && topic.queue() == null;
+    this.byLanes = !topic.ours() && topic.lanes() > 1;
     this.exchange = exchange;
     this.filter = filter;
     this.type = routesByTag && !filter.passesAll() ? topics.findType(exchange) : ExchangeType.OTHER;
@@ -72,6 +74,14 @@ final class TagBindings {
 
   /** Adds the bindings that this member needs; returns whether the queue may lack other tags. */
   boolean extend(QueueKind kind) {
+    if (byLanes && !filter.passesAll()) {
+      log.warn(
+          "Queue {} gets no messages of other clients by {}, since the address gives exchange {}"
+              + " several lanes: bind their routing keys yourself, or use one lane",
+          queue,
+          filter,
+          exchange);
+    }
     return routesByTag && topics.ask("bind queue " + queue, channels -> extend(channels, kind));
   }
 
@@ -99,6 +109,12 @@ final class TagBindings {
     }
     bind(channels, exchange, RabbitNames.routingKey(0));
     bind(channels, exchange, GroupQueues.ALL);
+    log.warn(
+        "Queue {} was bound by tags, and is now bound by '#' too, since this member needs all"
+            + " messages. If exchange {} is a topic exchange, it returns none from now on, and"
+            + " gives none to its alternate exchange",
+        queue,
+        exchange);
     return !unmarkIfIdle(channels);
   }
 

@@ -67,7 +67,7 @@ enum VerdictRule {
   // 403 from this exchange within the last 10 s. Not written again.
   REFUSED_BEFORE(Verdict.REFUSED),
   // a body over max.message.bytes or the learnt limit, a reserved header, a tag that is no routing
-  // key. Not written.
+  // key, a replay for a queue that the address does not name. Not written.
   NOT_ALLOWED(Verdict.REFUSED),
   // the transport was closed before. Not written.
   CLOSED(Verdict.REFUSED),

@@ -34,7 +34,8 @@ final class Messages {
     Outstanding outstanding = new Outstanding(10, 1000);
     outstanding.enter(1);
     Publication publication = new Publication(message, came, outstanding);
-    publication.route(Route.of(message, new RabbitTopics.Topic(4, true), null));
+    publication.route(
+        Route.of(message, new RabbitTopics.Topic(4, true), null, new QueueMapping(Map.of())));
     return publication;
   }
 

@@ -130,7 +130,7 @@ final class RabbitMessagesTest {
         null,
         RabbitMessages.headers(original),
         new byte[0],
-        Optional.of(RabbitMessages.raw("orders", 0, received)));
+        Optional.of(RabbitMessages.raw("orders", null, 0, received)));
   }
 
   @Test

@@ -11,13 +11,17 @@ import io.bowline.Bowline;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.rabbitmq.RabbitEnvironment.Diary;
 import io.bowline.rabbitmq.RabbitManagement.Rights;
+import io.bowline.replay.ReplayBuilder;
+import io.bowline.replay.ReplayReport;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.io.IOException;
@@ -143,6 +147,111 @@ final class RabbitNamedQueuesIT {
       return env.plain().messageCount(name);
     } catch (IOException e) {
       throw new AssertionError("Counting the messages of " + name, e);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aReplayReturnsToTheQueueAlsoIfItsOriginalCameFromAnotherExchange(boolean onlyToGroup)
+      throws IOException {
+    String all = deadLettersFromThreeExchanges();
+    Set<String> tags = ConcurrentHashMap.newKeySet();
+
+    try (Bowline bowline = withNamedQueue()) {
+      bowline.consumer(topic, "g").start(message -> tags.add(message.tag().orElseThrow()));
+      ReplayBuilder replay = bowline.replay(topic + "-dead", "g").all();
+      assertEquals(
+          3, (onlyToGroup ? replay.onlyToGroup() : replay).run(Patience.limit()).replayed());
+      Patience.until("all are handled", () -> tags.size() == 3, () -> tags);
+    }
+
+    assertEquals(Set.of("order.paid", "legacy", queue), tags);
+    assertEquals(2, count(all), "the exchange's own message, and its replay");
+  }
+
+  @Test
+  void aReplayThatOnlyTheQueuesNameWouldDeliverStaysADeadLetterWithoutIt() throws IOException {
+    deadLettersFromThreeExchanges();
+
+    try (Bowline unnamed = Patience.connect(env.server().address());
+        Bowline named = withNamedQueue()) {
+      ReplayReport report = unnamed.replay(topic + "-dead", "g").all().run(Patience.limit());
+      String said = report.warnings().toString();
+      assertTrue(said.contains("add queue." + topic + "/g="), said);
+
+      named.replay(topic + "-dead", "g").all().run(Patience.limit());
+      Patience.until("all three are back", () -> count(queue) == 3);
+    }
+  }
+
+  @Test
+  void aCopyThatWasSentToTheTopicIsReplayedToTheGroupThatFailedOnIt() throws IOException {
+    deadLettersFromThreeExchanges();
+    String dead = topic + "-dead";
+    Set<String> handled = ConcurrentHashMap.newKeySet();
+
+    try (Bowline bowline = withNamedQueue()) {
+      bowline.admin().ensure(TopicSpec.of(dead).lanes(1).groups("h.replay"));
+      bowline
+          .consumer(topic, "h")
+          .deadLetters(dead)
+          .start(
+              message -> {
+                if (!message.headers().containsKey(DeadLetterHeaders.REPLAYS)) {
+                  throw new Unprocessable("not yet");
+                }
+                handled.add(message.text());
+              });
+      ReliableProducer producer = bowline.producer("forwarder").open();
+      bowline.consumer(topic, "g").start(got -> producer.send(Message.copyOf(got, topic)).join());
+      env.plain().basicPublish("", queue, null, "forwarded".getBytes(UTF_8));
+      Patience.until("it is dead", () -> bowline.admin().backlog(dead, "h.replay").messages() == 1);
+
+      bowline.replay(dead, "h").all().run(Patience.limit());
+      Patience.until("it is handled", () -> handled.contains("forwarded"));
+    }
+  }
+
+  private Bowline withNamedQueue() {
+    return Patience.connect("%s&queue.%s/g=%s".formatted(env.server().address(), topic, queue));
+  }
+
+  /** Returns a queue that gets all messages of the topic's exchange. */
+  private String deadLettersFromThreeExchanges() throws IOException {
+    String dead = topic + "-dead";
+    env.plain().exchangeDeclare(topic, "topic", true);
+    env.plain().exchangeDeclare(topic + "-other", "direct", true);
+    env.plain().queueDeclare(queue, true, false, false, Map.of());
+    env.plain().queueBind(queue, topic, "order.*");
+    env.plain().queueBind(queue, topic + "-other", "legacy");
+    String all = env.plain().queueDeclare().getQueue();
+    env.plain().queueBind(all, topic, "#");
+    try (Bowline bowline = withNamedQueue()) {
+      bowline.admin().ensure(TopicSpec.of(dead).lanes(1).groups("g.replay"));
+      bowline
+          .consumer(topic, "g")
+          .deadLetters(dead)
+          .start(
+              message -> {
+                throw new Unprocessable("not yet");
+              });
+      env.plain().basicPublish(topic, "order.paid", null, new byte[1]);
+      env.plain().basicPublish(topic + "-other", "legacy", null, new byte[2]);
+      env.plain().basicPublish("", queue, null, new byte[3]);
+      Patience.until(
+          "all are dead", () -> bowline.admin().backlog(dead, "g.replay").messages() == 3);
+    }
+    return all;
+  }
+
+  @Test
+  void aPropertyBehindASecondQuestionMarkIsWarnedOf() {
+    try (CapturedLog log = CapturedLog.begin()) {
+      withNamedQueue().close();
+      Patience.config("kafka://localhost?sasl.oauthbearer.token.endpoint.url=/token?realm=a");
+      assertEquals(List.of(), log.with("second ?"));
+      Patience.connect(env.server().address() + "?queue.a/b=c").close();
+      assertEquals(1, log.with("second ? is a part of the value of management").size());
     }
   }
 }

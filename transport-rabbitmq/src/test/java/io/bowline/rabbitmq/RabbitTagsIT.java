@@ -290,4 +290,27 @@ final class RabbitTagsIT {
     awaitTags("created", "paid");
     assertEquals(List.of("paid"), routingKeys(paid));
   }
+
+  @Test
+  void aFilterThatOtherClientsMessagesCannotReachIsWarnedOf() throws IOException {
+    env.plain().exchangeDeclare(exchange, "topic", true);
+
+    try (CapturedLog log = CapturedLog.begin();
+        Bowline lanes = Patience.connect(env.server().address() + "&lanes=2")) {
+      lanes.consumer(exchange, "g").tags("order.*").start(handled::add);
+      assertEquals(1, log.with("gets no messages of other clients by [order.*]").size());
+    }
+  }
+
+  @Test
+  void aMemberThatEndsTheFilteringAtTheBrokerWarnsOfIt() throws IOException {
+    env.plain().exchangeDeclare(exchange, "topic", true);
+
+    try (CapturedLog log = CapturedLog.begin()) {
+      group().tags("order.*").start(handled::add).close();
+      assertEquals(List.of(), log.with("is now bound by '#'"));
+      group().start(handled::add);
+      assertEquals(1, log.with("is now bound by '#'").size());
+    }
+  }
 }
