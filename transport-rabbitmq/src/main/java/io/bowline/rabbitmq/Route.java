@@ -38,7 +38,7 @@ record Route(String key, List<String> hidden, boolean byTag, boolean toQueue) {
 
   /**
    * {@code TOPIC/GROUP}, if it is that group's replay of a message that its named queue did not get
-   * from the topic's exchange. No key may lead from there to that queue.
+   * from the topic's exchange. Perhaps no key leads from there to that queue.
    */
   static @Nullable String namedReplay(Outgoing message) {
     String place =
