@@ -250,11 +250,11 @@ final class PublishLane {
       hold();
     }
     // The broker discards everything from the message that it refuses on.
-    boolean named = RabbitVerdicts.names(reason, name.topic());
     report(
         cut,
         each ->
-            named && on.pending().isLast(each)
+            on.pending().isLast(each)
+                    && RabbitVerdicts.names(reason, each.route().exchange(each.message()))
                 ? RabbitVerdicts.forbidden(each.message(), reason)
                 : RabbitVerdicts.cut(each.message(), reason));
   }

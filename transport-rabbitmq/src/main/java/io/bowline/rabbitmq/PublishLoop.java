@@ -234,7 +234,7 @@ final class PublishLoop implements PublishChannels.Events {
     if (message.body().length > open.largestBody()) {
       return RabbitVerdicts.tooLarge(message, open.largestBody());
     }
-    String before = refusals.answer(message.topic());
+    String before = refusals.answer(publication.route().exchange(message));
     if (before != null) {
       return RabbitVerdicts.failed(
           VerdictRule.REFUSED_BEFORE,
@@ -292,9 +292,11 @@ final class PublishLoop implements PublishChannels.Events {
   @Override
   public void ended(String topic, ShutdownSignalException reason) {
     int code = RabbitVerdicts.code(reason).orElse(0);
-    if (RabbitVerdicts.names(reason, topic)) {
+    String exchange =
+        RabbitVerdicts.names(reason, Route.DEFAULT_EXCHANGE) ? Route.DEFAULT_EXCHANGE : topic;
+    if (RabbitVerdicts.names(reason, exchange)) {
       if (code == AMQP.ACCESS_REFUSED) {
-        refusals.note(topic, RabbitVerdicts.describe(reason), System.nanoTime());
+        refusals.note(exchange, RabbitVerdicts.describe(reason), System.nanoTime());
       } else {
         topics.forget(topic);
       }

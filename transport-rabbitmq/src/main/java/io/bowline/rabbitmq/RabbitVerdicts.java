@@ -214,9 +214,9 @@ final class RabbitVerdicts {
   /** Whether the broker closed the channel over this exchange: missing, or not allowed. */
   static boolean names(ShutdownSignalException reason, String exchange) {
     int code = code(reason).orElse(0);
+    String shown = exchange.equals(Route.DEFAULT_EXCHANGE) ? "amq.default" : exchange;
     return (code == AMQP.NOT_FOUND || code == AMQP.ACCESS_REFUSED)
-        && (describe(reason).contains("exchange '" + exchange + "'")
-            || describe(reason).contains("exchange 'amq.default'")); // of a topic that is a queue
+        && describe(reason).contains("exchange '" + shown + "'");
   }
 
   private static boolean provesTooLarge(Outgoing message, ShutdownSignalException reason) {

@@ -23,12 +23,14 @@ import org.jspecify.annotations.Nullable;
  * @param toQueue whether the key names a queue, for the default exchange
  */
 record Route(String key, List<String> hidden, boolean byTag, boolean toQueue) {
+  static final String DEFAULT_EXCHANGE = "";
+
   Route(String key, List<String> hidden, boolean byTag) {
     this(key, hidden, byTag, false);
   }
 
   String exchange(Outgoing message) {
-    return toQueue ? "" : message.topic();
+    return toQueue ? DEFAULT_EXCHANGE : message.topic();
   }
 
   /** Whether the route depends on the type of the exchange. */

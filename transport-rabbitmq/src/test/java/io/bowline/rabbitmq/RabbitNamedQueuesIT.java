@@ -212,6 +212,31 @@ final class RabbitNamedQueuesIT {
     }
   }
 
+  @Test
+  void aReplayThatMayNotWriteToTheQueueStopsNoOtherSendOfItsTopic() throws IOException {
+    deadLettersFromThreeExchanges();
+    String own = "^" + topic;
+    env.management().addUser(topic, "secret", new Rights(own, own, own));
+    String address =
+        "rabbitmq://%1$s:secret@%2$s?queue.%1$s/g=%3$s"
+            .formatted(topic, env.config().address().hosts(5672).get(0), queue);
+
+    try (Bowline bowline = Patience.connect(address)) {
+      ReplayReport report = bowline.replay(topic + "-dead", "g").all().run(Patience.limit());
+      assertTrue(report.toString().contains("amq.default"), report::toString);
+
+      bowline.producer("shop").open().send(Message.to(topic).tag("order.new")).join();
+    }
+
+    Set<String> tags = ConcurrentHashMap.newKeySet();
+    try (Bowline allowed = withNamedQueue()) {
+      allowed.consumer(topic, "g").start(message -> tags.add(message.tag().orElseThrow()));
+      allowed.replay(topic + "-dead", "g").all().run(Patience.limit());
+      Patience.until("none is lost", () -> tags.size() == 4, () -> tags);
+    }
+    assertEquals(Set.of("order.new", "order.paid", "legacy", queue), tags);
+  }
+
   private Bowline withNamedQueue() {
     return Patience.connect("%s&queue.%s/g=%s".formatted(env.server().address(), topic, queue));
   }
