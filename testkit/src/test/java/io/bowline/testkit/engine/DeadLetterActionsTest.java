@@ -262,7 +262,9 @@ class DeadLetterActionsTest {
     DiscardReport refused = fixture.replay().ids(Set.of("5")).discard(LONG);
     assertEquals(List.of(End.TROUBLE, 0L), List.of(refused.end(), refused.discarded()));
     fixture.broker.failNext(1, Verdict.REFUSED);
-    assertEquals(1, fixture.replay().ids(Set.of("5")).run(LONG).count(Fate.REFUSED));
+    ReplayReport report = fixture.replay().ids(Set.of("5")).run(LONG);
+    assertEquals(1, report.count(Fate.REFUSED));
+    assertTrue(report.warnings().toString().contains("The first refusal"), report::toString);
     assertEquals(1_100, ids(fixture.replay()).size());
     fixture.broker.failNext(2, Verdict.NOT_STORED);
     assertEquals(1, fixture.replay().ids(Set.of("5")).discard(LONG).discarded());
