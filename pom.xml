@@ -18,20 +18,20 @@
   <modules>
     <module>bom</module>
     <module>core</module>
-    <module>servers/kafka</module>
-    <module>servers/rocketmq</module>
-    <module>servers/zookeeper</module>
-    <module>transport-memory</module>
-    <module>testkit</module>
+    <module>testing/servers/kafka</module>
+    <module>testing/servers/rocketmq</module>
+    <module>testing/servers/zookeeper</module>
+    <module>testing/transport-memory</module>
+    <module>testing/testkit</module>
     <!-- Modules are built in parallel, so those with the longest tests come first. -->
     <module>transport-kafka</module>
     <module>transport-rabbitmq</module>
     <module>transport-rocketmq</module>
-    <module>store-jdbc</module>
-    <module>codec-jackson</module>
-    <module>codec-kafka</module>
-    <module>store-redis</module>
-    <module>store-zookeeper</module>
+    <module>stores/jdbc</module>
+    <module>codecs/jackson</module>
+    <module>codecs/kafka</module>
+    <module>stores/redis</module>
+    <module>stores/zookeeper</module>
     <module>spring-boot</module>
     <module>cli</module>
     <!-- Not published. -->
@@ -42,8 +42,8 @@
     <module>benchmarks</module>
     <module>benchmarks/outboxes</module>
     <module>benchmarks/parallel-consumer</module>
-    <module>conventions</module>
-    <module>compatibility</module>
+    <module>checks/conventions</module>
+    <module>checks/compatibility</module>
   </modules>
 
   <properties>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import io.bowline.cli.topics.SendCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.Bowline;
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.terminal.Exit;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.servers.BrokerServer;

@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.access.TravellingOrders;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Terminal;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;

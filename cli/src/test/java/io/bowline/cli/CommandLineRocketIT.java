@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.access.TravellingOrders;
+import io.bowline.cli.terminal.Exit;
 import io.bowline.testkit.servers.Servers;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;

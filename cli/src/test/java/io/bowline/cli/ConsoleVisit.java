@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.cli.terminal.Terminal;
 import io.bowline.testkit.Patience;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,34 +24,34 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Runs {@code bowline console} in this JVM, and uses its pages as a browser would. */
-final class ConsoleVisit implements AutoCloseable {
-  final URI link;
-  final String cookie;
-  final String origin;
+public final class ConsoleVisit implements AutoCloseable {
+  public final URI link;
+  public final String cookie;
+  public final String origin;
 
   /** The header that sets the cookie. */
-  final String setCookie;
+  public final String setCookie;
 
   private final String root;
   private final Thread command;
 
   /** A response, with its status line and headers as the head. */
-  record Answer(int status, String head, String body) {
-    String header(String name) {
+  public record Answer(int status, String head, String body) {
+    public String header(String name) {
       return first("(?im)^" + name + ": (.*)$", head);
     }
 
     /** The page as it is read. */
-    String text() {
+    public String text() {
       return unescaped(body.replaceAll("<[^>]*>", " ")).replaceAll("\\s+", " ");
     }
 
     /** The first target of a link or a form that has this path. */
-    String target(String path) {
+    public String target(String path) {
       return unescaped(first("(?:href|action)=\"/\\w+(" + path + "\\?[^\"]*)\"", body));
     }
 
-    Answer says(String... parts) {
+    public Answer says(String... parts) {
       for (String part : parts) {
         assertTrue(text().contains(part), () -> "No '" + part + "' in: " + text());
       }
@@ -58,7 +59,7 @@ final class ConsoleVisit implements AutoCloseable {
     }
   }
 
-  ConsoleVisit(Map<String, String> environment, String... arguments) {
+  public ConsoleVisit(Map<String, String> environment, String... arguments) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     Terminal terminal =
@@ -102,12 +103,12 @@ final class ConsoleVisit implements AutoCloseable {
   }
 
   /** Sends a request whose path is below the root of the pages. */
-  Answer send(String request, String form, String... headers) {
+  public Answer send(String request, String form, String... headers) {
     return sendVerbatim(request.replaceFirst(" ", " " + root), form, headers);
   }
 
   /** By a socket, since HTTP clients do not allow another Host header. */
-  Answer sendVerbatim(String request, String form, String... headers) {
+  public Answer sendVerbatim(String request, String form, String... headers) {
     List<String> lines = new ArrayList<>(List.of(request + " HTTP/1.1", "Connection: close"));
     lines.addAll(List.of(headers));
     if (lines.stream().noneMatch(line -> line.startsWith("Host:"))) {
@@ -125,7 +126,7 @@ final class ConsoleVisit implements AutoCloseable {
   }
 
   /** The page, once it is loaded and has these texts. */
-  Answer open(String target, String... texts) {
+  public Answer open(String target, String... texts) {
     AtomicReference<Answer> last = new AtomicReference<>();
     Patience.until(
         target + " shows " + List.of(texts),
@@ -141,13 +142,13 @@ final class ConsoleVisit implements AutoCloseable {
   }
 
   /** Submits a form, and returns the page that follows. */
-  Answer submit(String target, String form) {
+  public Answer submit(String target, String form) {
     Answer answer = send("POST " + target, form, cookie, origin);
     assertEquals(303, answer.status(), answer::text);
     return open(answer.header("Location").substring(root.length()));
   }
 
-  Answer confirm(Answer question) {
+  public Answer confirm(Answer question) {
     return submit(question.target("/confirm"), "");
   }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.terminal.Exit;
 import io.bowline.testkit.servers.Servers;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,6 +2,7 @@
 package io.bowline.cli;
 
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.terminal.Terminal;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.JavaCommand;
 import java.io.IOException;
@@ -14,10 +15,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Runs {@code java -jar bowline.jar} as a user does. */
-final class Jar {
+public final class Jar {
   private Jar() {}
 
-  static Result run(String... args) {
+  public static Result run(String... args) {
     Path jar = Path.of(System.getProperty("bowline.root", ".."), "cli/target/bowline.jar");
     List<String> words = new ArrayList<>();
     words.add(Path.of(System.getProperty("java.home"), "bin/java").toString());
@@ -28,12 +29,12 @@ final class Jar {
   }
 
   /** Runs the command from the class path, for tests that run before the jar is built. */
-  static Result runClasses(String... args) {
+  public static Result runClasses(String... args) {
     return run(JavaCommand.of(Main.class, args).toList());
   }
 
   /** Runs the command from the class path in a heap of 128 MiB, with this standard input. */
-  static Result runInSmallHeap(Path input, String... args) {
+  public static Result runInSmallHeap(Path input, String... args) {
     return run(
         JavaCommand.of(Main.class, args).maxHeap("128m").toList(), Redirect.from(input.toFile()));
   }

@@ -11,21 +11,22 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Does with Kafka's own client what retention and other programs would. */
-final class KafkaTools {
+public final class KafkaTools {
   private KafkaTools() {}
 
   private static Map<String, Object> hosts(String address) {
     return Map.of("bootstrap.servers", address.replace("kafka://", ""));
   }
 
-  static void send(String address, String topic, int partition, byte[] key) throws Exception {
+  public static void send(String address, String topic, int partition, byte[] key)
+      throws Exception {
     try (var plain =
         new KafkaProducer<>(hosts(address), new ByteArraySerializer(), new ByteArraySerializer())) {
       plain.send(new ProducerRecord<>(topic, partition, key, new byte[1])).get();
     }
   }
 
-  static void deleteBefore(String address, String topic, long offset) throws Exception {
+  public static void deleteBefore(String address, String topic, long offset) throws Exception {
     try (Admin admin = Admin.create(hosts(address))) {
       admin
           .deleteRecords(Map.of(new TopicPartition(topic, 0), RecordsToDelete.beforeOffset(offset)))
@@ -34,7 +35,8 @@ final class KafkaTools {
     }
   }
 
-  static void commit(String address, String topic, String group, long offset) throws Exception {
+  public static void commit(String address, String topic, String group, long offset)
+      throws Exception {
     try (Admin admin = Admin.create(hosts(address))) {
       admin
           .alterConsumerGroupOffsets(

@@ -10,24 +10,24 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
 /** The log of changes of one operator, since tests run in parallel. */
-final class LoggedChanges implements AutoCloseable {
+public final class LoggedChanges implements AutoCloseable {
   private final String who = "operator-" + UUID.randomUUID();
   private final Logger changes = (Logger) LoggerFactory.getLogger("io.bowline.changes");
   private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
 
-  LoggedChanges() {
+  public LoggedChanges() {
     appender.list = new CopyOnWriteArrayList<>();
     appender.start();
     changes.addAppender(appender);
   }
 
   /** The option that names this operator. */
-  String by() {
+  public String by() {
     return "--by=" + who;
   }
 
   /** Each change, without name and time. */
-  List<String> all() {
+  public List<String> all() {
     return appender.list.stream()
         .map(ILoggingEvent::getFormattedMessage)
         .filter(line -> line.startsWith(who + " at "))

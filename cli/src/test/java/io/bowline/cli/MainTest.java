@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Terminal;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

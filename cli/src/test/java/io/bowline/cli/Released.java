@@ -16,11 +16,11 @@ import java.util.TreeSet;
  * What the released program took and answered, as lines of text files that its own code wrote.
  * Today's lines go to {@code target/released}, from where the next release takes its files.
  */
-final class Released {
+public final class Released {
   private Released() {}
 
   /** Fails if a released line is not there today; returns the released lines. */
-  static Set<String> compare(String file, Set<String> today) throws IOException {
+  public static Set<String> compare(String file, Set<String> today) throws IOException {
     Path written = Files.createDirectories(Path.of("target", "released")).resolve(file);
     Files.writeString(written, String.join("\n", new TreeSet<>(today)) + "\n");
     String text;

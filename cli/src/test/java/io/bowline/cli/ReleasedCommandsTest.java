@@ -3,6 +3,7 @@ package io.bowline.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.cli.terminal.Terminal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;

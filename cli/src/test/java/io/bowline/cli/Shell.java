@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.bowline.cli.terminal.Terminal;
 import io.bowline.testkit.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -16,15 +17,15 @@ import java.util.List;
 import java.util.Map;
 
 /** Runs commands in this JVM, and keeps what they say. */
-final class Shell {
+public final class Shell {
   private String input = "";
   private boolean live;
   private Map<String, String> environment = Map.of();
   private boolean fullDisk;
 
   /** What a command said, and how it ended. */
-  record Result(int status, String out, String err) {
-    JsonNode json() {
+  public record Result(int status, String out, String err) {
+    public JsonNode json() {
       try {
         return new ObjectMapper().readTree(out);
       } catch (IOException notJson) {
@@ -33,12 +34,12 @@ final class Shell {
     }
   }
 
-  static Result run(String... args) {
+  public static Result run(String... args) {
     return new Shell().execute(args);
   }
 
   /** The command with timeouts that suffice for a real broker on a busy machine. */
-  static String[] patient(String... args) {
+  public static String[] patient(String... args) {
     List<String> words = new ArrayList<>(List.of(args));
     words.add("--timeout=" + Patience.connect().toSeconds() + "s");
     if (args[0].equals("send")) {
@@ -47,29 +48,29 @@ final class Shell {
     return words.toArray(String[]::new);
   }
 
-  Shell input(String text) {
+  public Shell input(String text) {
     input = text;
     return this;
   }
 
   /** Lets the output count as a terminal. */
-  Shell onTerminal() {
+  public Shell onTerminal() {
     live = true;
     return this;
   }
 
-  Shell environment(String name, String value) {
+  public Shell environment(String name, String value) {
     environment = Map.of(name, value);
     return this;
   }
 
   /** Makes each write to standard output fail. */
-  Shell fullDisk() {
+  public Shell fullDisk() {
     fullDisk = true;
     return this;
   }
 
-  Result execute(String... args) {
+  public Result execute(String... args) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     PrintWriter results = new PrintWriter(out);

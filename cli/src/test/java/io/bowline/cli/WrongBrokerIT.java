@@ -4,6 +4,7 @@ package io.bowline.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.terminal.Exit;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;

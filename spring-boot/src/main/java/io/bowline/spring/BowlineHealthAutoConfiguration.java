@@ -3,6 +3,8 @@ package io.bowline.spring;
 
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.spring.ServiceHealth.Report;
+import io.bowline.spring.engine.lifecycle.BrokerConnection;
+import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

@@ -6,6 +6,18 @@ import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.retrystore.RetryStore;
+import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.lifecycle.RelayLifecycle;
+import io.bowline.spring.engine.listener.ListenerInboxes;
+import io.bowline.spring.engine.listener.ListenerTransactions;
+import io.bowline.spring.engine.listener.PoolShares;
+import io.bowline.spring.engine.transaction.BowlineTables;
+import io.bowline.spring.engine.transaction.DatabaseProperties;
+import io.bowline.spring.engine.transaction.InboxProperties;
+import io.bowline.spring.engine.transaction.KeySequenceProperties;
+import io.bowline.spring.engine.transaction.PlatformTransactions;
+import io.bowline.spring.engine.transaction.SpringConnections;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Objects;
@@ -76,7 +88,7 @@ public final class BowlineJdbcAutoConfiguration {
         database,
         routing,
         properties,
-        new ListenerTransactions(transactions, beans),
+        new ListenerTransactions(SpringTransactions.unwrap(transactions), beans),
         new PoolShares(database, beans));
   }
 
@@ -124,7 +136,7 @@ public final class BowlineJdbcAutoConfiguration {
       JdbcOutbox outbox =
           JdbcOutbox.in(database, Objects.requireNonNull(settings.outbox().name()))
               .lockTimeout(settings.outbox().lockTimeout())
-              .transactions(SpringTransactions.joining(transactions, database))
+              .transactions(PlatformTransactions.joining(transactions, database))
               .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
       for (MessageInterceptor interceptor : interceptors.orderedStream().toList()) {
         outbox = outbox.intercept(interceptor);

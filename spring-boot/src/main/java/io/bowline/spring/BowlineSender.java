@@ -4,6 +4,8 @@ package io.bowline.spring;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
+import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.lifecycle.SharedProducer;
 import io.bowline.transport.Receipt;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -2,6 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.message.Received;
+import io.bowline.spring.engine.codec.ValueMessages;
 import java.time.Duration;
 import java.util.List;
 import org.springframework.context.annotation.Import;

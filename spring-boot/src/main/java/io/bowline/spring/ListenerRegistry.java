@@ -3,6 +3,12 @@ package io.bowline.spring;
 
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
+import io.bowline.spring.engine.listener.Listener;
+import io.bowline.spring.engine.listener.ListenerConsumers;
+import io.bowline.spring.engine.listener.ListenerMethod;
+import io.bowline.spring.engine.listener.ListenerRun;
+import io.bowline.spring.engine.listener.ListenerScan;
+import io.bowline.spring.engine.listener.RunningListener;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

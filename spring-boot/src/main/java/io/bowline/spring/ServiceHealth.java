@@ -5,6 +5,7 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
 import io.bowline.outbox.OutboxHealth;
+import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,23 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.spring.engine.transaction.PlatformTransactions;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Optional;
 import javax.sql.DataSource;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.TransactionManager;
-import org.springframework.transaction.TransactionStatus;
-import org.springframework.transaction.support.DefaultTransactionDefinition;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Transactions of a {@link io.bowline.jdbc.JdbcInbox} that Spring manages: {@code JdbcTemplate},
@@ -33,20 +22,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * database is not part of them, and may happen more than once. Thread-safe.
  */
 public final class SpringTransactions implements ManagedTransactions {
-  private static final Logger log = LoggerFactory.getLogger(SpringTransactions.class);
+  private final PlatformTransactions transactions;
 
-  private final PlatformTransactionManager manager;
-  private final DataSource database;
-  private final TransactionDefinition definition;
-  private final TransactionStart start;
-  private final OncePerMinute warnings = new OncePerMinute();
-
-  private SpringTransactions(
-      PlatformTransactionManager manager, DataSource database, TransactionDefinition definition) {
-    this.manager = manager;
-    this.database = SpringConnections.target(database);
-    this.definition = definition;
-    this.start = new TransactionStart(this.database, definition);
+  private SpringTransactions(PlatformTransactions transactions) {
+    this.transactions = transactions;
   }
 
   /**
@@ -56,75 +35,17 @@ public final class SpringTransactions implements ManagedTransactions {
    */
   public static SpringTransactions ofInbox(
       PlatformTransactionManager manager, DataSource database) {
-    DefaultTransactionDefinition how = new DefaultTransactionDefinition();
-    how.setName("Bowline inbox");
-    how.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-    how.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
-    return new SpringTransactions(manager, database, how);
+    return new SpringTransactions(PlatformTransactions.ofInbox(manager, database));
   }
 
-  /** The current transaction, or a new one if there is none, for an outbox. */
-  static SpringTransactions joining(PlatformTransactionManager manager, DataSource database) {
-    return new SpringTransactions(manager, database, new DefaultTransactionDefinition());
-  }
-
-  /** Transactions with this isolation level, and this timeout in seconds. */
-  SpringTransactions with(int isolation, int timeout) {
-    DefaultTransactionDefinition how = new DefaultTransactionDefinition(definition);
-    how.setIsolationLevel(isolation);
-    how.setTimeout(timeout);
-    return new SpringTransactions(manager, database, how);
-  }
-
-  /** Whether they are transactions of this manager. */
-  boolean areOf(TransactionManager other) {
-    return manager.equals(other);
+  /** What is behind the given transactions if they are Spring's; otherwise they themselves. */
+  static ManagedTransactions unwrap(ManagedTransactions given) {
+    return given instanceof SpringTransactions spring ? spring.transactions : given;
   }
 
   @Override
   public void run(Duration silence, Work work) throws Exception {
-    TransactionStatus status = manager.getTransaction(start.definition());
-    try {
-      if (!status.isNewTransaction() && TransactionEnds.hasEnded()) {
-        throw new IllegalStateException(
-            "The work of an outbox was not run, since " + TransactionEnds.ADVICE);
-      }
-      Connection connection = SpringConnections.current(database);
-      try {
-        if (isOfInbox()) {
-          TransactionSynchronizationManager.registerSynchronization(
-              new InboxTransaction(status, connection, Math.toIntExact(silence.toMillis())));
-        }
-        start.complete(connection);
-        work.in(connection);
-      } finally {
-        DataSourceUtils.releaseConnection(connection, database);
-      }
-    } catch (Throwable failure) {
-      rollBack(status, failure);
-      throw failure;
-    }
-    try {
-      manager.commit(status);
-    } catch (CheckFailed failed) {
-      throw failed.failure;
-    }
-  }
-
-  private boolean isOfInbox() {
-    return definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
-  }
-
-  /** Whether the current transaction is that of an inbox, which is checked before its commit. */
-  static boolean isInInbox() {
-    return inbox().isPresent();
-  }
-
-  private static Optional<InboxTransaction> inbox() {
-    return TransactionSynchronizationManager.getSynchronizations().stream()
-        .filter(InboxTransaction.class::isInstance)
-        .map(InboxTransaction.class::cast)
-        .findFirst();
+    transactions.run(silence, work);
   }
 
   /**
@@ -134,34 +55,7 @@ public final class SpringTransactions implements ManagedTransactions {
    */
   @Override
   public void beforeCommit(Connection connection, Work check) throws Exception {
-    if (!isOfInbox()) {
-      check.in(connection);
-      return;
-    }
-    TransactionSynchronizationManager.registerSynchronization(
-        new TransactionSynchronization() {
-          @Override
-          public void beforeCommit(boolean readOnly) {
-            inbox().ifPresent(current -> current.status.flush());
-            try {
-              check.in(connection);
-            } catch (Exception failure) {
-              throw new CheckFailed(failure);
-            }
-          }
-        });
-  }
-
-  /** Carries a checked exception through Spring's commit. */
-  private static final class CheckFailed extends RuntimeException {
-    private static final long serialVersionUID = 1;
-
-    private final Exception failure;
-
-    CheckFailed(Exception failure) {
-      super(failure);
-      this.failure = failure;
-    }
+    transactions.beforeCommit(connection, check);
   }
 
   /**
@@ -169,85 +63,12 @@ public final class SpringTransactions implements ManagedTransactions {
    */
   @Override
   public void afterRollback(Runnable step) {
-    if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      afterCompletion(step);
-    }
+    transactions.afterRollback(step);
   }
 
   /** Runs the step before other callbacks, while the network timeout of an inbox still applies. */
   @Override
   public void afterCompletion(Runnable step) {
-    TransactionSynchronizationManager.registerSynchronization(
-        new TransactionSynchronization() {
-          @Override
-          public int getOrder() {
-            return HIGHEST_PRECEDENCE;
-          }
-
-          @Override
-          public void afterCompletion(int status) {
-            step.run();
-          }
-        });
-  }
-
-  /**
-   * Limits the silence of the network until the transaction has ended, its commit included, and
-   * notices work of a handler that is not part of it.
-   */
-  private final class InboxTransaction implements TransactionSynchronization {
-    private static final int NOT_SET = -1;
-
-    private final TransactionStatus status;
-    private final Connection connection;
-    private final int usual;
-
-    InboxTransaction(TransactionStatus status, Connection connection, int silenceMillis) {
-      this.status = status;
-      this.connection = connection;
-      this.usual = limit(silenceMillis);
-    }
-
-    /** Not all drivers and pools can do it. */
-    private int limit(int millis) {
-      try {
-        int before = connection.getNetworkTimeout();
-        connection.setNetworkTimeout(Runnable::run, millis);
-        return before;
-      } catch (SQLException | AbstractMethodError notThere) {
-        log.trace("The driver has no network timeout", notThere);
-        return NOT_SET;
-      }
-    }
-
-    @Override
-    public void suspend() {
-      if (warnings.allows("suspended")) {
-        log.warn(
-            "A handler with an inbox calls something with REQUIRES_NEW or NOT_SUPPORTED: that is"
-                + " not part of the inbox's transaction, and happens again if the message is"
-                + " handled again. Use REQUIRED. Logged at most once a minute",
-            new IllegalStateException("Called here"));
-      }
-    }
-
-    @Override
-    public void afterCompletion(int status) {
-      try {
-        if (usual != NOT_SET && !connection.isClosed()) {
-          connection.setNetworkTimeout(Runnable::run, usual);
-        }
-      } catch (SQLException | RuntimeException failure) {
-        log.debug("A connection could not be given back as it was", failure);
-      }
-    }
-  }
-
-  private void rollBack(TransactionStatus status, Throwable failure) {
-    try {
-      manager.rollback(status);
-    } catch (RuntimeException | Error alsoFailed) {
-      failure.addSuppressed(alsoFailed);
-    }
+    transactions.afterCompletion(step);
   }
 }

@@ -14,6 +14,9 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.engine.StoringConsumer;
+import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.listener.ListenerConsumers;
+import io.bowline.spring.engine.transaction.AppendedMessages;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -32,7 +35,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /** Waits until an application under test is idle. Thread-safe. */
-final class TesterWaits implements ConsumerCustomizer {
+final class TesterWaits implements ListenerConsumers.Observing {
   /** Neither broker nor database reports that it is empty. */
   private static final Duration ASKED_EVERY = Duration.ofMillis(20);
 

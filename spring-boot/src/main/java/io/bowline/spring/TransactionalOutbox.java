@@ -3,6 +3,10 @@ package io.bowline.spring;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
+import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.transaction.AppendedMessages;
+import io.bowline.spring.engine.transaction.SpringConnections;
+import io.bowline.spring.engine.transaction.TransactionEnds;
 import java.sql.Connection;
 import java.sql.SQLDataException;
 import java.sql.SQLException;

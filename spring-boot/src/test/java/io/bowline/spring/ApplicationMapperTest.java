@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
+import io.bowline.spring.engine.codec.ValueMessages;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;

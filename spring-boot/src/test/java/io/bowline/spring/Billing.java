@@ -22,17 +22,17 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 
 /** A service with listeners on the topic orders, a broker of its own and no database. */
-final class Billing {
-  static final String TOPIC = "orders";
-  static final String GROUP = "billing";
-  static final String DEAD = "orders.dead";
+public final class Billing {
+  public static final String TOPIC = "orders";
+  public static final String GROUP = "billing";
+  public static final String DEAD = "orders.dead";
 
-  final InMemoryBroker broker = InMemoryBroker.named("billing-" + UUID.randomUUID());
+  public final InMemoryBroker broker = InMemoryBroker.named("billing-" + UUID.randomUUID());
   private ApplicationContextRunner runner;
   private @Nullable ApplicationContext running;
 
   /** A bean that notes what its listeners get. */
-  static class Noting {
+  public static class Noting {
     private final List<Object> seen = new CopyOnWriteArrayList<>();
 
     public List<Object> seen() {
@@ -40,7 +40,7 @@ final class Billing {
     }
   }
 
-  Billing(Class<?>... beans) {
+  public Billing(Class<?>... beans) {
     runner =
         new ApplicationContextRunner()
             .withConfiguration(
@@ -55,12 +55,12 @@ final class Billing {
                 "bowline.topics[0].dead-letters=" + DEAD);
   }
 
-  Billing with(String... properties) {
+  public Billing with(String... properties) {
     runner = runner.withPropertyValues(properties);
     return this;
   }
 
-  void run(Consumer<ApplicationContext> test) {
+  public void run(Consumer<ApplicationContext> test) {
     runner.run(
         context -> {
           if (context.getStartupFailure() != null) {
@@ -72,7 +72,7 @@ final class Billing {
   }
 
   /** Fails unless the start ends with an error that says this. */
-  void isRefused(String reason) {
+  public void isRefused(String reason) {
     runner.run(
         context -> {
           StringBuilder said = new StringBuilder();
@@ -83,7 +83,7 @@ final class Billing {
         });
   }
 
-  static Message order(String text) {
+  public static Message order(String text) {
     return Message.to(TOPIC).key("anna").text(text);
   }
 
@@ -91,14 +91,14 @@ final class Billing {
     return Optional.ofNullable(running).orElseThrow();
   }
 
-  void send(Message... messages) {
+  public void send(Message... messages) {
     try (ReliableProducer producer = context().getBean(Bowline.class).producer("test").open()) {
       Arrays.stream(messages).map(producer::send).toList().forEach(CompletableFuture::join);
     }
   }
 
   /** Sends, waits until all is acknowledged, and returns what the listeners have got so far. */
-  List<Object> handle(Message... messages) {
+  public List<Object> handle(Message... messages) {
     send(messages);
     Patience.until("all is acknowledged", () -> unacknowledged() == 0);
     return seen();
@@ -108,12 +108,12 @@ final class Billing {
     return broker.unaccepted(TOPIC, GROUP);
   }
 
-  List<Object> seen() {
+  public List<Object> seen() {
     return List.copyOf(context().getBean(Noting.class).seen());
   }
 
   /** Why each dead letter is one. */
-  List<String> deadLetters() {
+  public List<String> deadLetters() {
     return broker.stored(DEAD).stream()
         .map(letter -> letter.headers().getOrDefault(DeadLetterHeaders.REASON, ""))
         .toList();

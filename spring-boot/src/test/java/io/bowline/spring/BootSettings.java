@@ -4,6 +4,7 @@ package io.bowline.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.bowline.spring.engine.access.BrokerAccess;
 import io.bowline.testkit.tls.TestCertificates;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,8 +16,8 @@ import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
 /** What the starter makes of an application's settings. Connects to nothing. */
-final class BootSettings {
-  static final String SECRET = "hunter2";
+public final class BootSettings {
+  public static final String SECRET = "hunter2";
 
   private final List<String> properties = new ArrayList<>();
   private final List<ConnectionDetails> services = new ArrayList<>();
@@ -24,12 +25,12 @@ final class BootSettings {
   @EnableConfigurationProperties(BowlineProperties.class)
   static class Bound {}
 
-  BootSettings(String... properties) {
+  public BootSettings(String... properties) {
     this.properties.addAll(List.of(properties));
   }
 
   /** The SSL bundle {@code broker}, with the trusted authority and the client's key. */
-  static String[] bundle() {
+  public static String[] bundle() {
     TestCertificates certificates = TestCertificates.get();
     String bundle = "spring.ssl.bundle.pem.broker.";
     return new String[] {
@@ -39,17 +40,17 @@ final class BootSettings {
     };
   }
 
-  BootSettings with(String... more) {
+  public BootSettings with(String... more) {
     properties.addAll(List.of(more));
     return this;
   }
 
-  BootSettings service(ConnectionDetails details) {
+  public BootSettings service(ConnectionDetails details) {
     services.add(details);
     return this;
   }
 
-  Optional<BrokerAccess> find() {
+  public Optional<BrokerAccess> find() {
     try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
       TestPropertyValues.of(properties).applyTo(context);
       context.register(Bound.class, SslAutoConfiguration.class);
@@ -61,12 +62,12 @@ final class BootSettings {
     }
   }
 
-  BrokerAccess access() {
+  public BrokerAccess access() {
     return find().orElseThrow();
   }
 
   /** Fails unless they are refused with these words, and without the secret. */
-  void isRefused(String... words) {
+  public void isRefused(String... words) {
     IllegalStateException refused = assertThrows(IllegalStateException.class, this::find);
     assertThat(refused.getMessage()).contains(words);
     for (Throwable one = refused; one != null; one = one.getCause()) {

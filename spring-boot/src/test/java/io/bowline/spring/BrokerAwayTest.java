@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationContext;
 
 /** A service whose broker is away when it starts. */
-final class BrokerAwayTest {
+public final class BrokerAwayTest {
   private final Set<Thread> before = Thread.getAllStackTraces().keySet();
 
-  static class Worker extends Billing.Noting {
+  public static class Worker extends Billing.Noting {
     @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP)
     void bill(String order) {
       seen().add(order);

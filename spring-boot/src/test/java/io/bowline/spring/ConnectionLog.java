@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
 
 /** What is logged until this is closed. */
-final class ConnectionLog implements AutoCloseable {
+public final class ConnectionLog implements AutoCloseable {
   private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
   private final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
   private final AppenderBase<ILoggingEvent> appender =
@@ -23,13 +23,13 @@ final class ConnectionLog implements AutoCloseable {
         }
       };
 
-  ConnectionLog() {
+  public ConnectionLog() {
     appender.start();
     root.addAppender(appender);
   }
 
   /** The warnings of one class. */
-  String warnings(Class<?> of) {
+  public String warnings(Class<?> of) {
     return events.stream()
         .filter(event -> event.getLevel().equals(Level.WARN))
         .filter(event -> event.getLoggerName().equals(of.getName()))
@@ -38,7 +38,7 @@ final class ConnectionLog implements AutoCloseable {
   }
 
   /** With the exceptions. */
-  String all() {
+  public String all() {
     return events.stream()
         .map(
             one -> one.getFormattedMessage() + ThrowableProxyUtil.asString(one.getThrowableProxy()))

@@ -37,7 +37,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The database of a service: its migrations, and data sources that lead to several. */
-final class DatabaseWiringTest {
+public final class DatabaseWiringTest {
   private static final Message MESSAGE = Message.to(Shop.TOPIC).key("user-7").text("100");
 
   private final Shop shop = new Shop(false);
@@ -79,7 +79,7 @@ final class DatabaseWiringTest {
   }
 
   @Configuration(proxyBeanMethods = false)
-  static class Tenants {
+  public static class Tenants {
     final DataSource north = database();
     volatile @Nullable String tenant;
 

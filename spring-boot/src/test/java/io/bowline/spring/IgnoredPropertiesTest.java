@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.Bowline;
 import io.bowline.spring.ServiceHealth.Level;
 import io.bowline.spring.ServiceHealth.Report;
+import io.bowline.spring.engine.listener.IgnoredProperties;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

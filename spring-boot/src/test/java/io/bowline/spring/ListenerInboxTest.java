@@ -13,6 +13,7 @@ import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.spring.Billing.Noting;
 import io.bowline.spring.Shop.Trades;
+import io.bowline.spring.engine.listener.PoolShares;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.spring.engine.listener.IgnoredProperties;
 import io.bowline.testkit.Patience;
 import java.util.List;
 import java.util.stream.Stream;

@@ -4,6 +4,7 @@ package io.bowline.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.spring.engine.access.BrokerAccess;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.Credentials;
 import java.io.File;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.engine.Causes;
+import io.bowline.spring.engine.access.BrokerAccess;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.util.stream.Stream;

@@ -23,30 +23,30 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.ClassUtils;
 
 /** A service as Spring's users write it, with a database and a broker of its own. */
-final class Shop {
-  static final String TOPIC = "beans.deduct";
+public final class Shop {
+  public static final String TOPIC = "beans.deduct";
 
   final InMemoryBroker broker = InMemoryBroker.named("shop-" + UUID.randomUUID());
   private final boolean jpa;
   private final List<Class<?>> more = new ArrayList<>();
   private final List<String> properties = new ArrayList<>();
 
-  Shop(boolean jpa) {
+  public Shop(boolean jpa) {
     this.jpa = jpa;
   }
 
   /** Adds a bean, or a configuration of some. */
-  Shop with(Class<?> one) {
+  public Shop with(Class<?> one) {
     more.add(one);
     return this;
   }
 
-  Shop property(String name, String value) {
+  public Shop property(String name, String value) {
     properties.add(name + "=" + value);
     return this;
   }
 
-  void run(Consumer<ConfigurableApplicationContext> test) {
+  public void run(Consumer<ConfigurableApplicationContext> test) {
     ApplicationContextRunner runner =
         new ApplicationContextRunner()
             .withConfiguration(
@@ -92,7 +92,7 @@ final class Shop {
   }
 
   /** Boot's own configurations, which Boot 4 has in packages of their own. */
-  static AutoConfigurations boot(String... names) {
+  public static AutoConfigurations boot(String... names) {
     return AutoConfigurations.of(Stream.of(names).map(Shop::bootClass).toArray(Class<?>[]::new));
   }
 
@@ -108,7 +108,7 @@ final class Shop {
   }
 
   /** What the service stores. */
-  interface Trades {
+  public interface Trades {
     /** In the transaction of the caller, or one of its own. */
     void store(String id);
 

@@ -9,6 +9,8 @@ import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Received;
 import io.bowline.spring.BowlineProperties.CreateTables;
+import io.bowline.spring.engine.transaction.BowlineTables;
+import io.bowline.spring.engine.transaction.PlatformTransactions;
 import io.bowline.testkit.servers.Servers;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,8 +107,8 @@ final class SpringSessionsIT {
 
   private void handle(Isolation isolation, Runnable handler) throws Exception {
     JdbcSchema.of(pool).create();
-    SpringTransactions transactions =
-        SpringTransactions.ofInbox(new DataSourceTransactionManager(pool), pool)
+    PlatformTransactions transactions =
+        PlatformTransactions.ofInbox(new DataSourceTransactionManager(pool), pool)
             .with(isolation.value(), TransactionDefinition.TIMEOUT_DEFAULT);
     Received message =
         Received.of(new Received.Origin(Shop.TOPIC, 0, "0", "m"), "user-7", Map.of(), new byte[0]);

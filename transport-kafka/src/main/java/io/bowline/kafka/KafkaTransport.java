@@ -3,6 +3,22 @@ package io.bowline.kafka;
 
 import io.bowline.engine.ContextLoader;
 import io.bowline.engine.Durations;
+import io.bowline.kafka.engine.admin.KafkaAdmin;
+import io.bowline.kafka.engine.admin.KafkaGrowth;
+import io.bowline.kafka.engine.connect.ClientVersion;
+import io.bowline.kafka.engine.connect.KafkaAnswers;
+import io.bowline.kafka.engine.connect.LoginWatch;
+import io.bowline.kafka.engine.connect.SafeSettings;
+import io.bowline.kafka.engine.connect.SecurityProbe;
+import io.bowline.kafka.engine.connect.SharedAdmin;
+import io.bowline.kafka.engine.receive.Compaction;
+import io.bowline.kafka.engine.receive.FirstCommits;
+import io.bowline.kafka.engine.receive.KafkaSubscription;
+import io.bowline.kafka.engine.receive.ReadingRequests;
+import io.bowline.kafka.engine.receive.SilentLanes;
+import io.bowline.kafka.engine.receive.TopicWatch;
+import io.bowline.kafka.engine.send.CompressedCopies;
+import io.bowline.kafka.engine.send.KafkaSender;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
@@ -238,11 +254,11 @@ final class KafkaTransport implements Transport {
 
   /**
    * Yes, by the sequence numbers of an idempotent producer: the broker stores the batches of one
-   * producer and partition in their order. Three cases need more: {@link KafkaLane} covers a
-   * producer that the broker does not know yet; {@link KafkaSend} ends a producer that gave up a
+   * producer and partition in their order. Three cases need more: {@code KafkaLane} covers a
+   * producer that the broker does not know yet; {@code KafkaSend} ends a producer that gave up a
    * message and may store later ones; and {@link KafkaSender} opens a new producer only after all
    * sends of the old one have a result. The exception is a topic that is deleted and created again
-   * under sends in flight: see {@link KafkaLane}.
+   * under sends in flight: see {@code KafkaLane}.
    */
   @Override
   public boolean keepsStrictOrder() {

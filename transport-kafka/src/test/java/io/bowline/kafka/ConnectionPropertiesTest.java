@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.engine.Causes;
+import io.bowline.kafka.engine.connect.SafeSettings;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;

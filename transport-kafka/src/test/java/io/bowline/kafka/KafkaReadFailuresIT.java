@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.kafka.engine.connect.SafeSettings;
+import io.bowline.kafka.engine.connect.SharedAdmin;
+import io.bowline.kafka.engine.receive.ReadingRequests;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.JavaCommand;

@@ -18,15 +18,15 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /** A member of a group that accepts nothing by itself, and what it received. */
-final class Member implements AutoCloseable {
+public final class Member implements AutoCloseable {
   private static final Duration WAIT = Duration.ofMillis(100);
 
   final List<Loss> losses = new ArrayList<>();
   final Set<Integer> lanes = new HashSet<>();
-  final Subscription subscription;
+  public final Subscription subscription;
   private final List<Delivery> deliveries = new ArrayList<>();
 
-  Member(Transport transport, String topic, String group) {
+  public Member(Transport transport, String topic, String group) {
     subscription = transport.subscribe(new SubscriptionSpec(topic, group, 100), new Listener());
   }
 
@@ -39,7 +39,7 @@ final class Member implements AutoCloseable {
   }
 
   /** Polls until all of these have arrived; returns everything received so far. */
-  List<String> receive(String... texts) {
+  public List<String> receive(String... texts) {
     pollUntil(() -> texts().containsAll(List.of(texts)));
     return texts();
   }

@@ -3,6 +3,7 @@ package io.bowline.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.kafka.engine.connect.KafkaSettings;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.PlainClient;
 import io.bowline.transport.Outgoing;
@@ -35,14 +36,14 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
 /** Kafka's own clients, beside ours. */
-final class PlainKafka implements PlainClient {
+public final class PlainKafka implements PlainClient {
   private final String hosts;
-  final Admin admin;
+  public final Admin admin;
 
   /** How many messages of each topic were read. */
   private final Map<String, Long> read = new HashMap<>();
 
-  PlainKafka(String address) {
+  public PlainKafka(String address) {
     hosts = address.replace("kafka://", "");
     admin = Admin.create(Map.of("bootstrap.servers", hosts));
   }
@@ -53,21 +54,21 @@ final class PlainKafka implements PlainClient {
     return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
-  KafkaConsumer<byte[], byte[]> consumer() {
+  public KafkaConsumer<byte[], byte[]> consumer() {
     return new KafkaConsumer<>(
         Map.of("bootstrap.servers", hosts, "auto.offset.reset", "earliest"),
         new ByteArrayDeserializer(),
         new ByteArrayDeserializer());
   }
 
-  @Nullable OffsetAndMetadata committed(String group, String topic, int lane) {
+  public @Nullable OffsetAndMetadata committed(String group, String topic, int lane) {
     Map<TopicPartition, OffsetAndMetadata> offsets =
         get(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
     return offsets.get(new TopicPartition(topic, lane));
   }
 
   /** Commits an offset of lane 0. */
-  void commit(String group, String topic, long offset) {
+  public void commit(String group, String topic, long offset) {
     TopicPartition partition = new TopicPartition(topic, 0);
     get(
         admin
@@ -75,7 +76,7 @@ final class PlainKafka implements PlainClient {
             .all());
   }
 
-  long end(String topic, int lane) {
+  public long end(String topic, int lane) {
     TopicPartition partition = new TopicPartition(topic, lane);
     var ends =
         get(
@@ -86,7 +87,7 @@ final class PlainKafka implements PlainClient {
   }
 
   /** Stores texts under one key, each in a batch of its own. */
-  void store(String topic, int lane, String... texts) {
+  public void store(String topic, int lane, String... texts) {
     try (KafkaProducer<byte[], byte[]> producer = producer(Map.of("linger.ms", 0))) {
       for (String text : texts) {
         write(producer, new ProducerRecord<>(topic, lane, new byte[] {1}, text.getBytes(UTF_8)));
@@ -95,7 +96,7 @@ final class PlainKafka implements PlainClient {
   }
 
   /** Stores a text in lane 0, followed by the marker of its transaction. */
-  void storeInTransaction(String topic, String text) {
+  public void storeInTransaction(String topic, String text) {
     long before = end(topic, 0);
     try (KafkaProducer<byte[], byte[]> producer = producer(Map.of("transactional.id", name()))) {
       producer.initTransactions();
@@ -107,7 +108,7 @@ final class PlainKafka implements PlainClient {
   }
 
   /** Changes a setting of a topic, and returns when the broker reports it. */
-  void set(String topic, String name, String value) {
+  public void set(String topic, String name, String value) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
     AlterConfigOp change =
         new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
@@ -119,7 +120,7 @@ final class PlainKafka implements PlainClient {
                 .equals(Optional.of(value)));
   }
 
-  void delete(String topic) {
+  public void delete(String topic) {
     get(admin.deleteTopics(List.of(topic)).all());
     await(() -> !get(admin.listTopics().names()).contains(topic));
   }
@@ -193,7 +194,7 @@ final class PlainKafka implements PlainClient {
     get(producer.send(record));
   }
 
-  static <T> T get(Future<T> future) {
+  public static <T> T get(Future<T> future) {
     try {
       return future.get();
     } catch (ExecutionException | InterruptedException e) {
@@ -201,15 +202,15 @@ final class PlainKafka implements PlainClient {
     }
   }
 
-  static String name() {
+  public static String name() {
     return "plain-" + UUID.randomUUID();
   }
 
-  static Outgoing message(String topic, int lane, @Nullable String key, String text) {
+  public static Outgoing message(String topic, int lane, @Nullable String key, String text) {
     return new Outgoing(text, topic, lane, key, Map.of("h", "v"), text.getBytes(UTF_8));
   }
 
-  static void await(BooleanSupplier holds) {
+  public static void await(BooleanSupplier holds) {
     Patience.until("the condition in the stack trace holds", holds);
   }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
+import io.bowline.kafka.engine.admin.ReleasedGrowthWriter;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;

@@ -22,21 +22,21 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
 /** Kafka's own stand-in for a producer, which can also answer within the send. */
-final class ScriptedProducer extends MockProducer<byte[], byte[]> {
-  volatile @Nullable Consumer<Callback> answer;
+public final class ScriptedProducer extends MockProducer<byte[], byte[]> {
+  public volatile @Nullable Consumer<Callback> answer;
 
   /** The client's metrics. */
-  volatile double retries;
+  public volatile double retries;
 
-  volatile double roomInBuffer = 1000;
+  public volatile double roomInBuffer = 1000;
 
   /** What a lookup of partitions throws. */
-  volatile @Nullable RuntimeException lookupFailure;
+  public volatile @Nullable RuntimeException lookupFailure;
 
   /** The callback of each message, by the first byte of its body, to answer out of turn. */
   private final Map<Character, Callback> callbacks = new ConcurrentHashMap<>();
 
-  ScriptedProducer() {
+  public ScriptedProducer() {
     super(false, null, new ByteArraySerializer(), new ByteArraySerializer());
     metric("record-retry-total", () -> retries);
     metric("buffer-available-bytes", () -> roomInBuffer);
@@ -74,19 +74,19 @@ final class ScriptedProducer extends MockProducer<byte[], byte[]> {
   }
 
   /** Confirms one message, whatever was sent before it. */
-  void confirm(char letter) {
+  public void confirm(char letter) {
     RecordMetadata stored = new RecordMetadata(new TopicPartition("orders", 0), 7, 0, 0, 0, 0);
     Objects.requireNonNull(callbacks.get(letter)).onCompletion(stored, null);
   }
 
   /** Counts retries of one topic. */
-  void retriesOf(String topic, double count) {
+  public void retriesOf(String topic, double count) {
     Map<String, String> tags = Map.of("topic", topic);
     metric(new MetricName("record-retry-total", "producer-topic-metrics", "", tags), () -> count);
   }
 
   /** What was handed over so far, in this order. */
-  synchronized String sent() {
+  public synchronized String sent() {
     StringBuilder bodies = new StringBuilder();
     history().forEach(record -> bodies.append((char) record.value()[0]));
     return bodies.toString();

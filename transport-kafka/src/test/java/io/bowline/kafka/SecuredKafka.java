@@ -26,14 +26,14 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
 /** A Kafka that asks who is there, its users and their rights. */
-final class SecuredKafka implements AutoCloseable {
-  static final String SECRET = "s3cret-\"quoted\"-Grüße";
+public final class SecuredKafka implements AutoCloseable {
+  public static final String SECRET = "s3cret-\"quoted\"-Grüße";
   private static final TestCertificates CERTIFICATES = TestCertificates.get();
 
-  final LocalKafka server;
-  final PlainKafka plain;
+  public final LocalKafka server;
+  public final PlainKafka plain;
 
-  SecuredKafka() {
+  public SecuredKafka() {
     this(Map.of());
   }
 
@@ -43,23 +43,24 @@ final class SecuredKafka implements AutoCloseable {
     plain = new PlainKafka(server.address());
   }
 
-  TransportConfig at(LocalKafkaListener listener, Map<String, String> properties) {
+  public TransportConfig at(LocalKafkaListener listener, Map<String, String> properties) {
     return at("", listener, properties);
   }
 
   /** With a login, {@code user:password@}, percent-encoded. */
-  TransportConfig at(String login, LocalKafkaListener listener, Map<String, String> properties) {
+  public TransportConfig at(
+      String login, LocalKafkaListener listener, Map<String, String> properties) {
     String address = "kafka://" + login + server.hostOf(listener);
     Map<String, String> all = new HashMap<>(properties);
     all.putIfAbsent("security.protocol", listener.protocol());
     return Patience.config(address).properties(all);
   }
 
-  static Map<String, String> trusting() {
+  public static Map<String, String> trusting() {
     return trust(CERTIFICATES.trustStore());
   }
 
-  static Map<String, String> trustingOthers() {
+  public static Map<String, String> trustingOthers() {
     return trust(CERTIFICATES.otherTrustStore());
   }
 
@@ -70,7 +71,7 @@ final class SecuredKafka implements AutoCloseable {
         "ssl.truststore.password", CERTIFICATES.password());
   }
 
-  static Map<String, String> withCertificate() {
+  public static Map<String, String> withCertificate() {
     Map<String, String> properties = new HashMap<>(trusting());
     properties.put("ssl.keystore.type", "PKCS12");
     properties.put("ssl.keystore.location", CERTIFICATES.client().keyStore().toString());
@@ -79,7 +80,7 @@ final class SecuredKafka implements AutoCloseable {
     return properties;
   }
 
-  static Map<String, String> scram(String user, String password) {
+  public static Map<String, String> scram(String user, String password) {
     Map<String, String> properties = new HashMap<>(trusting());
     properties.put("sasl.mechanism", "SCRAM-SHA-512");
     properties.put(
@@ -91,12 +92,12 @@ final class SecuredKafka implements AutoCloseable {
   }
 
   /** Makes a user of SCRAM, or changes the password. */
-  void user(String name, String password) {
+  public void user(String name, String password) {
     ScramCredentialInfo how = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
     alter(new UserScramCredentialUpsertion(name, how, password));
   }
 
-  void remove(String user) {
+  public void remove(String user) {
     alter(new UserScramCredentialDeletion(user, ScramMechanism.SCRAM_SHA_512));
   }
 
@@ -105,22 +106,22 @@ final class SecuredKafka implements AutoCloseable {
   }
 
   /** Grants a user something on all topics whose names begin so. */
-  void grant(String user, String topics, AclOperation... operations) {
+  public void grant(String user, String topics, AclOperation... operations) {
     grant(user, new ResourcePattern(ResourceType.TOPIC, topics, PatternType.PREFIXED), operations);
   }
 
   /** Takes away what {@link #grant} gave for these topics. */
-  void revokeAll(String topics) {
+  public void revokeAll(String topics) {
     ResourcePattern pattern = new ResourcePattern(ResourceType.TOPIC, topics, PatternType.PREFIXED);
     AclBindingFilter all = new AclBindingFilter(pattern.toFilter(), AccessControlEntryFilter.ANY);
     PlainKafka.get(plain.admin.deleteAcls(List.of(all)).all());
   }
 
-  void grantGroup(String user, String group, AclOperation... operations) {
+  public void grantGroup(String user, String group, AclOperation... operations) {
     grant(user, new ResourcePattern(ResourceType.GROUP, group, PatternType.LITERAL), operations);
   }
 
-  void grantCluster(String user, AclOperation... operations) {
+  public void grantCluster(String user, AclOperation... operations) {
     grant(
         user,
         new ResourcePattern(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL),

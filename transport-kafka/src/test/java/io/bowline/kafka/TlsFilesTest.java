@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.kafka.engine.TlsFiles;
+import io.bowline.kafka.engine.connect.SafeSettings;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.TransportConfig;

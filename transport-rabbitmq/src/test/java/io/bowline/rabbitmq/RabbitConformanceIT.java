@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
+import io.bowline.rabbitmq.engine.connect.PlainRabbit;
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.PlainClient;
 import io.bowline.testkit.ServerFixture;

@@ -4,7 +4,9 @@ package io.bowline.rabbitmq;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.rabbitmq.RabbitEnvironment.Diary;
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment.Diary;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.transport.Delivery;

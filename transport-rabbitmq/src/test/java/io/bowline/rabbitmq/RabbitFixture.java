@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
+import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.testkit.ServerFixture;
 import io.bowline.testkit.servers.Servers;
 

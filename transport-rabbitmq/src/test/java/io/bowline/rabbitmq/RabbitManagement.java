@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** What an operator does to a broker by its management API, as guest. */
-final class RabbitManagement {
+public final class RabbitManagement {
   private static final Pattern NAME = Pattern.compile("\"name\":\"([^\"]+ -> [^\"]+)\"");
 
   private static final Pattern ANY_NAME = Pattern.compile("\"name\":\"([^\"]*)\"");
@@ -28,7 +28,7 @@ final class RabbitManagement {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final String base;
 
-  RabbitManagement(String base) {
+  public RabbitManagement(String base) {
     this.base = base;
   }
 
@@ -81,15 +81,15 @@ final class RabbitManagement {
   }
 
   /** A user who may configure and read everything, but write only to what matches. */
-  void addUser(String name, String password, String writable) {
+  public void addUser(String name, String password, String writable) {
     addUser(name, password, new Rights(".*", writable, ".*"));
   }
 
   /** What a user may do to which exchanges and queues: patterns, as RabbitMQ has them. */
-  record Rights(String configure, String write, String read) {}
+  public record Rights(String configure, String write, String read) {}
 
   /** A user with these rights alone. */
-  void addUser(String name, String password, Rights rights) {
+  public void addUser(String name, String password, Rights rights) {
     call("PUT", "/api/users/" + name, "{\"password\":\"" + password + "\",\"tags\":\"\"}");
     call(
         "PUT",
@@ -99,12 +99,12 @@ final class RabbitManagement {
   }
 
   /** A policy for queues of names that match, as JSON; it holds once the queue shows it. */
-  void policy(String name, String pattern, String definition) {
+  public void policy(String name, String pattern, String definition) {
     policy(name, pattern, "queues", definition);
   }
 
   /** Sets a policy for queues or exchanges. */
-  void policy(String name, String pattern, String what, String definition) {
+  public void policy(String name, String pattern, String what, String definition) {
     call(
         "PUT",
         "/api/policies/%2F/" + name,

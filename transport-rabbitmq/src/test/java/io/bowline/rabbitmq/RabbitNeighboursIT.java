@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.transport.Outgoing;

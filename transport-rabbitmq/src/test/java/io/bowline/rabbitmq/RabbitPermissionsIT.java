@@ -4,8 +4,9 @@ package io.bowline.rabbitmq;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.rabbitmq.RabbitEnvironment.Diary;
 import io.bowline.rabbitmq.RabbitManagement.Rights;
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment.Diary;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Subscription;

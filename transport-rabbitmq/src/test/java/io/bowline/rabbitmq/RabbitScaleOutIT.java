@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;

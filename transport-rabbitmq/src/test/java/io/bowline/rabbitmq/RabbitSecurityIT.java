@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.testkit.Disclosure;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRabbit;

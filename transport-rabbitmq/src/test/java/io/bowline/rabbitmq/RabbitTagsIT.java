@@ -20,6 +20,8 @@ import io.bowline.producer.BatchResult;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Subscription;

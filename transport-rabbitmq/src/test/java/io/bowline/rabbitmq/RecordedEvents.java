@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** What a transport reported of its connections, in order. */
-final class RecordedEvents implements BrokerEvents {
+public final class RecordedEvents implements BrokerEvents {
   private final List<String> reported = new CopyOnWriteArrayList<>();
 
   @Override
@@ -29,11 +29,11 @@ final class RecordedEvents implements BrokerEvents {
     reported.add("unblocked " + cause);
   }
 
-  boolean reported(String what) {
+  public boolean reported(String what) {
     return reported.contains(what);
   }
 
-  List<String> all() {
+  public List<String> all() {
     return List.copyOf(reported);
   }
 }

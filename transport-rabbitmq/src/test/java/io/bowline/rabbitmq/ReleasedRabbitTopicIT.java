@@ -7,7 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
-import io.bowline.rabbitmq.RabbitEnvironment.Diary;
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment.Diary;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Part;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.Channel;
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -22,37 +23,37 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** What was sent and how each ended, held against what the queue has. Of one thread. */
-final class SentLedger {
+public final class SentLedger {
   private final Transport transport;
   private final Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
 
-  SentLedger(Transport transport) {
+  public SentLedger(Transport transport) {
     this.transport = transport;
   }
 
-  CompletableFuture<Receipt> send(Outgoing message) {
+  public CompletableFuture<Receipt> send(Outgoing message) {
     CompletableFuture<Receipt> send = transport.send(message);
     sends.put(message.messageId(), send);
     return send;
   }
 
   /** Sends what is looked at later. */
-  void add(Outgoing message) {
+  public void add(Outgoing message) {
     var unused = send(message);
   }
 
-  boolean allEnded() {
+  public boolean allEnded() {
     return sends.values().stream().allMatch(CompletableFuture::isDone);
   }
 
-  long confirmed() {
+  public long confirmed() {
     return sends.values().stream()
         .filter(send -> send.isDone() && RabbitEnvironment.isConfirmed(send))
         .count();
   }
 
   /** How many failed with each verdict; all must have ended. */
-  Map<Verdict, Integer> failures() {
+  public Map<Verdict, Integer> failures() {
     Map<Verdict, Integer> counts = new EnumMap<>(Verdict.class);
     for (CompletableFuture<Receipt> send : sends.values()) {
       try {
@@ -65,7 +66,7 @@ final class SentLedger {
   }
 
   /** Empties the queue: every CONFIRMED one is there, and none that is proven not stored. */
-  Set<String> checkAgainst(Channel plain, String queue) throws IOException {
+  public Set<String> checkAgainst(Channel plain, String queue) throws IOException {
     Set<String> stored = ConcurrentHashMap.newKeySet();
     // What was confirmed counts; with a single active consumer nothing can be got one by one.
     long count = plain.messageCount(queue);

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.message.Message;
+import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.broker.Migration;
 import io.bowline.testkit.memory.InMemoryDedupeStore;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.rocketmq.engine.connect.ClientJar;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportProvider;

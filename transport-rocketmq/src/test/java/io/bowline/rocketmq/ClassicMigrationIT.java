@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.message.Message;
+import io.bowline.rocketmq.engine.broker.GroupQueue;
+import io.bowline.rocketmq.engine.broker.GroupSetup;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.broker.Migration;
 import io.bowline.testkit.servers.Servers;

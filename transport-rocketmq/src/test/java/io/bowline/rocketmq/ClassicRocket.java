@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.rocketmq.engine.broker.Brokers;
+import io.bowline.rocketmq.engine.broker.GroupQueue;
 import io.bowline.testkit.Patience;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +23,7 @@ import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfi
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 
 /** RocketMQ's classic clients, and single requests of them. These use queue 0 of each topic. */
-record ClassicRocket(DefaultMQAdminExt tools, String master) {
+public record ClassicRocket(DefaultMQAdminExt tools, String master) {
   private static final String BROKER = "broker-a";
 
   private MQClientAPIImpl api() {
@@ -29,7 +31,7 @@ record ClassicRocket(DefaultMQAdminExt tools, String master) {
   }
 
   /** Creates or changes a group, as mqadmin updateSubGroup does. */
-  void group(String group, boolean ordered, int retries) throws Exception {
+  public void group(String group, boolean ordered, int retries) throws Exception {
     SubscriptionGroupConfig config = new SubscriptionGroupConfig();
     config.setGroupName(group);
     config.setConsumeMessageOrderly(ordered);

@@ -65,7 +65,7 @@ import org.apache.rocketmq.shaded.io.grpc.stub.StreamObserver;
  * As much of a proxy as a producer and a consumer need, made of the client's own generated classes:
  * it answers as a test says, and keeps the requests that came. Each topic exists.
  */
-final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable {
+public final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable {
   private final Server server;
   private final List<SendMessageRequest> sends = new CopyOnWriteArrayList<>();
   private volatile Function<SendMessageRequest, Optional<Code>> answer =
@@ -83,12 +83,12 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
   private volatile String idleMaster = "";
   private volatile String accessKey = "";
 
-  FakeProxy() throws IOException {
+  public FakeProxy() throws IOException {
     this(builder("127.0.0.1"));
   }
 
   /** With TLS, on this loopback address. */
-  FakeProxy(String host, TestCertificates.Identity identity) throws IOException {
+  public FakeProxy(String host, TestCertificates.Identity identity) throws IOException {
     this(
         builder(host)
             .useTransportSecurity(identity.certificate().toFile(), identity.key().toFile()));
@@ -114,7 +114,7 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
   }
 
   /** A header of the request that this thread answers. */
-  static String header(String name) {
+  public static String header(String name) {
     return String.valueOf(
         KeepHeaders.HEADERS.get().get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)));
   }
@@ -125,7 +125,7 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
   }
 
   /** Receives from this master get no answer, until another is named. */
-  void holdsReceivesOf(String master) {
+  public void holdsReceivesOf(String master) {
     synchronized (longPolls) {
       idleMaster = master;
       longPolls.forEach(Runnable::run);
@@ -138,7 +138,7 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
     missedGroups.set(times);
   }
 
-  int heldReceives() {
+  public int heldReceives() {
     return longPolls.size();
   }
 
@@ -147,12 +147,12 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
   }
 
   /** As after missed heartbeats: the connections stay open. */
-  void forgetsClients() {
+  public void forgetsClients() {
     registered.clear();
   }
 
   /** From now on sends and receives need this access key. */
-  void acceptsOnly(String key) {
+  public void acceptsOnly(String key) {
     accessKey = "Credential=" + key + ",";
   }
 
@@ -160,12 +160,12 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
     return !header(Signature.AUTHORIZATION_KEY).contains(accessKey);
   }
 
-  int port() {
+  public int port() {
     return server.getPort();
   }
 
   /** From now on this is the answer to a send; none if empty. */
-  void answers(Function<SendMessageRequest, Optional<Code>> how) {
+  public void answers(Function<SendMessageRequest, Optional<Code>> how) {
     answer = how;
   }
 
@@ -180,7 +180,7 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
   }
 
   /** Offers the message at this offset, and polls until the member has accepted it. */
-  void deliversTo(Subscription member, int offset) {
+  public void deliversTo(Subscription member, int offset) {
     deliversOnce(List.of("%d 1 30000 999 0 broker-a 0 %d 4711".formatted(offset, offset)));
     String position = Reading.receive(member, got -> !got.isEmpty()).get(0).position();
     assertTrue(position.startsWith("broker-a/0@" + offset + " "), position);
@@ -197,7 +197,7 @@ final class FakeProxy extends MessagingServiceImplBase implements AutoCloseable 
   }
 
   /** What was asked to be sent, in the order of arrival. */
-  List<SendMessageRequest> sends() {
+  public List<SendMessageRequest> sends() {
     return List.copyOf(sends);
   }
 

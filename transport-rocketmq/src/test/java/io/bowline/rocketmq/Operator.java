@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.rocketmq.engine.broker.Brokers;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.BrokerAddress;
 import java.util.Properties;
@@ -10,14 +11,14 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 /**
  * Who looks at a single broker, and changes its settings while it runs, by RocketMQ's own tools.
  */
-final class Operator implements AutoCloseable {
+public final class Operator implements AutoCloseable {
   /** Their client as it is: its methods take the {@link #master}. */
-  final DefaultMQAdminExt tools = new DefaultMQAdminExt(Patience.limit().toMillis());
+  public final DefaultMQAdminExt tools = new DefaultMQAdminExt(Patience.limit().toMillis());
 
   /** The broker's own address. */
-  final String master;
+  public final String master;
 
-  Operator(String address) {
+  public Operator(String address) {
     tools.setNamesrvAddr(BrokerAddress.parse(address).query().get("namesrv"));
     tools.setInstanceName("operator-" + UUID.randomUUID()); // or it shares what the last one closes
     try {
@@ -33,11 +34,11 @@ final class Operator implements AutoCloseable {
     }
   }
 
-  String setting(String name) throws Exception {
+  public String setting(String name) throws Exception {
     return tools.getBrokerConfig(master).getProperty(name);
   }
 
-  void set(String name, String value) throws Exception {
+  public void set(String name, String value) throws Exception {
     Properties changed = new Properties();
     changed.setProperty(name, value);
     tools.updateBrokerConfig(master, changed);

@@ -3,6 +3,7 @@ package io.bowline.rocketmq;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.PlainClient;
 import io.bowline.transport.BrokerAddress;

@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /** Reads from subscriptions, patiently. */
-final class Reading {
-  static final LaneListener ANY_LANE =
+public final class Reading {
+  public static final LaneListener ANY_LANE =
       new LaneListener() {
         @Override
         public void assigned(Set<Integer> lanes) {}
@@ -31,7 +31,7 @@ final class Reading {
   private Reading() {}
 
   /** Polls and accepts until enough came. */
-  static List<Delivery> receive(Subscription from, Predicate<List<Delivery>> enough) {
+  public static List<Delivery> receive(Subscription from, Predicate<List<Delivery>> enough) {
     List<Delivery> got = new ArrayList<>();
     Patience.until(
         "enough messages came",
@@ -48,7 +48,7 @@ final class Reading {
     return got;
   }
 
-  static String text(Delivery delivery) {
+  public static String text(Delivery delivery) {
     return new String(delivery.body(), UTF_8);
   }
 }

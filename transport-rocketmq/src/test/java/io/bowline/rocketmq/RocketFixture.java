@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.testkit.ServerFixture;
 import io.bowline.testkit.servers.Servers;
 import java.util.Set;

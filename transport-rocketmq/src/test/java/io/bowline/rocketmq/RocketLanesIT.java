@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.message.RocketDelivery;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Delivery;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.testkit.BrokerFault;
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.OutageConformance;

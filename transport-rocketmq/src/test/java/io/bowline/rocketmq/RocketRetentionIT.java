@@ -5,6 +5,7 @@ import static io.bowline.rocketmq.ClassicRocket.unchecked;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.gap.Gap.Cause;
+import io.bowline.rocketmq.engine.broker.GroupQueue;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;

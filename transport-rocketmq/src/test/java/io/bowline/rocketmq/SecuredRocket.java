@@ -21,10 +21,10 @@ import java.time.Duration;
 import java.util.Map;
 
 /** A RocketMQ that asks who calls and shows a certificate, which may be changed. */
-final class SecuredRocket implements AutoCloseable {
-  static final TestCertificates CERTIFICATES = TestCertificates.get();
-  static final String BOSS = "boss";
-  static final String PASSWORD = "Very5ecretIndeed";
+public final class SecuredRocket implements AutoCloseable {
+  public static final TestCertificates CERTIFICATES = TestCertificates.get();
+  public static final String BOSS = "boss";
+  public static final String PASSWORD = "Very5ecretIndeed";
 
   /** Longer than a test may last, so that no refusal seen here came from its end. */
   private static final Duration CONNECT = Duration.ofHours(3);
@@ -32,7 +32,7 @@ final class SecuredRocket implements AutoCloseable {
   private final Path shown;
   private final LocalRocket server;
 
-  SecuredRocket(Path shown) throws IOException {
+  public SecuredRocket(Path shown) throws IOException {
     this.shown = shown;
     show(CERTIFICATES.server());
     TestCertificates.Identity here =
@@ -44,7 +44,7 @@ final class SecuredRocket implements AutoCloseable {
         LocalRocket.startNew(LocalRocketSetup.plain().superUser(BOSS, PASSWORD).certificate(here));
   }
 
-  LocalRocket server() {
+  public LocalRocket server() {
     return server;
   }
 
@@ -54,24 +54,24 @@ final class SecuredRocket implements AutoCloseable {
   }
 
   /** What it shows after its next start. */
-  void show(TestCertificates.Identity identity) throws IOException {
+  public void show(TestCertificates.Identity identity) throws IOException {
     StandardCopyOption over = StandardCopyOption.REPLACE_EXISTING;
     Files.copy(identity.certificate(), shown.resolve("shown.pem"), over);
     Files.copy(identity.key(), shown.resolve("shown.key"), over);
   }
 
-  static Map<String, String> trusting(Path store) {
+  public static Map<String, String> trusting(Path store) {
     return Map.of(
         "ssl", "true",
         "ssl.trust.store", store.toString(),
         "ssl.trust.store.password", CERTIFICATES.password());
   }
 
-  Transport open(String credentials, Map<String, String> options) {
+  public Transport open(String credentials, Map<String, String> options) {
     return openAt(server.address(), credentials, options);
   }
 
-  static Transport openAt(String at, String credentials, Map<String, String> options) {
+  public static Transport openAt(String at, String credentials, Map<String, String> options) {
     return openAt(at, credentials, options, Duration.ofMinutes(2));
   }
 
@@ -86,11 +86,11 @@ final class SecuredRocket implements AutoCloseable {
                 .confirmTimeout(Duration.ofSeconds(30)));
   }
 
-  Transport open() {
+  public Transport open() {
     return open(BOSS + ":" + PASSWORD + "@", trusting(CERTIFICATES.trustStore()));
   }
 
-  static String refusal(String at, String credentials, Map<String, String> options) {
+  public static String refusal(String at, String credentials, Map<String, String> options) {
     TransportException refused =
         assertThrows(
             TransportException.class, () -> openAt(at, credentials, options, CONNECT).close());
@@ -98,11 +98,11 @@ final class SecuredRocket implements AutoCloseable {
     return String.valueOf(refused.getMessage());
   }
 
-  String refusal(String credentials, Map<String, String> options) {
+  public String refusal(String credentials, Map<String, String> options) {
     return refusal(server.address(), credentials, options);
   }
 
-  static void assertSays(String text, String... parts) {
+  public static void assertSays(String text, String... parts) {
     for (String part : parts) {
       assertTrue(text.contains(part), () -> "'" + part + "' is not in: " + text);
     }

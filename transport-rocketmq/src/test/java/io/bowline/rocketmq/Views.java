@@ -11,15 +11,15 @@ import org.apache.rocketmq.client.java.message.MessageViewImpl;
 import org.jspecify.annotations.Nullable;
 
 /** Received messages without a broker. */
-final class Views {
+public final class Views {
   private Views() {}
 
-  static MessageId newId() {
+  public static MessageId newId() {
     return MessageIdCodec.getInstance().nextMessageId();
   }
 
   /** As if the message had been sent and received. */
-  static MessageView of(Message message) {
+  public static MessageView of(Message message) {
     byte[] body = new byte[message.getBody().remaining()];
     message.getBody().get(body);
     String group = message.getMessageGroup().orElse(null);
@@ -27,16 +27,16 @@ final class Views {
   }
 
   /** A message handed out in order from a place, at a time. */
-  static MessageView popped(MessageId id, long offset, long popTime) {
+  public static MessageView popped(MessageId id, long offset, long popTime) {
     return popped(id, offset, popTime, 1);
   }
 
-  static MessageView popped(MessageId id, long offset, long popTime, int attempt) {
+  public static MessageView popped(MessageId id, long offset, long popTime, int attempt) {
     String handle = "0 " + popTime + " 30000 999 0 broker-a 3 " + offset + " 4711";
     return new Parts(id, handle, attempt).view(new byte[] {1}, "L0", Map.of());
   }
 
-  static MessageView withHandle(String handle) {
+  public static MessageView withHandle(String handle) {
     return new Parts(newId(), handle, 1).view(new byte[] {1}, "L0", Map.of());
   }
 

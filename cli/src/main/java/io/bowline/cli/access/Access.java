@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import io.bowline.Bowline;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.TextFiles;
+import io.bowline.cli.terminal.Unreachable;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.TypedText;
+import io.bowline.transport.TransportException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Connects to a broker. */
+public final class Access {
+
+  @Parameters(
+      index = "0",
+      paramLabel = "ADDRESS",
+      description = "The broker: kafka://…, rabbitmq://…, amqp[s]://… or rocketmq://…")
+  private String address = "";
+
+  @Option(
+      names = "--password-file",
+      paramLabel = "FILE",
+      description =
+          "A file with the password of the user in the address; or set " + Terminal.PASSWORD + ".")
+  private @Nullable Path passwordFile;
+
+  @Option(
+      names = "--property",
+      paramLabel = "NAME=VALUE",
+      description = "A setting of the broker's client; may be repeated.")
+  private Map<String, String> properties = new LinkedHashMap<>();
+
+  @Option(
+      names = "--properties-file",
+      paramLabel = "FILE",
+      description = "A Java properties file with such settings.")
+  private @Nullable Path propertiesFile;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "SPAN",
+      defaultValue = "10s",
+      description = "The longest wait for an answer of the broker, ${DEFAULT-VALUE} by default.")
+  private Duration timeout = Duration.ofSeconds(10);
+
+  private final Map<String, String> preferred = new LinkedHashMap<>();
+  private final Terminal terminal;
+
+  public Access(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  /** The address as it was given; it may contain secrets. */
+  public String address() {
+    return address;
+  }
+
+  /** The kind of broker: {@code kafka}. */
+  public String kind() {
+    String plain = TypedText.address(address);
+    String scheme = plain.substring(0, Math.max(0, plain.indexOf("://")));
+    return scheme.startsWith("amqp") ? "rabbitmq" : scheme;
+  }
+
+  /** A default setting of the client. */
+  public void prefer(String name, String value) {
+    preferred.put(name, value);
+  }
+
+  public Duration timeout() {
+    return timeout;
+  }
+
+  /**
+   * Connects to the broker.
+   *
+   * @throws WrongUsage if the address is invalid
+   * @throws Unreachable if the broker is unavailable or refuses the login
+   */
+  public Bowline connect() {
+    try {
+      return WrongUsage.checked(() -> builder().connect());
+    } catch (TransportException away) {
+      throw new Unreachable(String.valueOf(away.getMessage()), away);
+    }
+  }
+
+  private Bowline.Builder builder() {
+    Bowline.Builder builder = Bowline.at(full()).connectTimeout(timeout).confirmTimeout(timeout);
+    settings().forEach(builder::property);
+    return builder;
+  }
+
+  private String full() {
+    String plain = TypedText.address(address);
+    return Password.of(passwordFile, Terminal.PASSWORD, terminal)
+        .filter(password -> plain.contains("://"))
+        .map(password -> password.in(plain, false))
+        .orElse(plain);
+  }
+
+  private Map<String, String> settings() {
+    Map<String, String> all = new LinkedHashMap<>(preferred);
+    if (propertiesFile != null) {
+      all.putAll(TextFiles.properties(propertiesFile));
+    }
+    all.forEach(terminal.secrets()::addSetting);
+    all.putAll(properties);
+    return all;
+  }
+}

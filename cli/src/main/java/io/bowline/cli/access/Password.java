@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.TextFiles;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A password that is not part of the address.
+ *
+ * @param text the password
+ * @param demanded whether it was given by an argument, and so must be used
+ */
+public record Password(String text, boolean demanded) {
+
+  /**
+   * Reads it from a file, or otherwise from an environment variable.
+   *
+   * @throws IllegalArgumentException if the file cannot be read or contains no password
+   */
+  static Optional<Password> of(@Nullable Path file, @Nullable String variable) {
+    if (file != null) {
+      return Optional.of(new Password(inFile(file), true));
+    }
+    return Optional.ofNullable(variable)
+        .filter(text -> !text.isEmpty())
+        .map(text -> new Password(text, false));
+  }
+
+  /** Reads the password for a command, whose terminal then hides it. */
+  static Optional<Password> of(@Nullable Path file, String variable, Terminal terminal) {
+    if (file != null && !Files.exists(file)) {
+      terminal.secrets().add(file.toString()); // it may be the password itself
+    }
+    Optional<Password> password = of(file, terminal.environment().get(variable));
+    password.ifPresent(found -> terminal.secrets().add(found.text));
+    if (file != null && password.orElseThrow().hasStrayBlanks()) {
+      terminal
+          .err()
+          .printf(
+              "The password in file %s has a line break, or a blank at one end. These count as part"
+                  + " of it.%n",
+              file);
+    }
+    return password;
+  }
+
+  private boolean hasStrayBlanks() {
+    return !text.equals(text.strip()) || text.lines().count() > 1;
+  }
+
+  private static String inFile(Path file) {
+    try {
+      String text = TextFiles.read(file).replaceFirst("\\R++\\z", "");
+      if (text.isEmpty()) {
+        throw new IllegalArgumentException("There is no password in file " + file);
+      }
+      return text;
+    } catch (IOException unreadable) {
+      throw new IllegalArgumentException(
+          "The password cannot be read from file " + file + ": " + unreadable, unreadable);
+    }
+  }
+
+  /**
+   * Adds this password to the user in an address. An address that has a password or no user is
+   * returned unchanged, unless the password was given by an argument.
+   *
+   * @param userless whether a password without a user is possible, as with Redis
+   * @throws IllegalArgumentException if the password was given by an argument and cannot be used
+   */
+  String in(String address, boolean userless) {
+    int start = address.indexOf("://") + 3;
+    int end = start;
+    while (end < address.length() && "/?".indexOf(address.charAt(end)) < 0) {
+      end++;
+    }
+    String authority = address.substring(start, end);
+    int at = authority.lastIndexOf('@');
+    String user = at < 0 ? "" : authority.substring(0, at);
+    if (user.contains(":")) {
+      return unused(address, "the address has one already");
+    }
+    if (user.isEmpty() && !userless) {
+      return unused(address, "the address names no user: write it like scheme://user@host");
+    }
+    return address.substring(0, start)
+        + user
+        + ":"
+        + URLEncoder.encode(text, UTF_8).replace("+", "%20")
+        + "@"
+        + authority.substring(at + 1)
+        + address.substring(end);
+  }
+
+  private String unused(String address, String why) {
+    if (demanded) {
+      throw new IllegalArgumentException("A password was given, but " + why);
+    }
+    return address;
+  }
+
+  @Override
+  public String toString() {
+    return "Password[***]";
+  }
+}

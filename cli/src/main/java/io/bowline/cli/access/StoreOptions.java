@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/** The options of a command that reads any number of stores besides a broker. */
+public final class StoreOptions {
+  @Option(
+      names = "--store",
+      paramLabel = "STORE",
+      description = "A database (jdbc:…) or a Redis (redis://…); may be repeated.")
+  private List<String> stores = new ArrayList<>();
+
+  @Option(
+      names = "--store-user",
+      paramLabel = "USER",
+      description = "The user of the first store, if it is a database; repeat it for the next.")
+  private List<String> users = new ArrayList<>();
+
+  @Option(
+      names = "--store-password-file",
+      paramLabel = "FILE",
+      description =
+          "A file with the password of the first store, or set "
+              + Terminal.STORE_PASSWORD
+              + "; repeat it for the next.")
+  private List<Path> passwordFiles = new ArrayList<>();
+
+  public boolean isEmpty() {
+    return stores.isEmpty();
+  }
+
+  /** Checks the addresses, without connecting. The login of one store is never sent to another. */
+  public List<StoreLogin> logins(Terminal terminal, Duration timeout) {
+    if (Math.max(users.size(), passwordFiles.size()) > stores.size()) {
+      throw new WrongUsage("Each --store-user and --store-password-file needs its --store");
+    }
+    List<StoreLogin> all = new ArrayList<>();
+    for (int at = 0; at < stores.size(); at++) {
+      Path file = at < passwordFiles.size() ? passwordFiles.get(at) : null;
+      StoreLogin login =
+          new StoreLogin(
+              stores.get(at),
+              users.stream().skip(at).findFirst(),
+              Password.of(file, at == 0 ? Terminal.STORE_PASSWORD : "", terminal),
+              timeout);
+      var unused = login.isDatabase() ? login.database() : login.redis();
+      all.add(login);
+    }
+    return all;
+  }
+}

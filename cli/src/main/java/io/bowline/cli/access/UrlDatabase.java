@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import io.bowline.engine.TypedText;
+import java.io.PrintWriter;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.logging.Logger;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+
+/**
+ * A data source for a JDBC address. It opens a new connection each time, since a command needs few.
+ */
+public final class UrlDatabase implements DataSource {
+  /** As providers print it. The drivers would take the login for a host and a port. */
+  private static final Pattern LOGIN_BEFORE_HOST =
+      Pattern.compile("(?:jdbc:)?(?:postgres(?:ql)?|mariadb|mysql)://[^/?]*@");
+
+  private final String url;
+  private final Properties login = new Properties();
+
+  /**
+   * Creates the data source without connecting.
+   *
+   * @throws IllegalArgumentException if no driver supports the address, which is not shown since it
+   *     may contain a password
+   */
+  public UrlDatabase(
+      String address, Optional<String> user, Optional<Password> password, Duration timeout) {
+    // The program has MariaDB's driver, which also works with MySQL.
+    this.url = TypedText.address(address).replaceFirst("^jdbc:mysql:", "jdbc:mariadb:");
+    if (LOGIN_BEFORE_HOST.matcher(url).lookingAt()) {
+      throw new IllegalArgumentException(
+          "The address of a database begins with jdbc: and has no login before its host. Write"
+              + " jdbc:postgresql://host/database or jdbc:mysql://host/database, with --store-user"
+              + " and --store-password-file");
+    }
+    try {
+      DriverManager.getDriver(url);
+    } catch (SQLException unknown) {
+      throw new IllegalArgumentException(
+          "Not the address of a store. Examples: jdbc:postgresql://host/database,"
+              + " jdbc:mariadb://host/database, jdbc:mysql://host/database, jdbc:h2:file; only for"
+              + " gaps: redis://host:6379",
+          unknown);
+    }
+    user.ifPresent(name -> login.setProperty("user", name));
+    password.ifPresent(secret -> login.setProperty("password", secret.text()));
+    int seconds = (int) Math.max(1, timeout.toSeconds());
+    DriverManager.setLoginTimeout(seconds);
+    if (url.startsWith("jdbc:postgresql:")) {
+      // Its driver ignores the general setting, and would wait for a silent server for ever.
+      login.setProperty("loginTimeout", String.valueOf(seconds));
+      // Prepared statements would stay in a session that a pooler shares with other clients.
+      login.setProperty("prepareThreshold", "0");
+    }
+  }
+
+  @Override
+  public Connection getConnection() throws SQLException {
+    return DriverManager.getConnection(url, login);
+  }
+
+  @Override
+  public Connection getConnection(String username, String password) throws SQLException {
+    return DriverManager.getConnection(url, username, password);
+  }
+
+  @Override
+  public PrintWriter getLogWriter() {
+    return DriverManager.getLogWriter();
+  }
+
+  @Override
+  public void setLogWriter(PrintWriter out) {
+    DriverManager.setLogWriter(out);
+  }
+
+  @Override
+  public void setLoginTimeout(int seconds) {
+    DriverManager.setLoginTimeout(seconds);
+  }
+
+  @Override
+  public int getLoginTimeout() {
+    return DriverManager.getLoginTimeout();
+  }
+
+  @Override
+  public Logger getParentLogger() throws SQLFeatureNotSupportedException {
+    throw new SQLFeatureNotSupportedException();
+  }
+
+  @Override
+  public <T> T unwrap(Class<T> type) throws SQLException {
+    throw new SQLException("Not a " + type.getName());
+  }
+
+  @Override
+  public boolean isWrapperFor(Class<?> type) {
+    return false;
+  }
+
+  @Override
+  public String toString() {
+    return "UrlDatabase";
+  }
+}

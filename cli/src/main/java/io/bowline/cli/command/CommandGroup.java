@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.command;
+
+import io.bowline.cli.terminal.WrongUsage;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** A command that only holds others, such as {@code bowline outbox}. */
+@Command(synopsisSubcommandLabel = "COMMAND")
+public final class CommandGroup implements Runnable {
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  private CommandGroup() {}
+
+  /** A group of at least two commands. */
+  public static CommandLine of(
+      String name, String description, List<Subcommand> commands, String... footer) {
+    CommandLine group = new CommandLine(new CommandGroup()).setCommandName(name);
+    group.getCommandSpec().usageMessage().description(description).footer(footer);
+    commands.forEach(group::addSubcommand);
+    return group;
+  }
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Shows this help.")
+  void help(boolean wanted) {
+    // The library shows it.
+  }
+
+  @Override
+  public void run() {
+    String names = String.join(", ", spec.subcommands().keySet());
+    throw new WrongUsage("Name an action: " + names.replaceFirst(", ([^,]+)$", " or $1"));
+  }
+}

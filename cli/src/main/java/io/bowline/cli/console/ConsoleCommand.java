@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.console;
+
+import io.bowline.Bowline;
+import io.bowline.cli.access.StoreLogin;
+import io.bowline.cli.access.StoreOptions;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Stop;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.Unreachable;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.ChangeLog;
+import io.bowline.engine.Names;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline console}. */
+@Command(
+    name = "console",
+    description = {
+      "Serves a web page with backlogs, dead letters, keys, outboxes, gaps and the audit.",
+      "Prints its link, and runs until Ctrl-C. Changes nothing without --allow-changes."
+    },
+    footer = {
+      "",
+      "It listens on 127.0.0.1 only. The link has a random token: treat it as a password.",
+      "From another machine, forward the same port: ssh -L 8080:127.0.0.1:8080 HOST.",
+      "JSON: link.",
+      "",
+      "  bowline console kafka://localhost:9092 --store jdbc:postgresql://db/beans --allow-changes"
+    })
+public final class ConsoleCommand extends Subcommand.OnBroker {
+  private static final int MAX_PORT = 65_535;
+
+  /** How long running changes may take to end after Ctrl-C: 1 min. */
+  private static final Duration ENDING = Duration.ofMinutes(1);
+
+  @Parameters(
+      index = "1..*",
+      paramLabel = "TOPIC",
+      description = "The topics to show; all that the broker lists by default.")
+  private List<String> topics = new ArrayList<>();
+
+  @Option(
+      names = "--group",
+      paramLabel = "GROUP",
+      description = "A group that the broker does not list; may be repeated.")
+  private List<String> groups = new ArrayList<>();
+
+  @Option(
+      names = "--dead-letters",
+      paramLabel = "TOPIC",
+      description = "A dead-letter topic that is not found otherwise; may be repeated.")
+  private List<String> deadLetters = new ArrayList<>();
+
+  @Mixin private final StoreOptions stores = new StoreOptions();
+
+  @Option(
+      names = "--key-sequences",
+      paramLabel = "SOURCE",
+      description = "Proposed as the source of an outbox's key numbers.")
+  private String keySequences = "";
+
+  @Option(
+      names = "--allow-changes",
+      description = "Offers changes, each with a dry run and a confirmation.")
+  private boolean allowChanges;
+
+  @Option(
+      names = "--by",
+      paramLabel = "NAME",
+      description = "Your name for the log of changes; the user of this process by default.")
+  private @Nullable String who;
+
+  @Option(names = "--port", paramLabel = "N", description = "The port; a free one by default.")
+  private int port;
+
+  @Option(
+      names = "--every",
+      paramLabel = "SPAN",
+      defaultValue = "5s",
+      description = "The pause between two counts of the backlogs, ${DEFAULT-VALUE} by default.")
+  private Duration every = Duration.ofSeconds(5);
+
+  private final Terminal terminal;
+
+  public ConsoleCommand(Terminal terminal) {
+    super(terminal);
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    ConsoleSettings settings = WrongUsage.checked(this::settings);
+    try (Stop stop = Stop.atInterrupt(ENDING);
+        Console console = WrongUsage.checked(() -> Console.start(settings))) {
+      output.remark(
+          "The console is %s. Open this link, and end it with Ctrl-C."
+              .formatted(allowChanges ? "allowed to make changes" : "read-only"));
+      if (output.isJson()) {
+        output.line(Output.fields("link", console.link()));
+      } else {
+        // Not masked: a password that equals a part of the link would make it unusable.
+        terminal.out().println(console.link());
+      }
+      terminal.out().flush();
+      while (!stop.isAsked(Duration.ofDays(1))) {
+        // The console runs on its own threads.
+      }
+      Thread.interrupted(); // so that closing waits for running changes
+    }
+    return Exit.FINE;
+  }
+
+  private ConsoleSettings settings() {
+    WrongUsage.requireWithin("--port", port, 0, MAX_PORT);
+    if (every.toMillis() < 100) {
+      throw new WrongUsage("--every must be at least 100ms");
+    }
+    if (!allowChanges && (who != null || !keySequences.isEmpty())) {
+      throw new WrongUsage("--by and --key-sequences need --allow-changes");
+    }
+    topics.forEach(topic -> Names.required("topic", topic));
+    deadLetters.forEach(topic -> Names.required("dead-letter topic", topic));
+    groups.forEach(group -> Names.required("group", group));
+    String operator =
+        who == null ? ChangeLog.processUser() : Names.required("name of the operator", who);
+    List<StoreLogin> logins = stores.logins(terminal, access.timeout());
+    return new ConsoleSettings(
+        access.address(),
+        connection(),
+        List.copyOf(logins),
+        new ConsoleSettings.Named(topics, groups, deadLetters, keySequences),
+        port,
+        every,
+        Optional.of(operator).filter(name -> allowChanges),
+        terminal.secrets()::hiddenIn);
+  }
+
+  /** Connects now, so that a wrong address ends the command. A broker that is away does not. */
+  private Supplier<Bowline> connection() {
+    try {
+      Bowline connected = access.connect();
+      return () -> connected;
+    } catch (Unreachable away) {
+      output.remark(String.valueOf(away.getMessage()));
+      output.remark("The console keeps trying to connect.");
+      return access::connect;
+    }
+  }
+}

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.find;
+
+import io.bowline.Bowline;
+import io.bowline.cli.access.StoreLogin;
+import io.bowline.cli.access.StoreOptions;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.find.Whereabouts.Place;
+import io.bowline.cli.terminal.Escapes;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.ProgressLine;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.Unreachable;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Names;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * {@code bowline find}. It looks in the order in which messages travel, so that one which moves on
+ * meanwhile is seen in two places rather than in none.
+ */
+@Command(
+    name = "find",
+    description = {
+      "Shows where a message, or each message of a key, is now: at the broker and in stores.",
+      "Changes nothing, and creates no group."
+    },
+    footer = {
+      "",
+      "STATE: SCHEDULED, OUTBOX, OUTBOX_PARKED; STORED (the topic has no group); WAITING (from the",
+      "group's position on, so it may be running or done), ACKNOWLEDGED; RETRYING, RETRY_PARKED;",
+      "DEAD_LETTER, REPLAYED, DISCARDED, REPLAYED_OR_DISCARDED; APPLIED (inbox or dedupe store).",
+      "AT: when it is due, if SCHEDULED or RETRYING; otherwise when it came there, if known.",
+      "RabbitMQ shows neither waiting nor acknowledged messages.",
+      "Exit status 1 if nothing was found or something was not checked.",
+      "JSON: topic, complete, places[] with id, key, state, group, at, where, reason; checked[];",
+      "unchecked[] with what, why.",
+      "",
+      "  bowline find kafka://localhost:9092 beans.deduct --id 019a…",
+      "  bowline find kafka://localhost:9092 beans.deduct --key u7 --store"
+          + " jdbc:postgresql://db/beans"
+    })
+public final class FindCommand extends Subcommand.OnBroker {
+  private static final int MAX_LIMIT = 1_000;
+
+  @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
+  private String topic = "";
+
+  @Option(names = "--id", paramLabel = "ID", description = "The message id.")
+  private @Nullable String id;
+
+  @Option(
+      names = "--key",
+      paramLabel = "KEY",
+      description = "The key; on Kafka only its lane is read.")
+  private @Nullable String key;
+
+  @Mixin private final Escapes escapes = new Escapes();
+
+  @Option(
+      names = "--all-lanes",
+      description = "Reads all lanes for a key: if lanes were added, or other clients choose them.")
+  private boolean allLanes;
+
+  @Option(
+      names = "--group",
+      paramLabel = "GROUP",
+      description = "A group of the topic; may be repeated. All that the broker lists by default.")
+  private List<String> groups = new ArrayList<>();
+
+  @Option(
+      names = "--dead-letters",
+      paramLabel = "TOPIC",
+      description =
+          "A dead-letter topic; may be repeated. By default those like TOPIC.dead or TOPIC-dlq.")
+  private List<String> deadLetters = new ArrayList<>();
+
+  @Option(names = "--no-dead-letters", description = "Searches no dead-letter topic.")
+  private boolean noDeadLetters;
+
+  @Option(
+      names = "--join",
+      description = "On RabbitMQ, reads dead letters as GROUP.replay. That counts as a delivery.")
+  private boolean join;
+
+  @Mixin private final StoreOptions stores = new StoreOptions();
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      defaultValue = "100",
+      description = "Shows up to N messages of each topic and table, ${DEFAULT-VALUE} by default.")
+  private int limit;
+
+  @Option(
+      names = "--within",
+      paramLabel = "SPAN",
+      defaultValue = "5m",
+      description = "Stops reading topics after this time, ${DEFAULT-VALUE} by default.")
+  private Duration within = Duration.ofMinutes(5);
+
+  private final Terminal terminal;
+
+  public FindCommand(Terminal terminal) {
+    super(terminal);
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    Whereabouts findings = WrongUsage.checked(this::request);
+    List<StoreLogin> logins = WrongUsage.checked(() -> stores.logins(terminal, access.timeout()));
+    List<StoreSearch> searches =
+        IntStream.range(0, logins.size())
+            .mapToObj(
+                i ->
+                    StoreSearch.of(
+                        findings,
+                        logins.size() == 1 ? "the store" : "store " + (i + 1),
+                        logins.get(i)))
+            .toList();
+    searches.forEach(StoreSearch::unsent);
+    Set<String> known = new TreeSet<>(groups);
+    boolean topicWasRead = false;
+    try (Bowline bowline = connect(findings)) {
+      if (bowline == null) {
+        searches.forEach(StoreSearch::retries);
+      } else {
+        TopicSearch messages = new TopicSearch(bowline.admin(), findings);
+        messages.readPositions(groups);
+        searches.forEach(StoreSearch::retries);
+        readTopics(bowline, messages, findings);
+        known.addAll(messages.groups());
+        topicWasRead = messages.isComplete();
+      }
+    }
+    applied(findings, searches, known, topicWasRead);
+    output.result(json(findings), () -> print(findings));
+    findings
+        .unchecked()
+        .forEach(one -> output.remark("NOT CHECKED: " + one.what() + ": " + one.why()));
+    return findings.status();
+  }
+
+  private Whereabouts request() {
+    if (id == null && key == null) {
+      throw new WrongUsage("Give --id, --key or both");
+    }
+    if (noDeadLetters && (join || !deadLetters.isEmpty())) {
+      throw new WrongUsage("--no-dead-letters excludes --dead-letters and --join");
+    }
+    WrongUsage.requireWithin("--limit", limit, 1, MAX_LIMIT);
+    groups.forEach(group -> Names.required("group", group));
+    return new Whereabouts(
+        Names.required("topic", topic),
+        id == null ? null : Names.required("message id", escapes.read(id)),
+        key == null ? null : escapes.read(key),
+        limit);
+  }
+
+  /** The stores are also searched while the broker is down. */
+  private @Nullable Bowline connect(Whereabouts findings) {
+    try {
+      return access.connect();
+    } catch (Unreachable away) {
+      findings.fail("the broker", away);
+      return null;
+    }
+  }
+
+  /** The topic is last, so that it has the copy of each letter that was seen to be replayed. */
+  private void readTopics(Bowline bowline, TopicSearch messages, Whereabouts findings) {
+    try (ProgressLine progress = new ProgressLine(terminal, output)) {
+      TopicScan scan = new TopicScan(progress, within);
+      List<LetterSearch> letters =
+          deadLetterTopics(bowline, findings).stream()
+              .map(dead -> new LetterSearch(bowline, findings, scan, dead))
+              .toList();
+      letters.forEach(search -> search.read(messages.groups(), join));
+      messages.readMessages(scan, allLanes);
+      letters.forEach(search -> search.report(messages));
+    }
+  }
+
+  private List<String> deadLetterTopics(Bowline bowline, Whereabouts findings) {
+    if (noDeadLetters || !deadLetters.isEmpty()) {
+      return deadLetters.stream().distinct().toList();
+    }
+    Pattern usual =
+        Pattern.compile(Pattern.quote(topic) + "(?i)[._-]+(dead([._-]?letters?)?|dlq|dlt)");
+    String why = "no topic is named like " + topic + ".dead";
+    try {
+      List<String> found =
+          bowline.admin().topics().stream().filter(usual.asMatchPredicate()).toList();
+      if (!found.isEmpty()) {
+        return found;
+      }
+    } catch (TransportException unlisted) {
+      why = String.valueOf(unlisted.getMessage());
+    }
+    findings.skip("dead letters", why + ". Give --dead-letters or --no-dead-letters");
+    return List.of();
+  }
+
+  /** Inboxes and dedupe stores are read by group and id. */
+  private void applied(
+      Whereabouts findings, List<StoreSearch> searches, Set<String> known, boolean topicWasRead) {
+    findings.places().stream().map(Place::group).filter(Objects::nonNull).forEach(known::add);
+    Set<String> ids = findings.ids();
+    searches.forEach(search -> search.applied(known, ids));
+    if (!searches.isEmpty() && known.isEmpty() && !ids.isEmpty()) {
+      findings.skip("inboxes and dedupe stores", "no group of the topic is known. Give --group");
+    }
+    if (!searches.isEmpty() && id == null && !topicWasRead) {
+      findings.skip(
+          "other applied messages of the key",
+          "stores record them by id, and the topic was not read: give --id");
+    }
+  }
+
+  private void print(Whereabouts findings) {
+    List<Place> places = findings.places();
+    Table table = new Table("ID", "KEY", "GROUP", "STATE", "AT", "WHERE", "REASON");
+    for (Place place : places) {
+      table.row(
+          place.id(),
+          place.key(),
+          place.group() == null ? "-" : place.group(),
+          place.state(),
+          place.at() == null ? "-" : place.at().truncatedTo(ChronoUnit.SECONDS),
+          place.where(),
+          String.valueOf(output.failure(place.reason())));
+    }
+    if (places.isEmpty()) {
+      output.print(findings.unchecked().isEmpty() ? "Not found" : "Not found in what was checked");
+    } else {
+      output.print(table);
+    }
+    output.print(
+        "Checked: "
+            + (findings.checked().isEmpty() ? "nothing" : String.join("; ", findings.checked())));
+    if (stores.isEmpty()) {
+      output.print("Outboxes, retry stores and inboxes are searched with --store");
+    }
+  }
+
+  private Map<String, @Nullable Object> json(Whereabouts findings) {
+    return Output.fields(
+        "topic", topic,
+        "complete", findings.unchecked().isEmpty(),
+        "places", findings.places().stream().map(this::json).toList(),
+        "checked", findings.checked(),
+        "unchecked",
+            findings.unchecked().stream()
+                .map(one -> Output.fields("what", one.what(), "why", output.failure(one.why())))
+                .toList());
+  }
+
+  private Map<String, @Nullable Object> json(Place place) {
+    return Output.fields(
+        "id", place.id(),
+        "key", place.key().orElse(null),
+        "state", place.state().name(),
+        "group", place.group(),
+        "at", place.at() == null ? null : place.at().toString(),
+        "where", place.where(),
+        "reason", output.failure(place.reason()));
+  }
+}

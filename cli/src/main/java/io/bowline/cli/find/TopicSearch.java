@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.find;
+
+import io.bowline.cli.find.Whereabouts.Place;
+import io.bowline.cli.find.Whereabouts.State;
+import io.bowline.cli.topics.TailCommand;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Received;
+import io.bowline.message.Received.Origin;
+import io.bowline.message.Stamp;
+import io.bowline.message.engine.LetterFacts;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.TopicSpec;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** The part of {@code bowline find} that reads the topic and the positions of its groups. */
+final class TopicSearch {
+
+  private final BrokerAdmin admin;
+  private final Whereabouts findings;
+  private final String topic;
+  private final Set<String> groups = new TreeSet<>();
+  private final Map<String, Predicate<Origin>> unacknowledged = new TreeMap<>();
+
+  /** The newest messages that match. When a topic grows, keys move to higher lanes. */
+  private final NavigableSet<Copy> copies =
+      new TreeSet<>(
+          Comparator.<Copy>comparingInt(copy -> copy.at.lane()).thenComparing(Copy::number));
+
+  private long matches;
+  private boolean complete;
+
+  /**
+   * A message without its body.
+   *
+   * @param number counts the matches as they are read
+   * @param replays how often it was replayed
+   * @param source of its producer, which is the reading group for a replay
+   * @param restricted whether it was replayed to one group only
+   */
+  private record Copy(
+      long number,
+      String id,
+      Optional<String> key,
+      Origin at,
+      int replays,
+      String source,
+      boolean restricted) {
+    boolean isReplayOf(String group) {
+      return source.equals(TopicSpec.replayGroup(group));
+    }
+  }
+
+  TopicSearch(BrokerAdmin admin, Whereabouts findings) {
+    this.admin = admin;
+    this.findings = findings;
+    this.topic = findings.topic;
+  }
+
+  Set<String> groups() {
+    return groups;
+  }
+
+  /** Reads the positions of these groups, or of all that the broker lists. */
+  void readPositions(List<String> named) {
+    groups.addAll(named);
+    if (named.isEmpty()) {
+      findings.check(
+          "the list of groups",
+          () -> {
+            admin.groups(topic).stream()
+                .filter(group -> !TailCommand.isOwn(group))
+                .forEach(groups::add);
+            return true;
+          });
+    }
+    for (String group : groups) {
+      findings.check("group " + group, () -> readPosition(group, !named.isEmpty()));
+    }
+  }
+
+  private boolean readPosition(String group, boolean typed) {
+    if (typed && !admin.knowsGroup(topic, group)) {
+      throw new IllegalStateException("the broker does not know it: check the name");
+    }
+    Optional<BacklogCursor> opened = admin.browse(topic, group);
+    if (opened.isEmpty()) {
+      requireEmpty(admin, topic, group, "");
+    } else {
+      try (BacklogCursor cursor = opened.get()) {
+        unacknowledged.put(group, cursor.unacknowledged());
+        cursor.losses().forEach(loss -> findings.skipLost(topic, group, loss));
+      }
+    }
+    return true;
+  }
+
+  /** Without a cursor, only an empty backlog shows that a message does not wait for a group. */
+  static void requireEmpty(BrokerAdmin admin, String topic, String group, String advice) {
+    long messages = admin.backlog(topic, group).messages();
+    if (messages > 0 || admin.holdsUncounted(topic, group)) {
+      throw new IllegalStateException(
+          "%s, which this broker shows only to members of group %s%s"
+              .formatted(
+                  messages > 0 ? messages + " messages wait" : "a running member may hold messages",
+                  group,
+                  advice));
+    }
+  }
+
+  /** Reads what the broker retains of the topic. */
+  void readMessages(TopicScan scan, boolean allLanes) {
+    Optional<String> reader = unacknowledged.keySet().stream().findFirst();
+    String key = allLanes ? null : findings.key;
+    complete =
+        findings.check(
+            key == null ? "topic " + topic : "the key's lanes of topic " + topic,
+            () -> {
+              Optional<BacklogCursor> opened =
+                  reader.isPresent() ? admin.browse(topic, reader.get()) : admin.browse(topic);
+              if (opened.isEmpty() && groups.isEmpty()) {
+                throw new IllegalStateException(
+                    "this broker needs a group to read it: give --group");
+              }
+              if (opened.isEmpty()) {
+                return false; // each group has answered for itself
+              }
+              try (BacklogCursor cursor = opened.get()) {
+                cursor.rewind(key);
+                scan.read(topic, cursor, this::note);
+              }
+              return true;
+            });
+    if (matches > findings.limit) {
+      findings.skipBeyondLimit("topic " + topic, "newest");
+    }
+    copies.forEach(this::report);
+  }
+
+  /** Whether all messages that the topic retains were read. */
+  boolean isComplete() {
+    return complete;
+  }
+
+  private void note(Received message) {
+    if (findings.matches(message)) {
+      copies.add(
+          new Copy(
+              ++matches,
+              message.id(),
+              message.key(),
+              message.origin(),
+              LetterFacts.replays(message),
+              message.stamp().map(Stamp::source).orElse(""),
+              message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)));
+      if (matches > findings.limit) {
+        copies.pollFirst();
+      }
+    }
+  }
+
+  private void report(Copy copy) {
+    String where =
+        "lane %d, position %s%s"
+            .formatted(copy.at.lane(), copy.at.position(), copy.replays > 0 ? ", a replay" : "");
+    if (unacknowledged.isEmpty()) {
+      findings.add(new Place(State.STORED, copy.id, copy.key, null, null, where, ""));
+    }
+    unacknowledged.forEach(
+        (group, waits) -> {
+          if (!copy.restricted || copy.isReplayOf(group)) {
+            State state = waits.test(copy.at) ? State.WAITING : State.ACKNOWLEDGED;
+            findings.add(new Place(state, copy.id, copy.key, group, null, where, ""));
+          }
+        });
+  }
+
+  /**
+   * What became of a dead letter that its group no longer has. The broker does not record that, but
+   * a replay leaves a copy in the topic, which is retained at least as long as the failed message.
+   *
+   * @param replays how often the failed message had been replayed
+   */
+  State ofRemovedLetter(String id, String group, int replays) {
+    List<Copy> same = copies.stream().filter(copy -> copy.id.equals(id)).toList();
+    if (same.stream().anyMatch(copy -> copy.isReplayOf(group) && copy.replays == replays + 1)) {
+      return State.REPLAYED;
+    }
+    return complete && same.stream().anyMatch(copy -> copy.replays == replays)
+        ? State.DISCARDED
+        : State.REPLAYED_OR_DISCARDED;
+  }
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.find;
+
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Failures;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.message.Received;
+import io.bowline.transport.Loss;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** What {@code bowline find} looks for, what it has found, and where it has looked. */
+final class Whereabouts {
+  /** Where a message is, in the order in which it travels. */
+  enum State {
+    SCHEDULED,
+    OUTBOX,
+    OUTBOX_PARKED,
+    /** In the topic, of which no group is known. */
+    STORED,
+    WAITING,
+    ACKNOWLEDGED,
+    RETRYING,
+    RETRY_PARKED,
+    DEAD_LETTER,
+    REPLAYED,
+    DISCARDED,
+    REPLAYED_OR_DISCARDED,
+    APPLIED
+  }
+
+  /**
+   * A message in one place.
+   *
+   * @param group null before it has reached a group
+   * @param at when it is due, if it is scheduled or retrying; otherwise when it came there
+   */
+  record Place(
+      State state,
+      String id,
+      Optional<String> key,
+      @Nullable String group,
+      @Nullable Instant at,
+      String where,
+      String reason) {
+    Place withKey(@Nullable String known) {
+      return new Place(state, id, Optional.ofNullable(known), group, at, where, reason);
+    }
+
+    /** The message in a later state, which it entered at an unknown time. */
+    Place in(State later) {
+      return new Place(later, id, key, group, null, where, reason);
+    }
+  }
+
+  /** Something that was not searched completely. */
+  record Unchecked(String what, String why) {}
+
+  final String topic;
+  final @Nullable String id;
+  final @Nullable String key;
+
+  /** The most messages that are kept of one topic or table. */
+  final int limit;
+
+  private final List<Place> places = new ArrayList<>();
+  private final List<String> checked = new ArrayList<>();
+  private final List<Unchecked> unchecked = new ArrayList<>();
+  private int failure = Exit.FINE;
+
+  Whereabouts(String topic, @Nullable String id, @Nullable String key, int limit) {
+    this.topic = topic;
+    this.id = id;
+    this.key = key;
+    this.limit = limit;
+  }
+
+  boolean matches(Received message) {
+    return (key == null || message.key().filter(key::equals).isPresent())
+        && (id == null || message.id().equals(id));
+  }
+
+  void add(Place place) {
+    places.add(place);
+  }
+
+  /**
+   * Runs one part of the search. If it fails, that is noted, so that the other parts still answer.
+   *
+   * @param part returns whether there was such a thing to search
+   * @return whether it found the thing and searched it completely
+   */
+  boolean check(String what, BooleanSupplier part) {
+    try {
+      boolean exists = part.getAsBoolean();
+      if (exists) {
+        checked.add(what);
+      }
+      return exists;
+    } catch (WrongUsage wrong) {
+      throw wrong;
+    } catch (RuntimeException failed) {
+      fail(what, failed);
+      return false;
+    }
+  }
+
+  void fail(String what, RuntimeException failed) {
+    Failures.trace(failed);
+    skip(what, failed.getMessage() == null ? failed.toString() : failed.getMessage());
+    failure = Math.max(failure, Exit.of(failed));
+  }
+
+  /** Notes what could not be searched. */
+  void skip(String what, String why) {
+    unchecked.add(new Unchecked(what, why));
+  }
+
+  /** Notes messages that the broker removed before a group read them: any may be the wanted one. */
+  void skipLost(String where, String group, Loss loss) {
+    skip(
+        "messages of group %s that were lost in lane %d of %s".formatted(group, loss.lane(), where),
+        loss.detail());
+  }
+
+  /** Notes that there were more messages than the limit. */
+  void skipBeyondLimit(String where, String kept) {
+    skip(where, "only the %s %d messages are shown: raise --limit".formatted(kept, limit));
+  }
+
+  /** The id that is searched for, or else those that were found so far. */
+  Set<String> ids() {
+    Set<String> ids = new LinkedHashSet<>();
+    places.forEach(place -> ids.add(place.id));
+    return id == null ? ids : Set.of(id);
+  }
+
+  /** The places by message: first those that are in the topic, in its order. */
+  List<Place> places() {
+    Set<State> inTopic = Set.of(State.STORED, State.WAITING, State.ACKNOWLEDGED);
+    Map<String, Integer> ranks = new LinkedHashMap<>();
+    places.stream()
+        .sorted(Comparator.comparing(place -> !inTopic.contains(place.state)))
+        .forEach(place -> ranks.putIfAbsent(place.id, ranks.size()));
+    Map<String, String> keys = new HashMap<>(); // inboxes do not record them
+    places.forEach(place -> place.key.ifPresent(known -> keys.put(place.id, known)));
+    return places.stream()
+        .map(place -> place.state == State.APPLIED ? place.withKey(keys.get(place.id)) : place)
+        .sorted(
+            Comparator.comparing((Place place) -> ranks.getOrDefault(place.id, 0))
+                .thenComparing(Place::group, Comparator.nullsFirst(Comparator.naturalOrder()))
+                .thenComparing(Place::state))
+        .toList();
+  }
+
+  List<String> checked() {
+    return checked;
+  }
+
+  List<Unchecked> unchecked() {
+    return unchecked;
+  }
+
+  int status() {
+    return Math.max(failure, Exit.of(unchecked.isEmpty() && !places.isEmpty()));
+  }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.gaps;
+
+import io.bowline.cli.command.Change;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.repair.ReportedGaps;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.gap.Gap;
+import io.bowline.gap.GapStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** A command of {@code bowline gap}: acts on some reported gaps of a group. */
+abstract class GapCommand extends Subcommand.OnStore {
+  /** For the help of each. */
+  static final String JSON = "JSON: topic, group, dryRun, gaps[] with id, done and detail.";
+
+  @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
+  private String topic = "";
+
+  @Parameters(index = "2", paramLabel = "GROUP", description = "The group that reads it.")
+  private String group = "";
+
+  @ArgGroup(multiplicity = "1")
+  private Choice choice = new Choice();
+
+  @Mixin final Change change = new Change();
+
+  /** One of these. */
+  private static final class Choice {
+    @Option(names = "--all", required = true, description = "All reported gaps.")
+    private boolean all;
+
+    @Option(
+        names = "--id",
+        required = true,
+        paramLabel = "ID",
+        description = "The gap that bowline gaps lists with this id; may be repeated.")
+    private List<String> ids = new ArrayList<>();
+  }
+
+  /** What became of a gap. */
+  record Outcome(boolean done, String detail) {}
+
+  GapCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  /** Applies an action to each chosen gap, and returns the exit status. */
+  int applyToChosen(BiFunction<GapStore, Gap, Outcome> action) {
+    return store.gaps(gaps -> apply(action, gaps));
+  }
+
+  private int apply(BiFunction<GapStore, Gap, Outcome> action, GapStore gaps) {
+    List<Map<String, @Nullable Object>> results = new ArrayList<>();
+    boolean fine = true;
+    for (Gap gap : ReportedGaps.chosen(gaps, topic, group, choice.all ? List.of() : choice.ids)) {
+      Outcome outcome = action.apply(gaps, gap);
+      String id = ReportedGaps.id(gap);
+      fine &= outcome.done;
+      results.add(Output.fields("id", id, "done", outcome.done, "detail", outcome.detail));
+      if (!output.isJson()) {
+        output.print("Gap %s: %s".formatted(id, outcome.detail));
+      }
+    }
+    output.result(
+        Output.fields("topic", topic, "group", group, "dryRun", change.isDryRun(), "gaps", results),
+        () -> output.print(results.size() + " gaps"));
+    return Exit.of(fine);
+  }
+}

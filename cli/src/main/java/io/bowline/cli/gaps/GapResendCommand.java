@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.gaps;
+
+import io.bowline.cli.command.LetterChoice;
+import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.repair.ReportedGaps;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.gap.Gap;
+import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.jdbc.JdbcMessageSearch;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.Resent;
+import io.bowline.producer.Outcome;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code bowline gap resend}. */
+@Command(
+    name = "resend",
+    description = "Sends the messages of gaps again, from an outbox that keeps sent messages.",
+    footer = {
+      "",
+      "All groups of the topic receive them, after newer messages of their keys. The gaps stay"
+          + " open:",
+      "dismiss them once the messages are processed. Exit status 1 if the outbox has not kept one.",
+      "A gap that does not name the keys of all its messages needs --since. Then all messages of",
+      "the topic from that time are sent again, except those that the group's inbox in STORE has",
+      "processed. Groups without an inbox process the others twice: try --dry-run first.",
+      GapCommand.JSON,
+      "",
+      "  bowline gap resend jdbc:postgresql://db/beans beans.deduct bean-service --all \\",
+      "      --outbox trades --key-sequences trade-service --outbox-store"
+          + " jdbc:postgresql://db/trades"
+    })
+public final class GapResendCommand extends GapCommand {
+  /** A relay records a message after its confirm, and by another clock than the consumer's. */
+  private static final Duration MARGIN = Duration.ofMinutes(1);
+
+  @Option(
+      names = "--outbox",
+      required = true,
+      paramLabel = "NAME",
+      description = "The name of the outbox.")
+  private String name = "";
+
+  @Option(
+      names = "--key-sequences",
+      required = true,
+      paramLabel = "SOURCE",
+      description = "The source of its key numbers; gaps of other sources are refused.")
+  private String source = "";
+
+  @Option(
+      names = "--outbox-store",
+      paramLabel = "ADDRESS",
+      description = "Its database, if that is not STORE; with the user in the address.")
+  private @Nullable String address;
+
+  @Option(
+      names = "--outbox-password-file",
+      paramLabel = "FILE",
+      description = "A file with the password for --outbox-store.")
+  private @Nullable Path passwordFile;
+
+  @Option(
+      names = "--since",
+      paramLabel = "TIME",
+      converter = LetterChoice.Time.class,
+      description =
+          "For gaps without keys: what was sent since 2026-03-01T12:00Z, or with 2h since 2h ago.")
+  private @Nullable Instant since;
+
+  @Option(
+      names = "--until",
+      paramLabel = "TIME",
+      converter = LetterChoice.Time.class,
+      description = "The end of that time; a minute after the gap was noticed by default.")
+  private @Nullable Instant until;
+
+  public GapResendCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    if (address == null && passwordFile != null) {
+      throw new WrongUsage("--outbox-password-file needs --outbox-store");
+    }
+    if (until != null && (since == null || !since.isBefore(until))) {
+      throw new WrongUsage("--until needs an earlier --since");
+    }
+    DataSource database = address == null ? store.database() : store.other(address, passwordFile);
+    var unused = WrongUsage.checked(() -> JdbcOutbox.in(database, name).keySequences(source));
+    OutboxRepair repair = new OutboxRepair(database, name);
+    repair.outbox();
+    return applyToChosen((gaps, gap) -> resend(repair, gap));
+  }
+
+  private Outcome resend(OutboxRepair repair, Gap gap) {
+    try {
+      if (ReportedGaps.namesAll(gap)) {
+        return resendNamed(repair, gap);
+      }
+      return since == null
+          ? new Outcome(false, "nothing was sent: " + ReportedGaps.UNNAMED)
+          : resendCandidates(repair, gap, since);
+    } catch (IllegalArgumentException refused) {
+      return new Outcome(false, String.valueOf(refused.getMessage()));
+    }
+  }
+
+  private Outcome resendCandidates(OutboxRepair repair, Gap gap, Instant from) {
+    Instant end = until == null ? gap.since().plus(MARGIN) : until;
+    Resent<String> result =
+        repair.resendCandidates(
+            gap, source, from, end, ids -> processed(gap, ids), change.operator());
+    int resent = result.resent().size();
+    long lost = gap.cause() == Gap.Cause.UNKNOWN ? gap.to() - gap.from() + 1 : 1;
+    return new Outcome(
+        resent >= lost,
+        "%d messages of %s until %s %s sent again. %s"
+            .formatted(
+                resent,
+                from,
+                end,
+                change.isDryRun() ? "would be" : "are",
+                resent >= lost
+                    ? "Whether they include all lost ones cannot be known"
+                    : "More were lost: they were sent at another time, or are not kept"));
+  }
+
+  private List<String> processed(Gap gap, List<String> ids) {
+    return store.isDatabase()
+        ? JdbcMessageSearch.in(store.database(), gap.topic())
+            .inbox(List.of(gap.group()), ids)
+            .orElse(List.of())
+            .stream()
+            .map(JdbcMessageSearch.Found::id)
+            .toList()
+        : List.of();
+  }
+
+  private Outcome resendNamed(OutboxRepair repair, Gap gap) {
+    Resent<KeyNumbers> result = repair.resend(gap, source, change.operator());
+    int resent = result.resent().size();
+    String detail =
+        "%d messages %s sent again, and %d still wait in the outbox"
+            .formatted(resent, change.isDryRun() ? "would be" : "are", result.waiting().size());
+    boolean complete = result.missing().isEmpty();
+    return new Outcome(complete, complete ? detail : detail + "; not kept: " + result.missing());
+  }
+}

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.gaps;
+
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.repair.ReportedGaps;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.text.Spans;
+import io.bowline.gap.ChainState;
+import io.bowline.gap.Gap;
+import io.bowline.gap.Gap.KeyNumbers;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline gaps}: shows a group's missing messages, as saved by its members. */
+@Command(
+    name = "gaps",
+    description = {
+      "Lists the lost messages of a group, from the store of its members.",
+      "Changes nothing, and does not ask the broker."
+    },
+    footer = {
+      "",
+      "A GAP was reported as lost; a SUSPECT may still arrive. Exit status 1 if there is a GAP,",
+      "or if the store has nothing for this topic and group. A source that begins with broker:",
+      "names the cause of a loss at the broker. A key is known once the same member has received"
+          + " an",
+      "earlier and a later message of it, so not for a loss during a restart. bowline gap takes the"
+          + " ID.",
+      "JSON: topic, group, fine; missing[] with id, state, lane, source, epoch (hexadecimal),",
+      "from, to, count, since, keys[] (key, from, to); chains[] with lane, source, epoch,",
+      "base, watermark, duplicates.",
+      "",
+      "  bowline gaps jdbc:postgresql://db/beans --store-user me beans.deduct bean-service",
+      "  bowline gaps redis://localhost:6379 beans.deduct bean-service --chains"
+    })
+public final class GapsCommand extends Subcommand.OnStore {
+  @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
+  private String topic = "";
+
+  @Parameters(index = "2", paramLabel = "GROUP", description = "The group that reads it.")
+  private String group = "";
+
+  @Option(
+      names = "--chains",
+      description = "Also shows up to which number each producer's messages are processed.")
+  private boolean chains;
+
+  private final Clock clock = Clock.systemUTC();
+
+  private record Saved(Map<Integer, List<ChainState>> lanes, List<Gap> missed) {}
+
+  public GapsCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    Saved saved = store.gaps(all -> new Saved(all.read(topic, group), all.gaps(topic, group)));
+    Map<Integer, List<ChainState>> lanes = new TreeMap<>(saved.lanes);
+    List<Gap> missed = saved.missed;
+    List<Gap> gaps = missed.stream().filter(GapsCommand::isReported).toList();
+    boolean known = !missed.isEmpty() || lanes.values().stream().anyMatch(all -> !all.isEmpty());
+    if (output.isJson()) {
+      output.document(json(lanes, missed, known && gaps.isEmpty()));
+    } else if (known) {
+      print(lanes, missed);
+    } else {
+      output.print(ReportedGaps.unknown(topic, group));
+    }
+    return Exit.of(known && gaps.isEmpty());
+  }
+
+  private static boolean isReported(Gap gap) {
+    return gap.state() == Gap.State.GAP;
+  }
+
+  private void print(Map<Integer, List<ChainState>> lanes, List<Gap> missed) {
+    if (!missed.isEmpty()) {
+      Table table = new Table("STATE", "LANE", "SOURCE", "EPOCH", "NUMBERS", "FOR", "ID", "KEYS");
+      missed.forEach(one -> row(table, one));
+      output.print(table);
+      if (missed.stream().anyMatch(one -> isReported(one) && !ReportedGaps.namesAll(one))) {
+        output.remark("KEYS are incomplete: " + ReportedGaps.UNNAMED);
+      }
+    }
+    if (chains) {
+      Table table = new Table("LANE", "SOURCE", "EPOCH", "COMPLETED", "SET ASIDE", "DUPLICATES");
+      lanes.forEach((lane, all) -> all.forEach(chain -> row(table, lane, chain)));
+      output.print(table);
+    }
+    long gaps = missed.stream().filter(GapsCommand::isReported).count();
+    String line =
+        "%d gaps, %d suspects, %d chains in %d lanes"
+            .formatted(
+                gaps,
+                missed.size() - gaps,
+                lanes.values().stream().mapToInt(List::size).sum(),
+                lanes.size());
+    output.print(gaps > 0 ? Output.Colour.RED : Output.Colour.GREEN, line);
+  }
+
+  private void row(Table table, Gap one) {
+    boolean numbered = one.cause() == Gap.Cause.UNKNOWN;
+    String messages = one.to() == 0 ? "(count unknown)" : "(up to " + one.to() + " messages)";
+    table.row(
+        one.state().name(),
+        one.lane(),
+        one.source(),
+        numbered ? Long.toHexString(one.epoch()) : "-",
+        numbered ? range(one.from(), one.to()) : messages,
+        Spans.shown(Duration.between(one.since(), clock.instant())),
+        ReportedGaps.id(one),
+        one.keys().isEmpty()
+            ? "(unknown)"
+            : one.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(" ")));
+  }
+
+  private static void row(Table table, int lane, ChainState chain) {
+    table.row(
+        lane,
+        chain.source(),
+        Long.toHexString(chain.epoch()),
+        range(chain.extent().base(), chain.extent().watermark()),
+        chain.counts().setAside().stream().mapToLong(range -> range.to() - range.from() + 1).sum(),
+        chain.counts().duplicates());
+  }
+
+  private static String range(long from, long to) {
+    return from == to ? "" + from : from + ".." + to;
+  }
+
+  private Map<String, @Nullable Object> json(
+      Map<Integer, List<ChainState>> lanes, List<Gap> missed, boolean fine) {
+    List<Map<String, @Nullable Object>> all = new ArrayList<>();
+    lanes.forEach((lane, chains) -> chains.forEach(chain -> all.add(json(lane, chain))));
+    return Output.fields(
+        "topic",
+        topic,
+        "group",
+        group,
+        "fine",
+        fine,
+        "missing",
+        missed.stream().map(GapsCommand::json).toList(),
+        "chains",
+        all);
+  }
+
+  private static Map<String, @Nullable Object> json(int lane, ChainState chain) {
+    return Output.fields(
+        "lane",
+        lane,
+        "source",
+        chain.source(),
+        "epoch",
+        Long.toHexString(chain.epoch()),
+        "base",
+        chain.extent().base(),
+        "watermark",
+        chain.extent().watermark(),
+        "duplicates",
+        chain.counts().duplicates());
+  }
+
+  private static Map<String, @Nullable Object> json(Gap one) {
+    return Output.fields(
+        "id",
+        ReportedGaps.id(one),
+        "state",
+        one.state().name(),
+        "lane",
+        one.lane(),
+        "source",
+        one.source(),
+        "epoch",
+        Long.toHexString(one.epoch()),
+        "from",
+        one.from(),
+        "to",
+        one.to(),
+        "count",
+        one.to() - one.from() + 1,
+        "since",
+        one.since().toString(),
+        "keys",
+        one.keys().stream()
+            .map(key -> Output.fields("key", key.key(), "from", key.from(), "to", key.to()))
+            .toList());
+  }
+}

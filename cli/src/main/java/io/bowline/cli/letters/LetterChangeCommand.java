@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.letters;
+
+import io.bowline.Bowline;
+import io.bowline.cli.command.Change;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ProgressLine;
+import io.bowline.cli.terminal.Stop;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.replay.ReplayBuilder;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import picocli.CommandLine.Mixin;
+
+/**
+ * A command that replays or discards dead letters.
+ *
+ * @param <R> its report
+ */
+abstract class LetterChangeCommand<R> extends Subcommand {
+  @Mixin final Letters letters;
+  @Mixin private final Change options = new Change();
+
+  LetterChangeCommand(Terminal terminal) {
+    super(terminal);
+    letters = new Letters(terminal, output);
+  }
+
+  /** Makes the change, and passes the id of each selected letter to a listener. */
+  abstract R run(ReplayBuilder selected, Consumer<String> found);
+
+  abstract boolean isComplete(R report);
+
+  /** Prints a report, and returns whether all that was asked for was done. */
+  abstract boolean show(R report);
+
+  /**
+   * Runs the change, prints its report and returns the exit status.
+   *
+   * @param ids the ids that must be found
+   */
+  final int change(Set<String> ids, UnaryOperator<ReplayBuilder> settings) {
+    Set<String> missing = new LinkedHashSet<>(ids);
+    try (Stop stop = Stop.interrupting(Thread.currentThread(), letters.within());
+        Bowline bowline = letters.connect()) {
+      R report = withProgress(bowline, settings, missing::remove);
+      if (stop.isAsked()) {
+        var unused = Thread.interrupted(); // it has had its effect, and would disturb the close
+      }
+      boolean done = show(report);
+      String absent =
+          isComplete(report)
+              ? "No selected dead letter of this group has the id "
+              : "The run ended before it found the id ";
+      missing.forEach(id -> output.remark(absent + id));
+      return Exit.of(done && missing.isEmpty());
+    }
+  }
+
+  private R withProgress(
+      Bowline bowline, UnaryOperator<ReplayBuilder> settings, Consumer<String> found) {
+    try (ProgressLine line = letters.progress()) {
+      ReplayBuilder all = letters.of(bowline, line);
+      ReplayBuilder selected = WrongUsage.checked(() -> settings.apply(all.by(options.who())));
+      return run(options.isDryRun() ? selected.dryRun() : selected, found);
+    }
+  }
+}

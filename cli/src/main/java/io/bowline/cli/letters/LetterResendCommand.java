@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.letters;
+
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.replay.ReplayBuilder;
+import io.bowline.replay.ReplayReport;
+import io.bowline.replay.ReplayReport.Fate;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A command that sends dead letters back to their topics. */
+abstract class LetterResendCommand extends LetterChangeCommand<ReplayReport> {
+  LetterResendCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  final ReplayReport run(ReplayBuilder selected, Consumer<String> found) {
+    return selected.onResult(entry -> found.accept(entry.id())).run(letters.within());
+  }
+
+  @Override
+  final boolean isComplete(ReplayReport report) {
+    return report.complete();
+  }
+
+  @Override
+  final boolean show(ReplayReport report) {
+    output.result(json(report), () -> print(report));
+    report.warnings().forEach(warning -> output.remark("WARNING: " + warning));
+    boolean intact = letters.isIntact(report);
+    boolean done = letters.isDone(report.end(), report.complete(), report.trouble());
+    return done && intact && !leftSelected(report);
+  }
+
+  private boolean leftSelected(ReplayReport report) {
+    return !Set.of(Fate.REPLAYED, Fate.NOT_SELECTED, Fate.OTHER_GROUP)
+        .containsAll(report.counts().keySet());
+  }
+
+  private void print(ReplayReport report) {
+    if (!report.entries().isEmpty()) {
+      Table table = new Table("ID", "TOPIC", report.dryRun() ? "WOULD BE" : "WAS");
+      report
+          .entries()
+          .forEach(entry -> table.row(entry.id(), entry.topic().orElse("-"), entry.fate().name()));
+      output.print(table);
+    }
+    if (report.entries().size() == ReplayReport.MAX_ENTRIES) {
+      output.print("Only the first %d are named.".formatted(ReplayReport.MAX_ENTRIES));
+    }
+    Map<String, Long> others = Letters.counts(report);
+    others.remove(Fate.REPLAYED.name());
+    output.print(
+        "%d %sreplayed%s"
+            .formatted(
+                report.count(Fate.REPLAYED),
+                report.dryRun() ? "would be " : "",
+                others.isEmpty() ? "" : "; not replayed: " + others));
+  }
+
+  private Map<String, @Nullable Object> json(ReplayReport report) {
+    return Output.fields(
+        "dryRun",
+        report.dryRun(),
+        "end",
+        report.end().name(),
+        "complete",
+        report.complete(),
+        "warnings",
+        report.warnings().stream().map(output::failure).toList(),
+        "counts",
+        Letters.counts(report),
+        "comesAgain",
+        report.comesAgain(),
+        "outOfOrder",
+        report.outOfOrder(),
+        "losses",
+        Letters.losses(report.losses()),
+        "trouble",
+        output.failure(report.trouble()),
+        "letters",
+        report.entries().stream()
+            .map(
+                entry ->
+                    Output.fields(
+                        "id", entry.id(),
+                        "topic", entry.topic().orElse(null),
+                        "fate", entry.fate().name()))
+            .toList());
+  }
+}

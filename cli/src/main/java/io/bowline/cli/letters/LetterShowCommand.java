@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.letters;
+
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.MessageView;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.message.Received;
+import io.bowline.replay.DeadLetterSummary;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline dead-letters show}. */
+@Command(
+    name = "show",
+    description = "Shows one dead letter with its headers and body. Acknowledges nothing.",
+    footer = {
+      "",
+      "Exit status 1 if there is none with this id, or if dead letters were lost.",
+      "",
+      "  bowline dead-letters show kafka://localhost:9092 beans.dead bean-service 019a…"
+    })
+public final class LetterShowCommand extends Subcommand {
+  @Mixin private final Letters letters;
+
+  @Parameters(index = "3", paramLabel = "ID", description = "Its message id.")
+  private String id = "";
+
+  @Option(
+      names = "--bytes",
+      paramLabel = "N",
+      defaultValue = MessageView.BYTES,
+      description = "Shows up to N bytes of the body, ${DEFAULT-VALUE} by default.")
+  private int bytes;
+
+  public LetterShowCommand(Terminal terminal) {
+    super(terminal);
+    letters = new Letters(terminal, output);
+  }
+
+  @Override
+  public Integer call() {
+    List<Received> found = new ArrayList<>();
+    DeadLetterSummary read =
+        letters.read(all -> all.ids(Set.of(id)).limit(1), letters.progress(), found::add);
+    boolean fine = letters.isFine(read);
+    if (found.isEmpty()) {
+      output.remark(
+          "No dead letter of %s in %s%s has the id %s"
+              .formatted(
+                  letters.group(),
+                  letters.topic(),
+                  read.complete() ? "" : " that was read",
+                  Output.harmless(id)));
+      return Exit.FINDINGS;
+    }
+    MessageView view = new MessageView(found.get(0), bytes);
+    if (output.isJson()) {
+      output.message(view, true);
+    } else {
+      output.verbatim(view.page());
+    }
+    return Exit.of(fine);
+  }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.letters;
+
+import io.bowline.cli.command.LetterChoice;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.replay.DeadLetterSummary;
+import io.bowline.replay.DeadLetterSummary.Cause;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code bowline dead-letters summary}. */
+@Command(
+    name = "summary",
+    description = "Counts the dead letters of a group by cause. Acknowledges nothing.",
+    footer = {
+      "",
+      "A cause is an exception and its reason, with # for each word that has a digit.",
+      "Exit status 1 if not all could be read, or if dead letters were lost.",
+      "",
+      "  bowline dead-letters summary kafka://localhost:9092 beans.dead bean-service --since 2h"
+    })
+public final class LetterSummaryCommand extends Subcommand {
+  @Mixin private final Letters letters;
+  @Mixin private final LetterChoice choice = new LetterChoice();
+
+  public LetterSummaryCommand(Terminal terminal) {
+    super(terminal);
+    letters = new Letters(terminal, output);
+  }
+
+  @Override
+  public Integer call() {
+    DeadLetterSummary summary = letters.summary(choice::in);
+    output.result(
+        Output.fields(
+            "deadLetters", letters.topic(),
+            "group", letters.group(),
+            "complete", summary.complete(),
+            "letters", summary.letters(),
+            "others", summary.others(),
+            "losses", Letters.losses(summary.losses()),
+            "causes", summary.causes().stream().map(LetterSummaryCommand::json).toList()),
+        () -> print(summary));
+    return Exit.of(letters.isFine(summary));
+  }
+
+  private void print(DeadLetterSummary summary) {
+    Table table = new Table("CAUSE", "LETTERS", "FIRST", "LAST", "EXCEPTION", "REASON");
+    for (Cause cause : summary.causes()) {
+      String exception = cause.exception().substring(cause.exception().lastIndexOf('.') + 1);
+      table.row(
+          cause.id(),
+          cause.letters(),
+          shown(cause.first()),
+          shown(cause.last()),
+          exception,
+          cause.reason());
+    }
+    if (summary.others() > 0) {
+      table.row("others", summary.others());
+    }
+    if (table.lines() > 1) {
+      output.print(table);
+    }
+    output.print(letters.counted(summary.letters(), summary.complete()));
+  }
+
+  private static String shown(Optional<Instant> time) {
+    return time.map(at -> at.truncatedTo(ChronoUnit.SECONDS).toString()).orElse("-");
+  }
+
+  private static Map<String, @Nullable Object> json(Cause cause) {
+    return Output.fields(
+        "id", cause.id(),
+        "exception", cause.exception(),
+        "reason", cause.reason(),
+        "letters", cause.letters(),
+        "first", cause.first().map(Instant::toString).orElse(null),
+        "last", cause.last().map(Instant::toString).orElse(null),
+        "exampleId", cause.exampleId());
+  }
+}

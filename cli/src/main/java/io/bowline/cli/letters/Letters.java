@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.letters;
+
+import io.bowline.Bowline;
+import io.bowline.cli.access.Access;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.ProgressLine;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.cli.text.Spans;
+import io.bowline.message.Received;
+import io.bowline.replay.DeadLetterSummary;
+import io.bowline.replay.ReplayBuilder;
+import io.bowline.replay.ReplayReport;
+import io.bowline.replay.ReplayReport.End;
+import io.bowline.transport.Loss;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The arguments that name the dead letters of a group, and what all their commands share. */
+final class Letters {
+  @Mixin private final Access access;
+
+  @Parameters(index = "1", paramLabel = "DEAD-LETTERS", description = "The dead-letter topic.")
+  private String topic = "";
+
+  @Parameters(index = "2", paramLabel = "GROUP", description = "The group whose handler failed.")
+  private String group = "";
+
+  @Option(
+      names = "--quiet",
+      paramLabel = "SPAN",
+      defaultValue = "5s",
+      description =
+          "If the broker cannot count, stops after this silence, ${DEFAULT-VALUE} by default.")
+  private Duration quiet = ReplayBuilder.DEFAULT_QUIET;
+
+  @Option(
+      names = "--within",
+      paramLabel = "SPAN",
+      defaultValue = "5m",
+      description = "Stops after this time in any case, ${DEFAULT-VALUE} by default.")
+  private Duration within = Duration.ofMinutes(5);
+
+  @Option(
+      names = "--join",
+      description = "Continues if the broker does not know GROUP, and may create GROUP.replay.")
+  private boolean join;
+
+  private final Terminal terminal;
+  private final Output output;
+
+  Letters(Terminal terminal, Output output) {
+    access = new Access(terminal);
+    this.terminal = terminal;
+    this.output = output;
+  }
+
+  String topic() {
+    return topic;
+  }
+
+  String group() {
+    return group;
+  }
+
+  Duration within() {
+    return within;
+  }
+
+  Bowline connect() {
+    return access.connect();
+  }
+
+  ProgressLine progress() {
+    return new ProgressLine(terminal, output);
+  }
+
+  ReplayBuilder of(Bowline bowline, ProgressLine line) {
+    ReplayBuilder letters = WrongUsage.checked(() -> bowline.replay(topic, group));
+    demandReader(bowline);
+    letters
+        .quiet(quiet)
+        .onProgress(
+            now -> line.show(now.step().name().toLowerCase(Locale.ROOT), now.done(), now.total()));
+    return join ? letters.join() : letters;
+  }
+
+  /** Passes the selected dead letters to a reader, without changing them. */
+  DeadLetterSummary read(
+      UnaryOperator<ReplayBuilder> selection, ProgressLine line, Consumer<Received> reader) {
+    return ask(selection, line, selected -> selected.read(within, reader));
+  }
+
+  /** Counts the selected dead letters by cause. */
+  DeadLetterSummary summary(UnaryOperator<ReplayBuilder> selection) {
+    return ask(selection, progress(), selected -> selected.summary(within));
+  }
+
+  private DeadLetterSummary ask(
+      UnaryOperator<ReplayBuilder> selection,
+      ProgressLine line,
+      Function<ReplayBuilder, DeadLetterSummary> question) {
+    try (line;
+        Bowline bowline = connect()) {
+      ReplayBuilder letters = of(bowline, line);
+      return question.apply(WrongUsage.checked(() -> selection.apply(letters)));
+    }
+  }
+
+  /**
+   * Checks that the group that reads exists.
+   *
+   * @throws TransportException REFUSED if it does not, so that the result would mean nothing
+   */
+  private void demandReader(Bowline bowline) {
+    String reader = ReplayBuilder.reader(group);
+    try {
+      var unused = bowline.admin().backlog(topic, reader);
+    } catch (TransportException refused) {
+      if (!join && refused.verdict() == Verdict.REFUSED) {
+        throw new TransportException(
+            Verdict.REFUSED,
+            "Dead letters are read as group %s, which was not found: %s. Check the name %s. Create the group with bowline ensure --group, or use --join"
+                .formatted(reader, refused.getMessage(), group),
+            refused);
+      }
+    }
+  }
+
+  /** Whether no dead letter is known to be lost or out of order; otherwise that is printed. */
+  boolean isIntact(ReplayReport report) {
+    boolean intact = isIntact(report.losses());
+    if (report.outOfOrder() > 0) {
+      output.remark(
+          "%d dead letters came after newer ones of their keys: check the state of these keys"
+              .formatted(report.outOfOrder()));
+    }
+    return intact && report.outOfOrder() == 0;
+  }
+
+  /** Whether there is no loss; otherwise each is printed. */
+  boolean isIntact(List<Loss> losses) {
+    for (Loss loss : losses) {
+      output.remark(
+          "LOST: %s dead letters in lane %d, by %s: %s"
+              .formatted(
+                  loss.messages() == 0 ? "an unknown number of" : "up to " + loss.messages(),
+                  loss.lane(),
+                  loss.cause(),
+                  loss.detail()));
+    }
+    return losses.isEmpty();
+  }
+
+  /** The losses as JSON. */
+  static List<Map<String, @Nullable Object>> losses(List<Loss> losses) {
+    return losses.stream()
+        .map(
+            loss ->
+                Output.fields(
+                    "lane", loss.lane(),
+                    "cause", loss.cause().name(),
+                    "messages", loss.messages() == 0 ? null : Long.valueOf(loss.messages()),
+                    "detail", loss.detail()))
+        .toList();
+  }
+
+  /** Whether all that was asked for was read, and nothing is lost; otherwise that is printed. */
+  boolean isFine(DeadLetterSummary read) {
+    boolean intact = isIntact(read.losses());
+    return isDone(read.end(), read.complete(), read.trouble()) && intact;
+  }
+
+  /** Whether a run reached its limit or the certain end; otherwise the reason is printed. */
+  boolean isDone(End end, boolean complete, @Nullable String trouble) {
+    if (end == End.TIMEOUT) {
+      output.remark(
+          "INCOMPLETE: the time ended; allow more with --within, now " + Spans.shown(within));
+    } else if (end != End.LIMIT && !complete) {
+      output.remark("INCOMPLETE" + (trouble == null ? "" : ": " + trouble));
+    } else if (trouble != null) {
+      output.remark("NOTE: " + trouble);
+    }
+    return complete || end == End.LIMIT;
+  }
+
+  /** The last line of a list or summary. */
+  String counted(long letters, boolean complete) {
+    return "%s%d dead letters of %s in %s"
+        .formatted(complete ? "" : "at least ", letters, group, topic);
+  }
+
+  /** The numbers by result. */
+  static Map<String, Long> counts(ReplayReport report) {
+    Map<String, Long> counts = new TreeMap<>();
+    report.counts().forEach((fate, count) -> counts.put(fate.name(), count));
+    return counts;
+  }
+
+  /** The value of a header, if it is present. */
+  static @Nullable String header(Received letter, String name) {
+    return letter.headers().get(name);
+  }
+}

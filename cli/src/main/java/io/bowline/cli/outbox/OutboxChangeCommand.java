@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.outbox;
+
+import io.bowline.cli.command.Change;
+import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.terminal.BodyInput;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.message.Message;
+import io.bowline.outbox.Parked;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** A command that changes the refused message of a parked key, and releases the key. */
+public abstract class OutboxChangeCommand extends OutboxCommand {
+  private static final String ANSWERS =
+      "Exit status 1 unless the key is parked for this message. JSON: outbox, messageId, dryRun.";
+
+  @Parameters(index = "2", paramLabel = "TOKEN", description = "The parked key, as list shows it.")
+  private String token = "";
+
+  @Parameters(
+      index = "3",
+      paramLabel = "ID",
+      description = "The id of its refused message, so that a repeated command changes no other.")
+  String id = "";
+
+  @Option(
+      names = "--key-sequences",
+      paramLabel = "SOURCE",
+      description = "The source of the key numbers, if the outbox has them.")
+  @Nullable String source;
+
+  @Mixin final Change change = new Change();
+
+  OutboxChangeCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  /** Fails unless the key is parked for the message. */
+  Parked refused() {
+    return repair().refused(token(token), id);
+  }
+
+  JdbcOutbox numbered(Parked key) {
+    return WrongUsage.checked(() -> repair().numbered(key, source));
+  }
+
+  /** Makes the change unless this is a dry run, and returns the exit status. */
+  int apply(Parked key, String effect, BooleanSupplier action) {
+    if (!change.isDryRun() && !action.getAsBoolean()) {
+      throw OutboxRepair.gone(id);
+    }
+    output.result(
+        Output.fields("outbox", name, "messageId", id, "dryRun", change.isDryRun()),
+        () ->
+            output.print(
+                "Message %s to %s %s %s, and its key released"
+                    .formatted(id, key.topic(), change.is(), effect)));
+    return Exit.FINE;
+  }
+
+  /** {@code bowline outbox drop}. */
+  @Command(
+      name = "drop",
+      description = "Deletes the refused message of a parked key, and sends the later ones.",
+      footer = {
+        "",
+        "No group receives it, although its change is committed. The next message takes its key"
+            + " number.",
+        ANSWERS,
+        "",
+        "  bowline outbox drop jdbc:postgresql://db/beans trades 9f0c… 019a… --dry-run"
+      })
+  public static final class Drop extends OutboxChangeCommand {
+    public Drop(Terminal terminal) {
+      super(terminal);
+    }
+
+    @Override
+    public Integer call() {
+      Parked key = refused();
+      JdbcOutbox outbox = numbered(key);
+      return apply(key, "dropped", () -> outbox.drop(key.token(), id, change.who()));
+    }
+  }
+
+  /** {@code bowline outbox correct}. */
+  @Command(
+      name = "correct",
+      description = "Changes body or headers of the refused message of a parked key, and sends it.",
+      footer = {
+        "",
+        "Its id, key and place among the messages of the key stay.",
+        ANSWERS,
+        "",
+        "  bowline outbox correct jdbc:postgresql://db/beans trades 9f0c… 019a… --file body.json"
+      })
+  public static final class Correct extends OutboxChangeCommand {
+    @Option(
+        names = "--file",
+        paramLabel = "FILE",
+        description = "The new body, byte for byte and up to 16 MiB; - for standard input.")
+    private @Nullable Path file;
+
+    @Option(
+        names = "--header",
+        paramLabel = "NAME=VALUE",
+        description = "Sets a header; may be repeated.")
+    private Map<String, String> headers = new LinkedHashMap<>();
+
+    @Option(
+        names = "--without-header",
+        paramLabel = "NAME",
+        description = "Removes a header; may be repeated.")
+    private List<String> removed = new ArrayList<>();
+
+    private final BodyInput input;
+
+    public Correct(Terminal terminal) {
+      super(terminal);
+      input = new BodyInput(terminal);
+    }
+
+    @Override
+    public Integer call() {
+      if (file == null && headers.isEmpty() && removed.isEmpty()) {
+        throw new WrongUsage("Say what to change: --file, --header or --without-header");
+      }
+      Parked key = refused();
+      JdbcOutbox outbox = numbered(key);
+      Message corrected = corrected(repair().messages(key).withId(id));
+      String effect =
+          "corrected to %d bytes and the headers %s"
+              .formatted(corrected.body().length, corrected.headers().keySet());
+      return apply(key, effect, () -> outbox.correct(key.token(), corrected, change.who()));
+    }
+
+    private Message corrected(Message old) {
+      if (!old.headers().keySet().containsAll(removed)) {
+        throw new WrongUsage("--without-header must be among " + old.headers().keySet());
+      }
+      Message next =
+          WrongUsage.checked(() -> old.withoutHeaders(removed::contains).headers(headers));
+      return file == null
+          ? next
+          : next.body(input.replacement(file.toString().equals("-") ? null : file));
+    }
+  }
+}

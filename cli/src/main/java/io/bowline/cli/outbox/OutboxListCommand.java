@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.outbox;
+
+import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.cli.text.Spans;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.Parked;
+import io.bowline.outbox.Pending;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code bowline outbox list}. */
+@Command(
+    name = "list",
+    description = "Counts what waits in an outbox, and lists what is parked. Changes nothing.",
+    footer = {
+      "",
+      "Exit status 1 if something is parked, because the broker rejected it, and if there is no",
+      "outbox of this name.",
+      "JSON: outbox, known, messages, oldestSeconds, parked, parkedSeconds, keys[] with",
+      "token, topic, key, messageId, held, since, reason.",
+      "",
+      "  bowline outbox list jdbc:postgresql://db/beans --store-user me trades"
+    })
+public final class OutboxListCommand extends OutboxCommand {
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      defaultValue = "100",
+      description = "Lists up to N parked keys or messages, ${DEFAULT-VALUE} by default.")
+  private int limit;
+
+  public OutboxListCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    WrongUsage.requireWithin("--limit", limit, 0, Integer.MAX_VALUE);
+    JdbcOutbox outbox = store.outbox(name);
+    Pending pending = outbox.pending();
+    List<Parked> parked = outbox.parked(limit);
+    boolean known = store.outboxKeys(name).known();
+    if (output.isJson()) {
+      output.document(json(known, pending, parked));
+    } else if (known) {
+      print(pending, parked);
+    } else {
+      output.print(OutboxRepair.unknown(name));
+    }
+    return Exit.of(known && pending.parked() == 0);
+  }
+
+  private void print(Pending pending, List<Parked> parked) {
+    if (!parked.isEmpty()) {
+      Table table = new Table("TOKEN", "TOPIC", "KEY", "MESSAGE", "SINCE", "REASON");
+      parked.forEach(
+          one ->
+              table.row(
+                  one.token(),
+                  one.topic(),
+                  Optional.of(one.key()).filter(key -> !key.isEmpty()),
+                  one.held() ? "(held)" : one.messageId(),
+                  one.since(),
+                  one.reason()));
+      output.print(table);
+    }
+    String line = "%d messages wait in outbox %s".formatted(pending.rows(), name);
+    if (!pending.oldest().isZero()) {
+      line += pending.parked() == 0 ? ", the oldest for " : ", the oldest that is not parked for ";
+      line += Spans.shown(pending.oldest());
+    }
+    line += "; %d keys or messages are parked".formatted(pending.parked());
+    if (!parked.isEmpty()) {
+      line += ", the first for " + Spans.shown(parkedFor(parked));
+    }
+    if (parked.size() < pending.parked()) {
+      line += "; --limit lists more";
+    }
+    Output.Colour colour = pending.parked() > 0 ? Output.Colour.RED : Output.Colour.GREEN;
+    output.print(colour, line);
+  }
+
+  /** The clock of the database may be ahead of this one. */
+  private static Duration parkedFor(List<Parked> parked) {
+    Instant now = Instant.now();
+    return parked.stream()
+        .map(Parked::since)
+        .filter(now::isAfter)
+        .min(Instant::compareTo)
+        .map(first -> Duration.between(first, now))
+        .orElse(Duration.ZERO);
+  }
+
+  private Map<String, @Nullable Object> json(boolean known, Pending pending, List<Parked> parked) {
+    return Output.fields(
+        "outbox",
+        name,
+        "known",
+        known,
+        "messages",
+        pending.rows(),
+        "oldestSeconds",
+        Spans.seconds(pending.oldest()),
+        "parked",
+        pending.parked(),
+        "parkedSeconds",
+        Spans.seconds(parkedFor(parked)),
+        "keys",
+        parked.stream().map(OutboxListCommand::json).toList());
+  }
+
+  private static Map<String, @Nullable Object> json(Parked one) {
+    return Output.fields(
+        "token",
+        one.token(),
+        "topic",
+        one.topic(),
+        "key",
+        one.key().isEmpty() ? null : one.key(),
+        "messageId",
+        one.messageId(),
+        "held",
+        one.held(),
+        "since",
+        one.since().toString(),
+        "reason",
+        one.reason());
+  }
+}

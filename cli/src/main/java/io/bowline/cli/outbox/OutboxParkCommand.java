@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.outbox;
+
+import io.bowline.cli.command.Change;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.OutboxKeys;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline outbox park}. */
+@Command(
+    name = "park",
+    description = "Stops sending the messages of a key, until it is retried by its token.",
+    footer = {
+      "",
+      "Messages that a relay has already read are still sent. Exit status 1 if it was parked"
+          + " before.",
+      "JSON: outbox, topic, key, parked, token; dryRun.",
+      "",
+      "  bowline outbox park jdbc:postgresql://db/beans --store-user me trades beans user-7 \\",
+      "      --reason 'the account is under repair'"
+    })
+public final class OutboxParkCommand extends OutboxCommand {
+  @Parameters(index = "2", paramLabel = "TOPIC", description = "The topic of its messages.")
+  private String topic = "";
+
+  @Parameters(index = "3", paramLabel = "KEY", description = "The key.")
+  private String key = "";
+
+  @Option(
+      names = "--reason",
+      required = true,
+      paramLabel = "TEXT",
+      description = "Who parks it and why; shown by list.")
+  private String reason = "";
+
+  @Mixin private final Change change = new Change();
+
+  public OutboxParkCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    if (topic.isBlank() || reason.isBlank()) {
+      throw new WrongUsage("The topic and the reason must not be empty");
+    }
+    JdbcOutbox outbox = repair().outbox();
+    OutboxKeys keys = store.outboxKeys(name);
+    String token = keys.token(topic, key);
+    boolean parked =
+        change.isDryRun() ? outbox.findParked(token).isEmpty() : keys.park(topic, key, reason);
+    if (parked) {
+      change
+          .operator()
+          .log("parked key %s of topic %s in outbox %s: %s".formatted(key, topic, name, reason));
+      if (!change.isDryRun() && outbox.parkedRows(token, 1, 1).isEmpty()) {
+        output.remark("No message of this key waits now: check topic and key if you expected one");
+      }
+    }
+    String how = parked ? change.is() + " parked" : "was parked before";
+    output.result(
+        Output.fields(
+            "outbox",
+            name,
+            "topic",
+            topic,
+            "key",
+            key,
+            "parked",
+            parked,
+            "token",
+            token,
+            "dryRun",
+            change.isDryRun()),
+        () -> output.print("Key %s of %s %s, with the token %s".formatted(key, topic, how, token)));
+    return Exit.of(parked);
+  }
+}

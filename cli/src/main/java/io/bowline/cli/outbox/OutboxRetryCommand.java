@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.outbox;
+
+import io.bowline.cli.command.Change;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.Parked;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code bowline outbox retry}. */
+@Command(
+    name = "retry",
+    description = "Sends parked messages of an outbox again, in their order.",
+    footer = {
+      "",
+      "If the outbox numbers its keys, pass the source of its relays as --key-sequences.",
+      "Exit status 1 if nothing is parked under one of the tokens, or --all meets more than"
+          + " 10,000.",
+      "JSON: outbox, complete, tokens with true if released; dryRun.",
+      "",
+      "  bowline outbox retry jdbc:postgresql://db/beans --store-user me trades --token 9f0c…",
+      "  bowline outbox retry jdbc:postgresql://db/beans --store-user me trades --all"
+    })
+public final class OutboxRetryCommand extends OutboxCommand {
+  @ArgGroup(multiplicity = "1")
+  private Choice choice = new Choice();
+
+  @Option(
+      names = "--key-sequences",
+      paramLabel = "SOURCE",
+      description = "The source of the key numbers, if the outbox has them.")
+  private @Nullable String source;
+
+  @Mixin private final Change change = new Change();
+
+  /** One of these. */
+  private static final class Choice {
+    @Option(
+        names = "--all",
+        required = true,
+        description = "All but the keys that were parked by hand.")
+    private boolean all;
+
+    @Option(
+        names = "--token",
+        required = true,
+        paramLabel = "TOKEN",
+        description = "The entry that list shows with this token; may be repeated.")
+    private @Nullable List<String> tokens;
+  }
+
+  public OutboxRetryCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    List<String> named =
+        choice.tokens == null
+            ? List.of()
+            : choice.tokens.stream().map(OutboxCommand::token).toList();
+    JdbcOutbox outbox = repair().outbox();
+    List<Parked> all = choice.all ? outbox.parked(MOST + 1) : List.of();
+    Map<String, Boolean> done = new LinkedHashMap<>();
+    for (String token : named) {
+      done.computeIfAbsent(token, same -> outbox.findParked(token).filter(this::retry).isPresent());
+    }
+    boolean complete = all.size() <= MOST;
+    boolean fine = complete && !done.containsValue(false);
+    for (Parked one : complete ? all : all.subList(0, MOST)) {
+      if (one.held()) {
+        output.remark(
+            "Key %s stays parked, since it was parked by hand (%s). Release it with --token %s"
+                .formatted(one.key(), one.reason(), one.token()));
+        done.put(one.token(), false);
+      } else {
+        done.put(one.token(), retry(one));
+      }
+    }
+    if (!complete) {
+      output.remark(
+          "More than %d keys were parked: repeat the command for the others".formatted(MOST));
+    }
+    output.result(
+        Output.fields(
+            "outbox", name, "dryRun", change.isDryRun(), "complete", complete, "tokens", done),
+        () -> print(done));
+    return Exit.of(fine);
+  }
+
+  private void print(Map<String, Boolean> done) {
+    String not = choice.all ? " is not retried" : ": nothing is parked under it";
+    done.forEach(
+        (token, was) -> output.print(token + (was ? " " + change.is() + " sent again" : not)));
+    output.print(done.values().stream().filter(was -> was).count() + " of " + done.size());
+  }
+
+  private boolean retry(Parked key) {
+    return WrongUsage.checked(() -> repair().retry(key, source, change.operator()));
+  }
+}

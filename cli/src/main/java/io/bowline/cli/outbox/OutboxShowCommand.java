@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.outbox;
+
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.MessageView;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.Parked;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline outbox show}. */
+@Command(
+    name = "show",
+    description = "Shows the messages of a parked key, in their order. Changes nothing.",
+    footer = {
+      "",
+      "Exit status 1 if nothing is parked under the token. JSON: outbox, token, reason, complete,",
+      "messages[] with id, key, topic, number, headers, body, encoding, bytes, cut.",
+      "",
+      "  bowline outbox show jdbc:postgresql://db/beans --store-user me trades 9f0c…"
+    })
+public final class OutboxShowCommand extends OutboxCommand {
+  /** No further message is read beyond 8 MiB of bodies. */
+  private static final long MAX_BYTES = 8 << 20;
+
+  @Parameters(index = "2", paramLabel = "TOKEN", description = "As list shows it.")
+  private String token = "";
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      defaultValue = "10",
+      description = "Shows up to N messages or about 8 MiB, ${DEFAULT-VALUE} by default.")
+  private int limit;
+
+  @Option(
+      names = "--bytes",
+      paramLabel = "N",
+      defaultValue = MessageView.BYTES,
+      description = "Prints up to N bytes of a body, ${DEFAULT-VALUE} by default.")
+  private int bytes;
+
+  public OutboxShowCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    WrongUsage.requireWithin("--limit", limit, 1, MOST);
+    Parked key = repair().parked(token(token));
+    List<OutboxRow> rows = store.outbox(name).parkedRows(key.token(), limit + 1, MAX_BYTES);
+    long size = rows.stream().mapToLong(row -> row.message().body().length).sum();
+    boolean complete = rows.size() <= limit && size < MAX_BYTES;
+    List<MessageView> shown =
+        rows.stream().limit(limit).map(row -> new MessageView(row, bytes)).toList();
+    output.result(
+        Output.fields(
+            "outbox",
+            name,
+            "token",
+            key.token(),
+            "reason",
+            output.failure(key.reason()),
+            "complete",
+            complete,
+            "messages",
+            shown),
+        () -> {
+          output.print("Parked since %s: %s".formatted(key.since(), output.failure(key.reason())));
+          shown.forEach(message -> output.verbatim("\n" + message.page()));
+          output.print("");
+          output.print(shown.size() + (complete ? " messages" : " messages; more may follow"));
+        });
+    return Exit.FINE;
+  }
+}

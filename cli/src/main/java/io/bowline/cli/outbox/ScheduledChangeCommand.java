@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.outbox;
+
+import io.bowline.cli.command.Change;
+import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Durations;
+import io.bowline.jdbc.JdbcOutbox;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** A command that changes one scheduled message. */
+public abstract class ScheduledChangeCommand extends OutboxCommand {
+  private static final String NOT_SCHEDULED =
+      "Exit status 1 if the message is already released, cancelled or unknown.";
+
+  @Parameters(index = "2", paramLabel = "ID", description = "The id of the message.")
+  private String id = "";
+
+  @Mixin private final Change options = new Change();
+
+  ScheduledChangeCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  /** Gives the message this due time, or cancels it for null, and returns the exit status. */
+  final int change(@Nullable Instant due) throws Exception {
+    JdbcOutbox outbox = store.outbox(name).scheduling();
+    boolean changed = outbox.inTransaction(connection -> change(outbox, connection, due));
+    if (!changed && outbox.countScheduled(1) == 0 && !store.outboxKeys(name).known()) {
+      output.remark(OutboxRepair.unknown(name));
+    }
+    String effect = due == null ? "cancelled" : "due at " + due;
+    if (changed) {
+      options.operator().log("scheduled message %s of outbox %s is %s".formatted(id, name, effect));
+    }
+    String how = options.is() + " " + effect;
+    output.result(
+        Output.fields(
+            "outbox",
+            name,
+            "messageId",
+            id,
+            "dryRun",
+            options.isDryRun(),
+            "changed",
+            changed,
+            "due",
+            changed && due != null ? due.toString() : null),
+        () ->
+            output.print(
+                "Message %s of outbox %s %s"
+                    .formatted(
+                        id,
+                        name,
+                        changed ? how : "is not scheduled: it is released, cancelled or unknown")));
+    return Exit.of(changed);
+  }
+
+  private boolean change(JdbcOutbox outbox, Connection connection, @Nullable Instant due)
+      throws SQLException {
+    try {
+      if (options.isDryRun()) {
+        return outbox.dueAt(connection, id).isPresent();
+      }
+      return due == null ? outbox.cancel(connection, id) : outbox.reschedule(connection, id, due);
+    } catch (IllegalArgumentException wrong) {
+      throw new WrongUsage(String.valueOf(wrong.getMessage()));
+    }
+  }
+
+  /** {@code bowline outbox cancel}. */
+  @Command(
+      name = "cancel",
+      description = "Deletes a scheduled message, so that it is never sent.",
+      footer = {
+        "",
+        NOT_SCHEDULED,
+        "JSON: outbox, messageId, changed, due or null; dryRun.",
+        "",
+        "  bowline outbox cancel jdbc:postgresql://db/beans --store-user me trades reminder-7"
+      })
+  public static final class Cancel extends ScheduledChangeCommand {
+    public Cancel(Terminal terminal) {
+      super(terminal);
+    }
+
+    @Override
+    public Integer call() throws Exception {
+      return change(null);
+    }
+  }
+
+  /** {@code bowline outbox reschedule}. */
+  @Command(
+      name = "reschedule",
+      description = "Changes the due time of a scheduled message.",
+      footer = {
+        "",
+        NOT_SCHEDULED,
+        "JSON: outbox, messageId, changed, due or null; dryRun.",
+        "",
+        "  bowline outbox reschedule jdbc:postgresql://db/beans trades reminder-7"
+            + " 2030-01-31T09:00Z",
+        "  bowline outbox reschedule jdbc:postgresql://db/beans trades reminder-7 2h"
+      })
+  public static final class Reschedule extends ScheduledChangeCommand {
+    @Parameters(
+        index = "3",
+        paramLabel = "WHEN",
+        description =
+            "A time with its offset, a duration from now by this machine's clock, or: now")
+    private String when = "";
+
+    public Reschedule(Terminal terminal) {
+      super(terminal);
+    }
+
+    @Override
+    public Integer call() throws Exception {
+      return change(due());
+    }
+
+    /** A duration needs its unit, since a bare number may be meant as a time. */
+    private Instant due() {
+      Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+      try {
+        return when.equals("now")
+            ? now
+            : Durations.parse(when)
+                .map(now::plus)
+                .orElseGet(() -> OffsetDateTime.parse(when).toInstant());
+      } catch (DateTimeParseException wrong) {
+        throw new WrongUsage(
+            "'%s' is not a time: write it like 2030-01-31T09:00Z, 2030-01-31T10:00+01:00, 2h or now"
+                .formatted(Output.harmless(when)));
+      }
+    }
+  }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.outbox;
+
+import static io.bowline.cli.terminal.WrongUsage.checked;
+
+import io.bowline.cli.repair.OutboxRepair;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.text.Spans;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.Scheduled;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code bowline outbox scheduled}. */
+@Command(
+    name = "scheduled",
+    description = "Lists the scheduled messages that are due first. Changes nothing.",
+    footer = {
+      "",
+      "Counts up to 1,000,000 messages. Exit status 1 if one is overdue by more than a minute,",
+      "and if there is no outbox of this name.",
+      "JSON: outbox, known, scheduled, overdueSeconds, messages[] with messageId, topic, key,",
+      "due.",
+      "",
+      "  bowline outbox scheduled jdbc:postgresql://db/beans --store-user me trades"
+    })
+public final class ScheduledListCommand extends OutboxCommand {
+  private static final int MOST_COUNTED = 1_000_000;
+  private static final Duration TOO_LATE = Duration.ofMinutes(1);
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      defaultValue = "100",
+      description = "Lists up to N messages, ${DEFAULT-VALUE} by default.")
+  private int limit;
+
+  public ScheduledListCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    JdbcOutbox outbox = store.outbox(name).scheduling();
+    List<Scheduled> first = checked(() -> outbox.scheduled(limit));
+    long count = outbox.countScheduled(MOST_COUNTED);
+    Duration overdue = outbox.overdue();
+    boolean known = count > 0 || store.outboxKeys(name).known();
+    boolean fine = known && overdue.compareTo(TOO_LATE) <= 0;
+    output.result(
+        Output.fields(
+            "outbox",
+            name,
+            "known",
+            known,
+            "scheduled",
+            count,
+            "overdueSeconds",
+            Spans.seconds(overdue),
+            "messages",
+            first.stream().map(ScheduledListCommand::json).toList()),
+        () -> print(first, known ? summary(count, overdue) : OutboxRepair.unknown(name), fine));
+    return Exit.of(fine);
+  }
+
+  private String summary(long count, Duration overdue) {
+    return "%s%d messages are scheduled in outbox %s%s"
+        .formatted(
+            count == MOST_COUNTED ? "At least " : "",
+            count,
+            name,
+            overdue.isZero() ? "" : "; the first is overdue by " + Spans.shown(overdue));
+  }
+
+  private void print(List<Scheduled> first, String summary, boolean fine) {
+    if (!first.isEmpty()) {
+      Table table = new Table("DUE", "MESSAGE", "TOPIC", "KEY");
+      first.forEach(
+          one ->
+              table.row(
+                  one.due(),
+                  one.messageId(),
+                  one.topic(),
+                  Optional.of(one.key()).filter(key -> !key.isEmpty())));
+      output.print(table);
+    }
+    output.print(fine ? Output.Colour.GREEN : Output.Colour.RED, summary);
+  }
+
+  private static Map<String, @Nullable Object> json(Scheduled one) {
+    return Output.fields(
+        "messageId",
+        one.messageId(),
+        "topic",
+        one.topic(),
+        "key",
+        one.key().isEmpty() ? null : one.key(),
+        "due",
+        one.due().toString());
+  }
+}

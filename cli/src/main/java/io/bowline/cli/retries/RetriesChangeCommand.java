@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.retries;
+
+import io.bowline.cli.command.Change;
+import io.bowline.cli.repair.KeyRepair;
+import io.bowline.cli.repair.KeyRepair.Outcome;
+import io.bowline.cli.terminal.Escapes;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.retrystore.StoredKeys;
+import java.util.List;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** A command of {@code bowline retries} that changes keys, or says why it cannot. */
+abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
+  /** For the help of each. */
+  static final String JSON =
+      "JSON: topic, group, dryRun, complete, keys[] with key and refusal (null if it was changed).";
+
+  @Mixin private final Change options = new Change();
+
+  RetriesChangeCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  KeyRepair repair(StoredKeys keys) {
+    return new KeyRepair(keys, topic, group, options.operator(), this::absent);
+  }
+
+  /** Prints a refusal, or else the effect unless the output is JSON. */
+  Outcome printed(Outcome outcome) {
+    if (outcome.refusal() != null) {
+      output.remark(outcome.refusal());
+    } else if (!output.isJson()) {
+      output.print("Key %s %s %s".formatted(outcome.key(), options.is(), outcome.effect()));
+    }
+    return outcome;
+  }
+
+  /**
+   * Prints the outcomes if the output is JSON, and returns the exit status.
+   *
+   * @param complete whether they cover all keys that were asked for
+   */
+  int end(List<Outcome> outcomes, boolean complete) {
+    if (output.isJson()) {
+      output.document(
+          Output.fields(
+              "topic",
+              topic,
+              "group",
+              group,
+              "dryRun",
+              options.isDryRun(),
+              "complete",
+              complete,
+              "keys",
+              outcomes.stream()
+                  .map(one -> Output.fields("key", one.key(), "refusal", one.refusal()))
+                  .toList()));
+    }
+    return Exit.of(complete && outcomes.stream().allMatch(one -> one.refusal() == null));
+  }
+
+  /** A command that changes the first message of a parked key. */
+  abstract static class OnMessage extends RetriesChangeCommand {
+    @Option(names = "--key", required = true, paramLabel = "KEY", description = "The parked key.")
+    private String key = "";
+
+    @Option(
+        names = "--id",
+        required = true,
+        paramLabel = "ID",
+        description = "The id of its first message, so that a repeated command changes no other.")
+    private String id = "";
+
+    @Mixin private final Escapes escapes = new Escapes();
+
+    OnMessage(Terminal terminal) {
+      super(terminal);
+    }
+
+    String key() {
+      return escapes.read(key);
+    }
+
+    String id() {
+      return escapes.read(id);
+    }
+
+    int end(Outcome outcome) {
+      return end(List.of(printed(outcome)), true);
+    }
+  }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.retries;
+
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Escapes;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.retrystore.StoredKey;
+import io.bowline.retrystore.StoredKeys;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Parameters;
+
+/** A command of {@code bowline retries}: on the stored keys of one topic. */
+abstract class RetriesCommand extends Subcommand.OnStore {
+  /** The highest {@code --limit}, and the most keys that one command changes. */
+  static final int MOST = 10_000;
+
+  @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
+  String topic = "";
+
+  RetriesCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  /** A command on the stored keys of one group. */
+  abstract static class OnGroup extends RetriesCommand {
+    @Parameters(index = "2", paramLabel = "GROUP", description = "The group that reads it.")
+    String group = "";
+
+    OnGroup(Terminal terminal) {
+      super(terminal);
+    }
+
+    /** Fails if the store does not know the group. */
+    StoredKeys keys() {
+      RetryStore retries = store.retries();
+      known(retries, List.of(group));
+      return retries.keys(topic, group);
+    }
+
+    /** Says that a key has nothing in the store. */
+    String absent(String key) {
+      return "Key %s has no stored message in group %s of %s".formatted(key, group, topic)
+          + Escapes.HINT;
+    }
+  }
+
+  /**
+   * The groups of the topic, sorted.
+   *
+   * @throws IllegalStateException if there is none, or one of those asked for is not among them
+   */
+  List<String> known(RetryStore retries, List<String> asked) {
+    List<String> known = retries.groups(topic).stream().sorted().toList();
+    List<String> unknown = asked.stream().filter(group -> !known.contains(group)).toList();
+    if (known.isEmpty() || !unknown.isEmpty()) {
+      String seen =
+          known.isEmpty()
+              ? "The retry store knows no group of topic %s: check the topic and the database"
+                  .formatted(topic)
+              : "The retry store knows no group %s of topic %s, only %s"
+                  .formatted(String.join(", ", unknown), topic, String.join(", ", known));
+      throw new IllegalStateException(
+          Output.harmless(
+              seen + ". A group is known once it has received a message with this store"));
+    }
+    return known;
+  }
+
+  static void requireLimit(int limit) {
+    WrongUsage.requireWithin("--limit", limit, 1, MOST);
+  }
+
+  static String state(StoredKey key) {
+    return key.isParked() ? "PARKED" : key.running() ? "RUNNING" : "WAITING";
+  }
+
+  /** When a waiting key is tried next; null for the others. */
+  static @Nullable String due(StoredKey key) {
+    return key.due()
+        .filter(at -> !key.running())
+        .map(at -> at.truncatedTo(ChronoUnit.SECONDS).toString())
+        .orElse(null);
+  }
+
+  Table table(List<StoredKey> keys) {
+    Table table =
+        new Table("STATE", "KEY", "MESSAGES", "FIRST", "ATTEMPTS", "SINCE", "DUE", "REASON");
+    for (StoredKey key : keys) {
+      String due = due(key);
+      table.row(
+          state(key),
+          key.key(),
+          key.messages(),
+          key.messageId(),
+          key.attempts(),
+          key.since().truncatedTo(ChronoUnit.SECONDS),
+          due == null ? "-" : due,
+          String.valueOf(output.failure(key.reason())));
+    }
+    return table;
+  }
+
+  Map<String, @Nullable Object> json(StoredKey key) {
+    return Output.fields(
+        "state", state(key),
+        "key", key.key().orElse(null),
+        "lane", key.lane(),
+        "messages", key.messages(),
+        "messageId", key.messageId(),
+        "attempts", key.attempts(),
+        "since", key.since().toString(),
+        "due", due(key),
+        "reason", output.failure(key.reason()));
+  }
+}

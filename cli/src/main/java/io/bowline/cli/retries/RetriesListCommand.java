@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.retries;
+
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.retrystore.StoredKey;
+import io.bowline.retrystore.StoredKeys;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code bowline retries list}. */
+@Command(
+    name = "list",
+    description = {
+      "Lists the parked keys, the oldest first, and then the waiting ones, the next due first.",
+      "Changes nothing."
+    },
+    footer = {
+      "",
+      "FIRST is the id of the first message of a key; ATTEMPTS and REASON are its failures. Exit"
+          + " status",
+      "1 if a parked key is listed. JSON: topic, group, complete, keys[] with state (PARKED,"
+          + " WAITING,",
+      "RUNNING), key, lane, messages, messageId, attempts, since, due, reason.",
+      "",
+      "  bowline retries list jdbc:postgresql://db/beans --store-user me beans.deduct bean-service"
+    })
+public final class RetriesListCommand extends RetriesCommand.OnGroup {
+  @Option(names = "--parked", description = "Only the parked keys.")
+  private boolean parked;
+
+  @Option(names = "--waiting", description = "Only the keys that are not parked.")
+  private boolean waiting;
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      defaultValue = "100",
+      description = "Lists up to N keys, ${DEFAULT-VALUE} by default, at most " + MOST + ".")
+  private int limit;
+
+  public RetriesListCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    requireLimit(limit);
+    if (parked && waiting) {
+      throw new WrongUsage("--parked and --waiting exclude each other: omit both to list all keys");
+    }
+    StoredKeys keys = keys();
+    List<StoredKey> found = new ArrayList<>(waiting ? List.of() : keys.parked(limit + 1));
+    if (!parked && found.size() <= limit) {
+      found.addAll(keys.waiting(limit + 1 - found.size()));
+    }
+    boolean complete = found.size() <= limit;
+    List<StoredKey> listed = complete ? found : found.subList(0, limit);
+    output.result(
+        Output.fields(
+            "topic",
+            topic,
+            "group",
+            group,
+            "complete",
+            complete,
+            "keys",
+            listed.stream().map(this::json).toList()),
+        () -> print(listed, complete));
+    return Exit.of(listed.stream().noneMatch(StoredKey::isParked));
+  }
+
+  private void print(List<StoredKey> listed, boolean complete) {
+    if (!listed.isEmpty()) {
+      output.print(table(listed));
+    }
+    String kind = parked ? "parked keys" : waiting ? "waiting keys" : "keys";
+    output.print(
+        (complete
+                ? "%d %s"
+                : "Only the first %d %s: bowline retries summary counts all, and --limit lists"
+                    + " more")
+            .formatted(listed.size(), kind));
+  }
+}

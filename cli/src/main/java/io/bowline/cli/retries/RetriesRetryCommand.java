@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.retries;
+
+import io.bowline.cli.repair.KeyRepair.Outcome;
+import io.bowline.cli.terminal.Escapes;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.retrystore.StoredKey;
+import io.bowline.retrystore.StoredKeys;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code bowline retries retry}. */
+@Command(
+    name = "retry",
+    description = "Makes keys due now. The first message of each gets all its attempts again.",
+    footer = {
+      "",
+      "Exit status 1 if a key has no stored message, if a member is handling it, or if more keys"
+          + " are",
+      "parked than one run retries.",
+      RetriesChangeCommand.JSON,
+      "",
+      "  bowline retries retry jdbc:postgresql://db/beans beans.deduct bean-service --key=user-7",
+      "  bowline retries retry jdbc:postgresql://db/beans beans.deduct bean-service --all --dry-run"
+    })
+public final class RetriesRetryCommand extends RetriesChangeCommand {
+  @ArgGroup(multiplicity = "1")
+  private Choice choice = new Choice();
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "With --all: the N oldest keys; " + MOST + " by default, and at most.")
+  private @Nullable Integer limit;
+
+  @Mixin private final Escapes escapes = new Escapes();
+
+  /** One of these. */
+  private static final class Choice {
+    @Option(names = "--all", required = true, description = "All parked keys.")
+    private boolean all;
+
+    @Option(
+        names = "--key",
+        required = true,
+        paramLabel = "KEY",
+        description = "This parked or waiting key; may be repeated.")
+    private List<String> keys = new ArrayList<>();
+  }
+
+  public RetriesRetryCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    if (limit != null && !choice.all) {
+      throw new WrongUsage("--limit needs --all");
+    }
+    if (escapes.isWanted() && choice.all) {
+      throw new WrongUsage("--escaped needs --key");
+    }
+    int most = limit == null ? MOST : limit;
+    requireLimit(most);
+    StoredKeys keys = keys();
+    if (!choice.all) {
+      return end(retry(keys, choice.keys.stream().map(escapes::read).toList()), true);
+    }
+    List<StoredKey> parked = keys.parked(most + 1);
+    List<Outcome> outcomes =
+        retry(keys, parked.stream().limit(most).flatMap(one -> one.key().stream()).toList());
+    if (parked.size() > most) {
+      output.remark(
+          "More than %d keys were parked: repeat the command for the others".formatted(most));
+    } else if (parked.isEmpty()) {
+      output.remark("No key is parked. A waiting key is retried by its --key");
+    }
+    return end(outcomes, parked.size() <= most);
+  }
+
+  private List<Outcome> retry(StoredKeys keys, List<String> names) {
+    return names.stream().distinct().map(repair(keys)::retry).map(this::printed).toList();
+  }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.retries;
+
+import io.bowline.cli.terminal.Escapes;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.MessageView;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.message.Received;
+import io.bowline.retrystore.StoredKey;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.retrystore.StoredMessage;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code bowline retries show}. */
+@Command(
+    name = "show",
+    description = "Shows the stored messages of a key, in their order. Changes nothing.",
+    footer = {
+      "",
+      "Exit status 1 if the key has none. JSON: topic, group, key (as in list), complete,"
+          + " messages[]",
+      "with id, storedAt, attempts, bytes, skipped, edited; with --bodies also original (as in"
+          + " tail),",
+      "and replacement if it was edited.",
+      "",
+      "  bowline retries show jdbc:postgresql://db/beans beans.deduct bean-service --key=user-7"
+          + " --bodies"
+    })
+public final class RetriesShowCommand extends RetriesCommand.OnGroup {
+  @Option(names = "--key", required = true, paramLabel = "KEY", description = "The key.")
+  private String typedKey = "";
+
+  @Mixin private final Escapes escapes = new Escapes();
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      defaultValue = "10",
+      description = "Shows up to N messages, ${DEFAULT-VALUE} by default, at most " + MOST + ".")
+  private int limit;
+
+  @Option(names = "--bodies", description = "Also shows headers and bodies.")
+  private boolean bodies;
+
+  @Option(
+      names = "--bytes",
+      paramLabel = "N",
+      description = "With --bodies: up to N bytes of each, " + MessageView.BYTES + " by default.")
+  private @Nullable Integer bytes;
+
+  public RetriesShowCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    requireLimit(limit);
+    if (bytes != null && (!bodies || bytes < 0)) {
+      throw new WrongUsage("--bytes needs --bodies, and must not be negative");
+    }
+    String key = escapes.read(typedKey);
+    StoredKeys keys = keys();
+    Optional<StoredKey> state = keys.find(key);
+    List<StoredMessage> found = keys.messages(key, limit + 1);
+    if (state.isEmpty() || found.isEmpty()) {
+      throw new IllegalStateException(Output.harmless(absent(key)));
+    }
+    boolean complete = found.size() <= limit;
+    List<StoredMessage> shown = complete ? found : found.subList(0, limit);
+    if (output.isJson()) {
+      output.document(
+          Output.fields(
+              "topic",
+              topic,
+              "group",
+              group,
+              "key",
+              json(state.get()),
+              "complete",
+              complete,
+              "messages",
+              shown.stream().map(this::fields).toList()));
+    } else {
+      output.print(table(List.of(state.get())));
+      output.print("");
+      print(shown, complete);
+    }
+    return Exit.FINE;
+  }
+
+  private void print(List<StoredMessage> shown, boolean complete) {
+    Table table = new Table("ID", "STORED", "ATTEMPTS", "BYTES", "CHANGE");
+    for (StoredMessage one : shown) {
+      table.row(
+          one.content().id(),
+          one.storedAt().truncatedTo(ChronoUnit.SECONDS),
+          one.content().attempts(),
+          one.content().body().length,
+          one.skipped() ? "skipped" : one.editedBody().isPresent() ? "edited" : "-");
+    }
+    output.print(table);
+    output.print(
+        (complete ? "%d messages" : "Only the first %d messages: --limit shows more")
+            .formatted(shown.size()));
+    for (StoredMessage one : bodies ? shown : List.<StoredMessage>of()) {
+      output.verbatim("\n" + view(one.message()).page());
+      replacement(one).ifPresent(edited -> output.verbatim("edited " + edited.body()));
+    }
+  }
+
+  private MessageView view(Received message) {
+    return new MessageView(message, bytes == null ? Integer.parseInt(MessageView.BYTES) : bytes);
+  }
+
+  private Optional<MessageView> replacement(StoredMessage one) {
+    return one.editedBody().map(body -> view(one.message().withBody(body)));
+  }
+
+  private Map<String, @Nullable Object> fields(StoredMessage one) {
+    Map<String, @Nullable Object> fields =
+        Output.fields(
+            "id", one.content().id(),
+            "storedAt", one.storedAt().toString(),
+            "attempts", one.content().attempts(),
+            "bytes", one.content().body().length,
+            "skipped", one.skipped(),
+            "edited", one.editedBody().isPresent());
+    if (bodies) {
+      fields.put("original", view(one.message()));
+      replacement(one).ifPresent(edited -> fields.put("replacement", edited));
+    }
+    return fields;
+  }
+}

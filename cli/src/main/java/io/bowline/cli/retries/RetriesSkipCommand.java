@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.retries;
+
+import io.bowline.cli.terminal.Terminal;
+import picocli.CommandLine.Command;
+
+/** {@code bowline retries skip}. */
+@Command(
+    name = "skip",
+    description = "Gives up the first message of a parked key, and continues with the next ones.",
+    footer = {
+      "",
+      "A member sends it to the dead letters, with its original body. Exit status 1 if the key is"
+          + " not",
+      "parked, or its first message has another id.",
+      RetriesChangeCommand.JSON,
+      "",
+      "  bowline retries skip jdbc:postgresql://db/beans beans.deduct bean-service \\",
+      "      --key=user-7 --id=019a…"
+    })
+public final class RetriesSkipCommand extends RetriesChangeCommand.OnMessage {
+  public RetriesSkipCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    return end(repair(keys()).skip(key(), id()));
+  }
+}

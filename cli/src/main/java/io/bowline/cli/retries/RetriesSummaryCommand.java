@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.retries;
+
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.text.Spans;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.retrystore.StoredKeys.Summary;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline retries summary}. */
+@Command(
+    name = "summary",
+    description = "Counts what waits in the retry store, by group. Changes nothing.",
+    footer = {
+      "",
+      "OVERDUE is how long a key has been due without a member taking it. Exit status 1 if a key"
+          + " is",
+      "parked. JSON: topic, groups[] with group, keys, parked, messages, oldestSeconds,"
+          + " overdueSeconds.",
+      "",
+      "  bowline retries summary jdbc:postgresql://db/beans --store-user me beans.deduct"
+    })
+public final class RetriesSummaryCommand extends RetriesCommand {
+  @Parameters(index = "2..*", paramLabel = "GROUP", description = "The groups; all by default.")
+  private List<String> groups = new ArrayList<>();
+
+  public RetriesSummaryCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    RetryStore retries = store.retries();
+    List<String> known = known(retries, groups);
+    Map<String, Summary> all = new LinkedHashMap<>();
+    for (String group : groups.isEmpty() ? known : groups) {
+      all.put(group, retries.keys(topic, group).summary());
+    }
+    output.result(
+        Output.fields(
+            "topic",
+            topic,
+            "groups",
+            all.entrySet().stream().map(one -> fields(one.getKey(), one.getValue())).toList()),
+        () -> print(all));
+    return Exit.of(all.values().stream().allMatch(one -> one.parked() == 0));
+  }
+
+  private void print(Map<String, Summary> all) {
+    Table table = new Table("GROUP", "KEYS", "PARKED", "MESSAGES", "OLDEST", "OVERDUE");
+    all.forEach(
+        (group, one) ->
+            table.row(
+                group,
+                one.keys(),
+                one.parked(),
+                one.messages(),
+                one.keys() == 0 ? "-" : Spans.shown(one.oldest()),
+                one.overdue().isZero() ? "-" : Spans.shown(one.overdue())));
+    output.print(table);
+  }
+
+  private static Map<String, @Nullable Object> fields(String group, Summary one) {
+    return Output.fields(
+        "group", group,
+        "keys", one.keys(),
+        "parked", one.parked(),
+        "messages", one.messages(),
+        "oldestSeconds", Spans.seconds(one.oldest()),
+        "overdueSeconds", Spans.seconds(one.overdue()));
+  }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.terminal;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a body from a file or from standard input, byte for byte and up to a limit. */
+public final class BodyInput {
+  /** The default limit: 16 MiB, of which a heap of 128 MiB holds the copies. */
+  public static final int MAX_MIB = 16;
+
+  /** A body may take this fraction of the heap, since reading and sending copy it. */
+  private static final int COPIES = 6;
+
+  private final Terminal terminal;
+
+  public BodyInput(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  /** Reads a body that replaces another. A failed step of a pipe must not make that empty. */
+  public byte[] replacement(@Nullable Path file) {
+    byte[] body = read(file, MAX_MIB, "check the file");
+    if (body.length == 0 && file == null) {
+      throw new WrongUsage("Standard input is empty. For an empty body, give an empty --file");
+    }
+    return body;
+  }
+
+  /**
+   * Reads a file, or standard input for null.
+   *
+   * @param advice what to do if the body is too large
+   */
+  public byte[] read(@Nullable Path file, int maxMib, String advice) {
+    if (file == null && terminal.live()) {
+      terminal.err().println("Enter the body, and end it with Ctrl-D");
+    }
+    try (InputStream in = file == null ? terminal.in() : Files.newInputStream(file)) {
+      int fitting = (int) Math.min(maxMib, (Runtime.getRuntime().maxMemory() >> 20) / COPIES);
+      byte[] body = in.readNBytes(fitting << 20);
+      if (body.length == fitting << 20 && in.read() >= 0) {
+        throw new WrongUsage(
+            "The body is larger than %d MiB: %s"
+                .formatted(
+                    fitting,
+                    fitting < maxMib
+                        ? "check the input, or give Java a larger heap with -Xmx"
+                        : advice));
+      }
+      return body;
+    } catch (IOException unreadable) {
+      throw new WrongUsage("The body cannot be read: " + unreadable);
+    }
+  }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.terminal;
+
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.redis.RedisStoreException;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+
+/** The exit statuses, for scripts. They are stable. */
+public final class Exit {
+  /** Success, and nothing was found. */
+  public static final int FINE = 0;
+
+  /** Something was found, refused or not done. */
+  public static final int FINDINGS = 1;
+
+  /** Invalid arguments; nothing was done. */
+  public static final int USAGE = 2;
+
+  /** The broker or store was unavailable, refused the login or did not answer. */
+  public static final int UNREACHABLE = 3;
+
+  private Exit() {}
+
+  public static int of(boolean fine) {
+    return fine ? FINE : FINDINGS;
+  }
+
+  public static int of(Throwable failure) {
+    boolean away =
+        failure instanceof Unreachable
+            || failure instanceof RedisStoreException
+            || (failure instanceof TransportException broker && broker.verdict() != Verdict.REFUSED)
+            || (failure instanceof JdbcStoreException && isOfConnection(failure.getCause()))
+            || (failure instanceof SQLException && isOfConnection(failure));
+    return away ? UNREACHABLE : FINDINGS;
+  }
+
+  /** Classes of SQL states: 08 is a connection failure, 28 a refused login. */
+  private static boolean isOfConnection(@Nullable Throwable failure) {
+    String state = failure instanceof SQLException sql ? sql.getSQLState() : null;
+    return state == null || state.startsWith("08") || state.startsWith("28");
+  }
+}

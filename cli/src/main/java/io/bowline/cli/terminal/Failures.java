@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.terminal;
+
+import java.io.PrintWriter;
+import java.util.stream.Collectors;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
+import picocli.CommandLine.IExecutionExceptionHandler;
+import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** Describes a failure in a line or two. */
+public final class Failures implements IExecutionExceptionHandler, IParameterExceptionHandler {
+  private final Secrets secrets;
+
+  public Failures(Secrets secrets) {
+    this.secrets = secrets;
+  }
+
+  @Override
+  public int handleParseException(ParameterException wrong, String[] args) {
+    if (wrong.getCause() != null) {
+      trace(wrong);
+    }
+    CommandLine command = wrong.getCommandLine();
+    PrintWriter err = command.getErr();
+    print(command, String.valueOf(wrong.getMessage()).replaceFirst("^Error: ", ""));
+    UnmatchedArgumentException.printSuggestions(wrong, err);
+    command.getCommandSpec().usageMessage().abbreviateSynopsis(true);
+    err.println("Usage: " + command.getHelp().synopsis(0).strip());
+    err.println("More: " + command.getCommandSpec().qualifiedName() + " --help");
+    return Exit.USAGE;
+  }
+
+  @Override
+  public int handleExecutionException(Exception failure, CommandLine command, ParseResult parsed) {
+    if (failure instanceof WrongUsage) {
+      ParameterException wrong =
+          new ParameterException(command, failure.getMessage(), failure.getCause());
+      return handleParseException(wrong, new String[0]);
+    }
+    trace(failure);
+    print(command, failure.getMessage() == null ? failure.toString() : failure.getMessage());
+    return Exit.of(failure);
+  }
+
+  /** Printed with {@code --verbose}. */
+  public static void trace(Exception failure) {
+    LoggerFactory.getLogger(Failures.class).info("Details", failure);
+  }
+
+  /** Further lines are indented, so that quoted text cannot pass for other output. */
+  private void print(CommandLine command, String message) {
+    String shown =
+        secrets
+            .hiddenIn(message)
+            .lines()
+            .map(Output::harmless)
+            .collect(Collectors.joining("\n    "));
+    String line = command.getCommandSpec().qualifiedName() + ": " + shown;
+    command.getErr().println(command.getColorScheme().errorText(line));
+  }
+}

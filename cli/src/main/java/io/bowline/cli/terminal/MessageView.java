@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.terminal;
+
+import io.bowline.cli.text.BodyText;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
+import io.bowline.outbox.OutboxRow;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Formats a message, with its body as text if possible, otherwise as hexadecimal digits. */
+public final class MessageView {
+  /** The default number of bytes shown of a body: 4,096. */
+  public static final String BYTES = "4096";
+
+  private final BodyText body;
+  private final String id;
+  private final @Nullable String key;
+  private final String topic;
+  private final Map<String, String> headers;
+
+  /** Where the message is, as fields of JSON and as lines of a page. */
+  private final Map<String, @Nullable Object> place = new LinkedHashMap<>();
+
+  private final Map<String, String> placeLines = new LinkedHashMap<>();
+
+  public MessageView(Received message, int bytes) {
+    this(
+        message.id(),
+        message.key().orElse(null),
+        message.topic(),
+        message.headers(),
+        message.body(),
+        bytes);
+    Received.Origin origin = message.origin();
+    place.put("lane", origin.lane());
+    place.put("position", origin.position());
+    place.put("source", message.stamp().map(Stamp::source).orElse(null));
+    placeLines.put("lane", origin.lane() + ", position " + origin.position());
+    message.stamp().ifPresent(stamp -> placeLines.put("source", stamp.source()));
+  }
+
+  /** A message that waits in an outbox. */
+  public MessageView(OutboxRow row, int bytes) {
+    this(
+        row.message().id().orElseThrow(),
+        row.message().key().orElse(null),
+        row.message().topic(),
+        row.message().headers(),
+        row.message().body(),
+        bytes);
+    place.put("number", row.number() == 0 ? null : row.number());
+    placeLines.put("number", row.number() == 0 ? "-" : Long.toString(row.number()));
+  }
+
+  private MessageView(
+      String id,
+      @Nullable String key,
+      String topic,
+      Map<String, String> headers,
+      byte[] whole,
+      int bytes) {
+    WrongUsage.requireWithin("--bytes", bytes, 0, Integer.MAX_VALUE);
+    this.id = id;
+    this.key = key;
+    this.topic = topic;
+    this.headers = headers;
+    this.body = BodyText.of(whole, bytes);
+  }
+
+  /** Only a hyphen is quoted, since scripts read the key from these lines. */
+  private String shownKey() {
+    return key == null || key.equals("-")
+        ? Table.key(Optional.ofNullable(key))
+        : Output.harmless(key);
+  }
+
+  /** One line with key and body. */
+  public String line() {
+    return shownKey() + "\t" + Output.harmless(body.shown()) + (body.isCut() ? "…" : "");
+  }
+
+  /** The whole message. */
+  public String page() {
+    StringBuilder page = new StringBuilder();
+    add(page, "id", id);
+    add(page, "key", shownKey());
+    add(page, "topic", topic);
+    placeLines.forEach((name, value) -> add(page, name, value));
+    headers.forEach((name, value) -> add(page, "header " + name, value));
+    return page + body();
+  }
+
+  /** The body under a heading. A lone carriage return is escaped, or it would hide its line. */
+  public String body() {
+    String lines = body.shown().replaceAll("\r(?!\n)", "\\\\x0d");
+    return "body (%s)\n%s".formatted(body.description(), lines);
+  }
+
+  private static void add(StringBuilder page, String name, String value) {
+    page.append(Output.harmless(name)).append(": ").append(Output.harmless(value)).append('\n');
+  }
+
+  Map<String, @Nullable Object> json() {
+    Map<String, @Nullable Object> fields = Output.fields("id", id, "key", key, "topic", topic);
+    fields.putAll(place);
+    fields.put("headers", headers);
+    fields.put("body", body.shown());
+    fields.put("encoding", body.isText() ? "utf-8" : "hex");
+    fields.put("bytes", body.size());
+    fields.put("cut", body.isCut());
+    return fields;
+  }
+}

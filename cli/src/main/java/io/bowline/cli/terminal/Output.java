@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.terminal;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.bowline.engine.UserText;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Prints the results of a command as text or JSON. */
+public final class Output {
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** Control characters that JSON allows in strings, and that a terminal may obey. */
+  private static final Pattern UNESCAPED = Pattern.compile("[\\x7f-\\x9f]");
+
+  /** Terminal codes of the colours. */
+  public enum Colour {
+    RED(31),
+    GREEN(32),
+    YELLOW(33);
+
+    private final int code;
+
+    Colour(int code) {
+      this.code = code;
+    }
+  }
+
+  @Option(names = "--json", description = "Prints JSON: one document, or one per line.")
+  private boolean json;
+
+  private final Terminal terminal;
+
+  public Output(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Option(names = "--verbose", description = "Also prints log lines and stack traces.")
+  void verbose(boolean wanted) {
+    if (wanted) {
+      Logs.verbose();
+    }
+  }
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Shows this help.")
+  void help(boolean wanted) {
+    // The library shows it.
+  }
+
+  public boolean isJson() {
+    return json;
+  }
+
+  /** Whether the output is a terminal and not JSON. */
+  public boolean isLive() {
+    return terminal.live() && !json;
+  }
+
+  /** Prints the only result: as JSON if that was asked for, otherwise by {@code text}. */
+  public void result(Map<String, ?> fields, Runnable text) {
+    if (json) {
+      document(fields);
+    } else {
+      text.run();
+    }
+  }
+
+  /** Prints the only result as JSON. */
+  public void document(Map<String, ?> fields) {
+    verbatim(written(withoutSecrets(fields), true));
+  }
+
+  /** Prints one of several results. */
+  public void line(Map<String, ?> fields) {
+    verbatim(written(withoutSecrets(fields), false));
+  }
+
+  /** A value as one line of JSON, for a document that is printed in parts. */
+  public String part(@Nullable Object value) {
+    return written(withoutSecrets(value), false);
+  }
+
+  /** Prints a message as it is, whatever it contains: as the only result, or as one of several. */
+  public void message(MessageView message, boolean only) {
+    verbatim(written(message.json(), only));
+  }
+
+  /**
+   * Before it is written as JSON, which would escape parts of a secret. A message stays as it is.
+   */
+  private @Nullable Object withoutSecrets(@Nullable Object value) {
+    if (value instanceof MessageView message) {
+      return message.json();
+    }
+    if (value instanceof Map<?, ?> fields) {
+      Map<Object, @Nullable Object> shown = new LinkedHashMap<>();
+      fields.forEach((name, field) -> shown.put(name, withoutSecrets(field)));
+      return shown;
+    }
+    if (value instanceof Collection<?> values) {
+      return values.stream().map(this::withoutSecrets).toList();
+    }
+    return value instanceof String text ? terminal.secrets().hiddenInAddresses(text) : value;
+  }
+
+  /** The text of a failure, for a field of a result. */
+  public @Nullable String failure(@Nullable String text) {
+    return text == null ? null : terminal.secrets().hiddenIn(text);
+  }
+
+  private static String written(@Nullable Object fields, boolean pretty) {
+    try {
+      String text =
+          pretty
+              ? JSON.writerWithDefaultPrettyPrinter().writeValueAsString(fields)
+              : JSON.writeValueAsString(fields);
+      return UNESCAPED
+          .matcher(text)
+          .replaceAll(c -> "\\\\u%04X".formatted((int) c.group().charAt(0)));
+    } catch (JsonProcessingException impossible) {
+      throw new IllegalStateException("The output cannot be written as JSON", impossible);
+    }
+  }
+
+  /** Prints a result as one line of text, with control characters escaped. */
+  public void print(String text) {
+    verbatim(shown(text));
+  }
+
+  /** Prints a line in a colour, if the output is a terminal. */
+  public void print(Colour colour, String text) {
+    verbatim(coloured(colour, shown(text)));
+  }
+
+  public void print(Table table) {
+    printEscaped(table.toString());
+  }
+
+  /** Prints lines in which the caller has escaped all text of users. */
+  public void printEscaped(String lines) {
+    verbatim(terminal.secrets().hiddenInAddresses(lines));
+  }
+
+  /** Prints a line whose first word is in a colour, if the output is a terminal. */
+  public void printStatus(Colour colour, String text) {
+    verbatim(shown(text).replaceFirst("\\S+", coloured(colour, "$0")));
+  }
+
+  private String shown(String text) {
+    return harmless(terminal.secrets().hiddenInAddresses(text));
+  }
+
+  /** Whether output was lost, as in a closed pipe. A command without an end must stop then. */
+  public boolean isBroken() {
+    return terminal.out().checkError();
+  }
+
+  /** Prints the text of a message as it is, whatever it contains. */
+  public void verbatim(String text) {
+    terminal.out().println(text);
+    terminal.out().flush();
+  }
+
+  /** Prints a remark that is not part of the result. */
+  public void remark(String text) {
+    terminal.err().println(harmless(terminal.secrets().hiddenIn(text)));
+    terminal.err().flush();
+  }
+
+  private String coloured(Colour colour, String text) {
+    return isLive() ? "\u001b[" + colour.code + "m" + text + "\u001b[0m" : text;
+  }
+
+  /** Creates fields in this order from alternating names and values. */
+  public static Map<String, @Nullable Object> fields(@Nullable Object... namesAndValues) {
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    for (int i = 0; i + 1 < namesAndValues.length; i += 2) {
+      fields.put(String.valueOf(namesAndValues[i]), namesAndValues[i + 1]);
+    }
+    return fields;
+  }
+
+  /** Quotes a word of a suggested command for a POSIX shell, if it needs that. */
+  public static String quoted(String word) {
+    return word.matches("[\\w.:/+,=-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+
+  /** Escapes text of other programs, so that it cannot control the terminal. */
+  public static String harmless(String text) {
+    return UserText.escaped(text);
+  }
+}

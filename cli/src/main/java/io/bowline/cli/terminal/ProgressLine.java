@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.terminal;
+
+import java.time.Duration;
+import java.util.Locale;
+
+/**
+ * Shows how far a long command has come, in one line that is redrawn, and only on a terminal.
+ * Confined to one thread.
+ */
+public final class ProgressLine implements AutoCloseable {
+  private static final long REDRAW_NANOS = Duration.ofMillis(200).toNanos();
+  private static final String ERASE = "\u001b[K";
+
+  private final Terminal terminal;
+  private final boolean live;
+  private long drawnAt = System.nanoTime() - REDRAW_NANOS;
+  private boolean visible;
+
+  public ProgressLine(Terminal terminal, Output output) {
+    this.terminal = terminal;
+    this.live = output.isLive();
+  }
+
+  /**
+   * May be called for each item. The cursor stays at the start, so that a log line replaces it.
+   *
+   * @param total 0 if it is not known
+   */
+  public void show(String step, long done, long total) {
+    if (live && System.nanoTime() - drawnAt >= REDRAW_NANOS) {
+      drawnAt = System.nanoTime();
+      visible = true;
+      String of = total < Math.max(1, done) ? "" : String.format(Locale.ROOT, " of %,d", total);
+      write(String.format(Locale.ROOT, "%s%s %,d%s\r", ERASE, step, done, of));
+    }
+  }
+
+  /** Erases the line, before a result is printed. */
+  public void erase() {
+    if (visible) {
+      visible = false;
+      write(ERASE);
+    }
+  }
+
+  private void write(String text) {
+    terminal.out().print(text);
+    terminal.out().flush();
+  }
+
+  @Override
+  public void close() {
+    erase();
+  }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.terminal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.InputStream;
+import java.io.OutputStreamWriter;
+import java.io.PrintWriter;
+import java.util.Map;
+import picocli.CommandLine.Help.Ansi;
+
+/**
+ * The input and output of a command.
+ *
+ * @param out standard output, for results
+ * @param err standard error, for errors and remarks; it hides the secrets
+ * @param in standard input
+ * @param live whether it is a terminal, so that colours and redrawing are possible
+ * @param environment the environment variables
+ * @param secrets what must not be printed
+ */
+public record Terminal(
+    PrintWriter out,
+    PrintWriter err,
+    InputStream in,
+    boolean live,
+    Map<String, String> environment,
+    Secrets secrets) {
+  /** The environment variables with the passwords of the broker and of a store. */
+  public static final String PASSWORD = "BOWLINE_PASSWORD";
+
+  public static final String STORE_PASSWORD = "BOWLINE_STORE_PASSWORD";
+
+  /** A terminal that knows the secrets of the environment, and hides all that it learns. */
+  public static Terminal of(
+      PrintWriter out,
+      PrintWriter err,
+      InputStream in,
+      boolean live,
+      Map<String, String> environment) {
+    Secrets secrets = new Secrets();
+    secrets.add(environment.getOrDefault(PASSWORD, ""));
+    secrets.add(environment.getOrDefault(STORE_PASSWORD, ""));
+    PrintWriter hiding = new PrintWriter(new Diagnostics(err, secrets), true, UTF_8);
+    return new Terminal(out, hiding, in, live, environment, secrets);
+  }
+
+  public static Terminal system() {
+    return of(
+        writer(FileDescriptor.out),
+        writer(FileDescriptor.err),
+        System.in,
+        Ansi.AUTO.enabled(),
+        System.getenv());
+  }
+
+  private static PrintWriter writer(FileDescriptor to) {
+    return new PrintWriter(new OutputStreamWriter(new FileOutputStream(to), UTF_8), true);
+  }
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.topics;
+
+import io.bowline.Bowline;
+import io.bowline.audit.AuditReport;
+import io.bowline.audit.Finding;
+import io.bowline.audit.Finding.Status;
+import io.bowline.audit.TopicAudit;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline audit}: checks whether the broker's settings can lose messages. */
+@Command(
+    name = "audit",
+    description = {
+      "Checks whether the broker's settings can lose messages of these topics.",
+      "Changes nothing."
+    },
+    footer = {
+      "",
+      "Exit status 1 if a CRITICAL or WARNING check failed or could not be read.",
+      "Policies and network partitions: rabbitmqctl list_policies, cluster_status.",
+      "Replicas and queues of RocketMQ: mqadmin clusterList, topicRoute.",
+      "",
+      "  bowline audit kafka://localhost:9092 beans.deduct beans.dead",
+      "  bowline audit kafka://localhost:9092 beans.deduct --group bean-service"
+          + " --dead-letters beans.dead --dedupe-window 7d",
+      "  bowline audit 'rabbitmq://me@host/vhost?management=http://host:15672' beans.deduct"
+    })
+public final class AuditCommand extends Subcommand.OnBroker {
+  @Mixin private final Use use = new Use();
+
+  @Parameters(
+      index = "1..*",
+      arity = "0..*",
+      paramLabel = "TOPIC",
+      description = "The topics to check; all topics of the broker if none is named.")
+  private List<String> topics = new ArrayList<>();
+
+  @Option(names = "--no-passed", description = "Omits checks that passed.")
+  private boolean noPassed;
+
+  public AuditCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    try (Bowline bowline = access.connect()) {
+      List<String> all = topics.isEmpty() ? bowline.admin().topics() : topics;
+      if (all.isEmpty()) {
+        output.remark("The broker has no topics");
+      }
+      AuditReport report = bowline.audit(all.stream().map(use::of).toList());
+      output.result(json(report), () -> print(report));
+      return Exit.of(report.isFine());
+    }
+  }
+
+  private List<Finding> shown(TopicAudit topic) {
+    return topic.findings().stream()
+        .filter(finding -> !noPassed || finding.status() != Status.PASS)
+        .toList();
+  }
+
+  private void print(AuditReport report) {
+    output.print("Audit of " + report.broker());
+    for (TopicAudit topic : report.topics()) {
+      output.print("Topic " + topic.topic() + ": " + topic.durability());
+      for (Finding finding : shown(topic)) {
+        print(finding);
+      }
+    }
+    output.print(
+        "%d passed, %d failed, %d could not be verified"
+            .formatted(
+                report.findings(Status.PASS).size(),
+                report.findings(Status.FAIL).size(),
+                report.findings(Status.UNVERIFIABLE).size()));
+  }
+
+  private void print(Finding finding) {
+    Output.Colour colour =
+        switch (finding.status()) {
+          case PASS -> Output.Colour.GREEN;
+          case FAIL -> Output.Colour.RED;
+          case UNVERIFIABLE -> Output.Colour.YELLOW;
+        };
+    Finding alone =
+        new Finding(finding.check(), finding.status(), finding.read(), finding.meaning(), "");
+    output.printStatus(colour, "  " + alone);
+    if (!finding.remedy().isEmpty()) {
+      output.print("      Remedy: " + finding.remedy());
+    }
+  }
+
+  private Map<String, @Nullable Object> json(AuditReport report) {
+    return Output.fields(
+        "broker",
+        report.broker(),
+        "fine",
+        report.isFine(),
+        "topics",
+        report.topics().stream()
+            .map(
+                topic ->
+                    Output.fields(
+                        "topic",
+                        topic.topic(),
+                        "durability",
+                        topic.durability().name(),
+                        "fine",
+                        topic.isFine(),
+                        "findings",
+                        shown(topic).stream().map(AuditCommand::json).toList()))
+            .toList());
+  }
+
+  private static Map<String, @Nullable Object> json(Finding finding) {
+    return Output.fields(
+        "check",
+        finding.check().name(),
+        "severity",
+        finding.check().severity().name(),
+        "status",
+        finding.status().name(),
+        "where",
+        finding.check().where(),
+        "read",
+        finding.read(),
+        "meaning",
+        finding.meaning(),
+        "remedy",
+        finding.remedy());
+  }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.topics;
+
+import io.bowline.Bowline;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Stop;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline backlog}: shows how many messages of a topic its groups have not acknowledged. */
+@Command(
+    name = "backlog",
+    description = {
+      "Counts the messages of a topic that groups have not acknowledged.",
+      "Changes nothing."
+    },
+    footer = {
+      "",
+      "QUALITY: EXACT is the number; AT_MOST and AT_LEAST are bounds; ESTIMATE is neither.",
+      "Without GROUP, RabbitMQ needs management= in the address, and Kafka lists groups with"
+          + " commits.",
+      "JSON: at, topic, groups[] with group, messages, quality, lanes by number, ageSeconds",
+      "or null, changePerSecond or null.",
+      "",
+      "  bowline backlog kafka://localhost:9092 beans.deduct",
+      "  bowline backlog kafka://localhost:9092 beans.deduct bean-service audit-log --watch",
+      "  bowline backlog kafka://localhost:9092 beans.deduct bean-service --most 1000 || page-me"
+    })
+public final class BacklogCommand extends Subcommand.OnBroker {
+  @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
+  private String topic = "";
+
+  @Parameters(
+      index = "2..*",
+      arity = "0..*",
+      paramLabel = "GROUP",
+      description = "The groups that read it; all that the broker lists by default.")
+  private List<String> groups = new ArrayList<>();
+
+  @Option(
+      names = "--watch",
+      arity = "0..1",
+      fallbackValue = "2s",
+      paramLabel = "SPAN",
+      description = "Repeats every 2 s, or every SPAN, until Ctrl-C, and shows the change.")
+  private @Nullable Duration watch;
+
+  @Option(names = "--lanes", description = "Also shows each lane, where the broker counts them.")
+  private boolean lanes;
+
+  @Option(
+      names = "--most",
+      paramLabel = "N",
+      description = "Exit status 1 if a group has more than N messages left.")
+  private @Nullable Long most;
+
+  public BacklogCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    try (Bowline bowline = access.connect()) {
+      groups.forEach(group -> demandKnown(bowline, group));
+      if (groups.isEmpty()) {
+        groups = listed(bowline);
+      }
+      BacklogTable table = new BacklogTable(output, lanes);
+      List<Backlog> first = ask(bowline);
+      table.show(first, Duration.ZERO, watch != null);
+      return watch == null ? Exit.of(isWithin(first)) : watch(bowline, table, watch);
+    }
+  }
+
+  private List<String> listed(Bowline bowline) {
+    List<String> all = bowline.admin().groups(topic);
+    if (all.isEmpty()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "The broker lists no group of topic %s: check the name".formatted(topic));
+    }
+    return all;
+  }
+
+  private void demandKnown(Bowline bowline, String group) {
+    if (!bowline.admin().knowsGroup(topic, group)) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Group %s of topic %s has no members and no committed offsets: check the name. A new group starts with the oldest message"
+              .formatted(group, topic));
+    }
+  }
+
+  private int watch(Bowline bowline, BacklogTable table, Duration every) {
+    boolean within = true;
+    long before = System.nanoTime();
+    try (Stop stop = Stop.atInterrupt()) {
+      while (!output.isBroken() && !stop.isAsked(every)) {
+        try {
+          List<Backlog> next = ask(bowline);
+          long now = System.nanoTime();
+          table.show(next, Duration.ofNanos(now - before), true);
+          before = now;
+          within &= isWithin(next);
+        } catch (TransportException passing) {
+          output.remark(String.valueOf(passing.getMessage()));
+          table.interrupted();
+        }
+      }
+    }
+    return Exit.of(within);
+  }
+
+  private List<Backlog> ask(Bowline bowline) {
+    return groups.stream().map(group -> bowline.admin().backlogWithAge(topic, group)).toList();
+  }
+
+  private boolean isWithin(List<Backlog> all) {
+    Long bound = most;
+    return bound == null || all.stream().allMatch(backlog -> backlog.messages() <= bound);
+  }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.topics;
+
+import io.bowline.Bowline;
+import io.bowline.cli.command.Change;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.ProgressLine;
+import io.bowline.cli.terminal.Stop;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.engine.ChangeLog;
+import io.bowline.engine.Durations;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Growable;
+import io.bowline.transport.Growth;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline grow}: gives a topic more lanes while it is in use. */
+@Command(
+    name = "grow",
+    description = {
+      "Gives a Kafka topic more lanes while it is in use, and keeps the order of each key.",
+      "New lanes do not drain what is stored: they wait until the old ones have caught up."
+    },
+    footer = {
+      "",
+      "Upgrade all consumers and relays of the topic first. If it is interrupted, repeat it.",
+      "",
+      "  bowline grow kafka://localhost:9092 beans.deduct --lanes 16 --dry-run"
+    })
+public final class GrowCommand extends Subcommand.OnBroker {
+  private final Terminal terminal;
+
+  @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
+  private String topic = "";
+
+  @Option(
+      names = "--lanes",
+      paramLabel = "N",
+      required = true,
+      description = "The new number of lanes: a multiple of the present one.")
+  private int lanes;
+
+  @Option(
+      names = "--settle",
+      paramLabel = "TIME",
+      description = "How long producers get to move; 2m by default. They check every 30s.")
+  private @Nullable Duration settle;
+
+  @Mixin private final Change change = new Change();
+
+  private Growth.@Nullable State shown;
+
+  public GrowCommand(Terminal terminal) {
+    super(terminal);
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    try (Bowline bowline = access.connect()) {
+      BrokerAdmin admin = bowline.admin();
+      Growth planned = admin.planGrowth(topic, lanes);
+      Growable broker = admin.growable().orElseThrow();
+      Duration wait = settle == null ? broker.settleTime() : settle;
+      boolean needed = planned.state() != Growth.State.DONE;
+      if (needed && wait.compareTo(broker.settleTime()) < 0) {
+        output.remark(
+            "A producer that does not move within %s can be overtaken by its successor."
+                .formatted(Durations.words(wait)));
+      }
+      Growth result = needed && !change.isDryRun() ? grow(admin, planned, wait) : planned;
+      output.result(json(result, needed), () -> output.print(text(planned, wait)));
+      return Exit.FINE;
+    }
+  }
+
+  private Growth grow(BrokerAdmin admin, Growth planned, Duration wait) {
+    ChangeLog.record(
+        change.who(),
+        Instant.now(),
+        "grows topic %s from %s to %s lanes".formatted(topic, planned.from(), planned.to()));
+    Stop stop = Stop.interrupting(Thread.currentThread(), Duration.ZERO);
+    try (stop;
+        ProgressLine line = new ProgressLine(terminal, output)) {
+      return admin.grow(topic, lanes, wait, (growth, left) -> show(line, growth, wait, left));
+    }
+  }
+
+  private void show(ProgressLine line, Growth growth, Duration wait, Duration left) {
+    if (growth.state() != shown && !output.isJson()) {
+      shown = growth.state();
+      line.erase();
+      if (shown == Growth.State.PLANNED) {
+        output.print("Creating lanes %s to %s".formatted(growth.from(), growth.to() - 1));
+      } else if (shown == Growth.State.MOVING) {
+        output.print(
+            "Waiting %s for producers to move. If this is interrupted, repeat the command"
+                .formatted(Durations.words(wait)));
+      }
+    }
+    if (growth.state() == Growth.State.MOVING) {
+      line.show("Seconds waited:", wait.minus(left).toSeconds(), wait.toSeconds());
+    }
+  }
+
+  private String text(Growth planned, Duration wait) {
+    if (planned.state() == Growth.State.DONE) {
+      return "Topic %s has %s lanes already".formatted(topic, lanes);
+    }
+    String what = "from %s to %s lanes".formatted(planned.from(), planned.to());
+    String would =
+        planned.state() == Growth.State.MOVING ? "would finish its growth" : "would grow";
+    return change.isDryRun()
+        ? "Topic %s %s %s in about %s; nothing was changed"
+            .formatted(topic, would, what, Durations.words(wait))
+        : "Topic %s has grown %s. In each group, a new lane starts when the older messages of its"
+                .formatted(topic, what)
+            + " keys are finished";
+  }
+
+  private Map<String, @Nullable Object> json(Growth growth, boolean needed) {
+    return Output.fields(
+        "topic", topic,
+        "from", growth.from(),
+        "to", growth.to(),
+        "state", growth.state().name(),
+        "dryRun", change.isDryRun(),
+        "changed", needed && !change.isDryRun());
+  }
+}

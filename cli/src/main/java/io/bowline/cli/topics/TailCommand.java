@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.topics;
+
+import io.bowline.Bowline;
+import io.bowline.cli.command.LetterChoice;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.MessageView;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Stop;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.cli.text.Spans;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.id.UuidV7Ids;
+import io.bowline.message.Received;
+import io.bowline.transport.TagFilter;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline tail}: shows new messages of a topic, with a group of its own. */
+@Command(
+    name = "tail",
+    description = {
+      "Prints the messages of a topic as they arrive, until Ctrl-C.",
+      "One line each, with key and body. It reads as a group of its own, so other groups miss"
+          + " nothing."
+    },
+    footer = {
+      "",
+      "By default Kafka and RocketMQ begin with the oldest message, RabbitMQ with the next one.",
+      "A --group that has read before ignores --newest and --since.",
+      "At the end it prints how to delete the group.",
+      "",
+      "  bowline tail kafka://localhost:9092 beans.deduct --count 10",
+      "  bowline tail kafka://localhost:9092 beans.deduct --key user-7 --json"
+    })
+public final class TailCommand extends Subcommand.OnBroker {
+  /** RabbitMQ deletes the queue after 5 min, since unread messages would accumulate. */
+  private static final String EXPIRE_MILLIS = "300000";
+
+  /** Begins the name of each group that it reads as, so that it never joins that of a service. */
+  private static final String PREFIX = "bowline-tail-";
+
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+
+  @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
+  private String topic = "";
+
+  @Option(
+      names = "--group",
+      paramLabel = "GROUP",
+      description = "Reads as group " + PREFIX + "GROUP, and continues where that stopped.")
+  private @Nullable String group;
+
+  @Option(names = "--count", paramLabel = "N", description = "Stops after N messages.")
+  private long count = Long.MAX_VALUE;
+
+  @Option(
+      names = "--idle",
+      paramLabel = "SPAN",
+      description = "Stops with exit status 1 if nothing arrives for this time.")
+  private @Nullable Duration idle;
+
+  @Option(names = "--key", paramLabel = "KEY", description = "Prints only messages with this key.")
+  private @Nullable String key;
+
+  @Option(
+      names = "--tag",
+      paramLabel = "PATTERN",
+      description = "Prints only matching tags: * is one word, # any number. Repeatable.")
+  private List<String> tags = new ArrayList<>();
+
+  @Option(names = "--newest", description = "Skips the messages that exist.")
+  private boolean newest;
+
+  @Option(
+      names = "--since",
+      paramLabel = "TIME",
+      converter = LetterChoice.Time.class,
+      description = "Begins at 2026-03-01T12:00Z, or 2h ago with 2h. Not on RabbitMQ.")
+  private @Nullable Instant since;
+
+  @Option(names = "--full", description = "Also prints ids, headers and lanes, on several lines.")
+  private boolean full;
+
+  @Option(
+      names = "--bytes",
+      paramLabel = "N",
+      defaultValue = MessageView.BYTES,
+      description = "Prints up to N bytes of a body, ${DEFAULT-VALUE} by default.")
+  private int bytes;
+
+  private final AtomicLong shown = new AtomicLong();
+  private volatile long lastMessage;
+
+  public TailCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    WrongUsage.requireWithin("--count", count, 1, Long.MAX_VALUE);
+    WrongUsage.requireWithin("--bytes", bytes, 0, Integer.MAX_VALUE);
+    if (newest && since != null) {
+      throw new WrongUsage("Give either --newest or --since");
+    }
+    String[] patterns = patterns();
+    if (group == null && access.kind().equals("rabbitmq")) {
+      access.prefer("queues.expire", EXPIRE_MILLIS);
+    }
+    try (Bowline bowline = access.connect();
+        Stop stop = Stop.atInterrupt()) {
+      String reader = group == null ? PREFIX + UuidV7Ids.system().next() : own(bowline, group);
+      lastMessage = System.nanoTime();
+      ReliableConsumer consumer =
+          withStart(bowline.consumer(topic, reader))
+              .tags(patterns)
+              .concurrency(1)
+              .onGap(gap -> output.remark("LOST: " + gap))
+              .start(message -> take(message, stop));
+      boolean enough = await(stop);
+      consumer.close();
+      output.remark(leftBehind(reader));
+      return Exit.of(enough);
+    }
+  }
+
+  private ConsumerBuilder withStart(ConsumerBuilder consumer) {
+    if (since != null) {
+      return consumer.from(since);
+    }
+    return newest ? consumer.fromNewest() : consumer;
+  }
+
+  private String[] patterns() {
+    try {
+      return (tags.isEmpty() ? TagFilter.ALL : TagFilter.of(tags))
+          .patterns()
+          .toArray(String[]::new);
+    } catch (IllegalArgumentException wrong) {
+      throw new WrongUsage("--tag: " + wrong.getMessage());
+    }
+  }
+
+  /** Whether a group is one that this command reads as. */
+  public static boolean isOwn(String group) {
+    return group.startsWith(PREFIX);
+  }
+
+  /** Refuses the group of another program, since it could not continue where that stopped. */
+  private String own(Bowline bowline, String name) {
+    if (isOwn(name)) {
+      return name;
+    }
+    if (exists(bowline, name)) {
+      throw new IllegalStateException(
+          "Group %s belongs to another program, which would miss what is printed here. Omit --group, or choose a new name"
+              .formatted(name));
+    }
+    return PREFIX + name;
+  }
+
+  private boolean exists(Bowline bowline, String name) {
+    try {
+      return bowline.admin().knowsGroup(topic, name);
+    } catch (TransportException failure) {
+      if (failure.verdict() == Verdict.REFUSED) {
+        return false;
+      }
+      throw failure;
+    }
+  }
+
+  /** Whether it ended normally. */
+  private boolean await(Stop stop) {
+    while (!stop.isAsked(CHECK_INTERVAL)) {
+      if (idle != null && System.nanoTime() - lastMessage > idle.toNanos()) {
+        output.remark("Nothing arrived for " + Spans.shown(idle));
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void take(Received message, Stop stop) {
+    if (shown.get() >= count) {
+      throw new Postponed("Enough were shown");
+    }
+    lastMessage = System.nanoTime();
+    if (key != null && !message.key().filter(key::equals).isPresent()) {
+      return;
+    }
+    show(message);
+    if (output.isBroken()) {
+      stop.ask();
+      throw new Postponed("It could not be printed");
+    }
+    if (shown.incrementAndGet() >= count) {
+      stop.ask();
+    }
+  }
+
+  private void show(Received message) {
+    MessageView view = new MessageView(message, bytes);
+    if (output.isJson()) {
+      output.message(view, false);
+    } else {
+      output.verbatim(full ? view.page() + "\n" : view.line());
+    }
+  }
+
+  private String leftBehind(String reader) {
+    String removal =
+        switch (access.kind()) {
+          case "kafka" ->
+              "Kafka deletes it after offsets.retention.minutes, or at once with"
+                  + " kafka-consumer-groups.sh --delete --group "
+                  + Output.quoted(reader);
+          case "rabbitmq" ->
+              group == null
+                  ? "RabbitMQ deletes its queues in 5 minutes"
+                  : "Its queues store messages until you delete them: rabbitmqctl delete_queue";
+          case "rocketmq" -> "Delete it with mqadmin deleteSubGroup -g " + Output.quoted(reader);
+          default -> "No other program uses it";
+        };
+    return "Group %s of topic %s remains. %s".formatted(reader, topic, removal);
+  }
+}

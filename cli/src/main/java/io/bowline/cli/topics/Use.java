@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.topics;
+
+import io.bowline.audit.Audited;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Options that describe how services use the audited topics. */
+final class Use {
+  @Option(
+      names = "--group",
+      paramLabel = "GROUP",
+      description = "A group that must not miss messages; may be repeated.")
+  private List<String> groups = new ArrayList<>();
+
+  @Option(
+      names = "--dead-letters",
+      paramLabel = "TOPIC",
+      description = "Their dead-letter topic, which must be as safe.")
+  private @Nullable String deadLetters;
+
+  @Option(
+      names = "--parking",
+      paramLabel = "TOPIC",
+      description = "The topic for parked messages, which must be as safe.")
+  private @Nullable String parking;
+
+  @Option(
+      names = "--dedupe-window",
+      paramLabel = "SPAN",
+      description = "How long consumers remember processed messages.")
+  private @Nullable Duration dedupeWindow;
+
+  @Option(
+      names = "--keeps-sent",
+      paramLabel = "SPAN",
+      description = "How long the outbox keeps sent messages.")
+  private @Nullable Duration keepsSent;
+
+  Audited of(String topic) {
+    return new Audited(
+        topic,
+        groups,
+        Optional.ofNullable(deadLetters),
+        Optional.ofNullable(parking),
+        Optional.ofNullable(dedupeWindow),
+        Optional.ofNullable(keepsSent));
+  }
+}

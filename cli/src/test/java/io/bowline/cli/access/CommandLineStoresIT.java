@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.cli.Jar;
+import io.bowline.cli.Shell;
+import io.bowline.cli.Shell.Result;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.dedupe.DedupeKey;
+import io.bowline.dedupe.DedupeStore;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.redis.RedisAccess;
+import io.bowline.redis.RedisDedupeStore;
+import io.bowline.redis.RedisGapStore;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.servers.LocalRedisCluster;
+import io.bowline.testkit.servers.Servers;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("long")
+final class CommandLineStoresIT {
+  private final String name = "cli-" + UUID.randomUUID();
+
+  private static DataSource database(String address) {
+    DataSource database =
+        new UrlDatabase(address, Optional.empty(), Optional.empty(), Duration.ofSeconds(10));
+    JdbcSchema.of(database).create();
+    return database;
+  }
+
+  @Test
+  void gapsAreReadFromPostgres() {
+    String address = Servers.postgres().address();
+    Stores.miss(JdbcGapStore.in(database(address)), name, "service", true);
+    gapIsFound(Jar.run("gaps", address, name, "service"));
+  }
+
+  @Test
+  void gapsAreReadFromMariaDb() {
+    String address = Servers.mariaDb().address();
+    Stores.miss(JdbcGapStore.in(database(address)), name, "service", true);
+    gapIsFound(Jar.run("gaps", address, name, "service"));
+    String forMySql = address.replace("jdbc:mariadb:", "jdbc:mysql:");
+    gapIsFound(
+        Shell.run("gaps", forMySql + "&sslMode=DISABLED&serverTimezone=UTC", name, "service"));
+  }
+
+  @Test
+  void gapsAreReadFromRedis() {
+    String address = Servers.redis().address();
+    try (RedisAccess redis = RedisAccess.connect(address)) {
+      Stores.miss(RedisGapStore.in(redis), name, "service", true);
+    }
+    gapIsFound(Jar.run("gaps", address, name, "service"));
+  }
+
+  @Test
+  @Tag("long")
+  void gapsAreReadFromARedisCluster() {
+    try (LocalRedisCluster cluster = LocalRedisCluster.startNew();
+        RedisAccess redis = RedisAccess.connect(cluster.address())) {
+      Stores.miss(RedisGapStore.in(redis), name, "service", true);
+      gapIsFound(Shell.run("gaps", cluster.replica(0).address(), name, "service"));
+      gapIsFound(Shell.run("gaps", cluster.address(), name, "service"));
+    }
+  }
+
+  private static void gapIsFound(Result gaps) {
+    assertEquals(Exit.FINDINGS, gaps.status(), gaps.err());
+    assertTrue(gaps.out().contains("17..19"), gaps.out());
+  }
+
+  @Test
+  void parkedKeysAreRepairedOnPostgres() {
+    try (StoringGroup group = new StoringGroup(Servers.postgres().address())) {
+      group.isRepairedByCommands();
+    }
+  }
+
+  @Test
+  void parkedKeysAreRepairedOnMariaDb() {
+    try (StoringGroup group = new StoringGroup(Servers.mariaDb().address())) {
+      group.isRepairedByCommands();
+    }
+  }
+
+  @Test
+  void aPostgresOutboxRetriesParkedMessages() throws Exception {
+    String address = Servers.postgres().address();
+    Stores.parkOne(JdbcOutbox.in(database(address), name));
+    assertEquals(Exit.FINDINGS, Jar.run("outbox", "list", address, name).status());
+    Result retry = Jar.run("outbox", "retry", address, name, "--all");
+    assertEquals(Exit.FINE, retry.status(), retry.err());
+    assertEquals(Exit.FINE, Shell.run("outbox", "list", address, name).status());
+  }
+
+  @Test
+  void messagesAreFoundInMariaDbAndRedis() throws Exception {
+    String broker = InMemoryBroker.named(name).address();
+    String address = Servers.redis().address();
+    try (TravellingOrders orders = new TravellingOrders(broker, Servers.mariaDb().address());
+        RedisAccess redis = RedisAccess.connect(address)) {
+      orders.travel().areAllFound();
+      assertEquals(List.of(), TravellingOrders.places(orders.find("--id=UNSENT", "--json")));
+      DedupeStore store = RedisDedupeStore.in(redis);
+      var mine =
+          (DedupeStore.Answer.Mine) store.claim(new DedupeKey(orders.topic, orders.billing, "a"));
+      assertEquals(
+          List.of(), TravellingOrders.places(orders.find("--id=a", "--store", address, "--json")));
+      store.done(mine.claim());
+      assertEquals(
+          List.of("a APPLIED"),
+          TravellingOrders.places(orders.find("--id=a", "--store", address, "--json")));
+    }
+  }
+}

@@ -1,0 +1,464 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.Bowline;
+import io.bowline.cli.ConsoleVisit;
+import io.bowline.cli.ConsoleVisit.Answer;
+import io.bowline.cli.LoggedChanges;
+import io.bowline.cli.Shell;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.gap.GapStore;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Message;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.retrystore.StoredKey;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.TopicSpec;
+import java.net.URLEncoder;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The console, on a broker and an H2 in memory. */
+final class ConsoleTest {
+  private static final String MARKUP = "</textarea><img src=x>\"'";
+  private static final List<String> SECTIONS =
+      List.of("/", "/dead-letters", "/keys", "/outbox", "/gaps", "/audit");
+  private static final List<String> ACTIONS =
+      List.of(
+          "/dead-letters/replay",
+          "/dead-letters/correct",
+          "/dead-letters/discard",
+          "/keys/retry",
+          "/keys/skip",
+          "/keys/edit",
+          "/outbox/retry",
+          "/outbox/correct",
+          "/outbox/drop",
+          "/gaps/resend",
+          "/gaps/dismiss",
+          "/confirm");
+
+  private final InMemoryBroker broker = InMemoryBroker.named("console-" + UUID.randomUUID());
+  private final String store = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
+  private final DataSource database =
+      new UrlDatabase(store, Optional.empty(), Optional.empty(), Patience.connect());
+  private final JdbcOutbox outbox =
+      JdbcOutbox.in(database, "trades").keySequences("trade-service").keepSent(Duration.ofDays(1));
+  private final LoggedChanges log = new LoggedChanges();
+
+  @AfterEach
+  void close() {
+    log.close();
+  }
+
+  private ConsoleVisit console(String... arguments) {
+    return new ConsoleVisit(Map.of(), arguments);
+  }
+
+  private ConsoleVisit changing(String address) {
+    JdbcSchema.of(database).create();
+    return console(address, "--store", store, "--allow-changes", log.by());
+  }
+
+  private static Message letter(String id, String reason) {
+    return Message.to("dead")
+        .id(id)
+        .text("body of " + id)
+        .header(DeadLetterHeaders.TOPIC, "beans")
+        .header(DeadLetterHeaders.GROUP, "service")
+        .header(DeadLetterHeaders.REASON, reason);
+  }
+
+  private void send(Message... messages) {
+    try (Bowline bowline = Bowline.connect(broker.address());
+        ReliableProducer producer = bowline.producer("shop").open()) {
+      bowline.admin().ensure(TopicSpec.of("beans").groups("service").deadLetters("dead"));
+      assertTrue(producer.sendAll(List.of(messages)).join().allConfirmed());
+    }
+  }
+
+  private List<String> bodies(String topic) {
+    return broker.stored(topic).stream()
+        .map(one -> new String(one.body(), UTF_8))
+        .filter(body -> !body.isEmpty())
+        .toList();
+  }
+
+  private static Answer firstLetter(ConsoleVisit console) {
+    Answer list = console.open(console.open("/dead-letters").target("/dead-letters/list"));
+    return console.open(list.target("/dead-letters/letter"));
+  }
+
+  @Test
+  void emptyPagesSayWhatTheyWouldShow() {
+    try (ConsoleVisit console = console(broker.address())) {
+      List<String> texts =
+          List.of(
+              "No groups",
+              "No dead letters",
+              "No retry store",
+              "No outbox",
+              "No group is checked",
+              "No topics");
+      for (int i = 0; i < texts.size(); i++) {
+        console.open(SECTIONS.get(i)).says(texts.get(i), "read-only");
+      }
+      List.of("/console.css", "/console.js", "/icon.svg").forEach(console::open);
+      assertEquals(404, console.send("GET /top.mustache", "", console.cookie).status());
+    }
+  }
+
+  @Test
+  void theOverviewCountsBacklogsAndSaysWhenItIsCutOff() {
+    send(Message.to("beans").text("1"), Message.to("beans").text("2"), letter("a", "no account"));
+    try (ConsoleVisit console = console(broker.address(), "--timeout=1s")) {
+      Answer overview =
+          console.open("/").says("service beans 2", "Dead letters 1 1 cause", "connected");
+      assertTrue(overview.body().contains("class=\"line\" d=\"M0.0 80.0"), overview::body);
+      console.open("/audit").says("beans", "Unverified");
+      broker.kill();
+      console.open("/", "Cut off from", "service beans –");
+      broker.start();
+      console.open("/", "connected", "service beans 2");
+    }
+  }
+
+  @Test
+  void theAuditSaysWhenItLacksTopicsOrCannotBeDone() {
+    send(letter("a", "why"));
+    try (ConsoleVisit console = console(broker.address(), "beans")) {
+      console.open("/").says("Audit Unverified", "not all topics");
+      console.open("/audit").says("not all topics");
+    }
+    broker.kill();
+    try (ConsoleVisit console = console(broker.address(), "beans", "--timeout=1s")) {
+      console.open("/", "Cut off", "Audit – not known");
+    }
+  }
+
+  @Test
+  void aConfirmationChangesOnlyTheCountedLettersAndOnlyOnce() {
+    send(letter("a", "no account"), letter("b", "no account"), letter("c", "timeout"));
+    try (ConsoleVisit console = changing(broker.address())) {
+      Answer causes =
+          console.open("/dead-letters").says("3 dead letters", "no account 2", "timeout 1");
+      Answer question =
+          console
+              .submit(causes.target("/dead-letters/replay"), "")
+              .says("Replay 2 messages?", "such as: no account");
+      assertEquals(List.of(), bodies("beans"));
+      send(letter("late", "no account"));
+
+      console.confirm(question).says("2 messages replayed");
+      console.confirm(question).says("2 messages replayed");
+
+      assertEquals(List.of("body of a", "body of b"), bodies("beans").stream().sorted().toList());
+      assertTrue(
+          broker.stored("beans").stream()
+              .filter(one -> one.body().length > 0)
+              .allMatch(one -> one.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)));
+      assertFalse(console.open("/dead-letters").says("2 dead letters").text().contains("settled"));
+      assertEquals(1, log.all().stream().filter(line -> line.endsWith("started")).count());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"replay", "discard"})
+  void aConfirmationLeavesALetterThatHasFailedAgain(String action) {
+    send(letter("a", "no account"));
+    try (ConsoleVisit console = changing(broker.address())) {
+      Answer causes = console.open("/dead-letters");
+      Answer stale =
+          console.submit(causes.target("/dead-letters/" + action), "").says("1 message?");
+      console
+          .confirm(console.submit(causes.target("/dead-letters/replay"), ""))
+          .says("1 message replayed");
+      send(letter("a", "no account").header(DeadLetterHeaders.REPLAYS, "1"));
+      console.confirm(stale).says("0 messages", "You confirmed 1 message");
+      assertEquals(List.of("body of a"), bodies("beans"));
+      console.open("/dead-letters").says("1 dead letter");
+    }
+  }
+
+  @Test
+  void aConfirmationLeavesAStoredKeyThatHasChanged() {
+    try (StoringGroup group = new StoringGroup(store)) {
+      group.store("anna", "bad", "bad too");
+      try (ConsoleVisit console = changing(InMemoryBroker.named(group.topic).address())) {
+        String retry = "/keys/retry?group=billing&key=anna&topic=" + group.topic;
+        Answer stale = console.submit(retry, "").says("Retry 2 messages?");
+        assertTrue(group.keys.skip("anna", "anna-1"));
+        awaitParked(group, key -> key.messageId().equals("anna-2"));
+        console.confirm(stale).says("The change failed", "waits for another message");
+
+        stale = console.submit(retry, "").says("Retry 1 message?");
+        group.reason = "another reason";
+        assertTrue(group.keys.retry("anna"));
+        awaitParked(group, key -> key.reason().contains("another reason"));
+        console.confirm(stale).says("The change failed", "was tried again");
+        assertEquals(List.of(), log.all());
+      }
+    }
+  }
+
+  private static void awaitParked(StoringGroup group, Predicate<StoredKey> as) {
+    Patience.until(
+        "the key is parked again",
+        () -> group.keys.find("anna").filter(StoredKey::isParked).filter(as).isPresent());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"retry", "correct", "drop"})
+  void aConfirmationLeavesAKeyOfAnOutboxThatWasParkedAgain(String action) throws Exception {
+    JdbcSchema.of(database).create();
+    Stores.parkOne(outbox);
+    try (ConsoleVisit console = changing(broker.address())) {
+      Answer key = console.open(console.open("/outbox").target("/outbox/key"));
+      Answer stale = console.submit(key.target("/outbox/" + action), "source=trade-service&body=7");
+      assertTrue(outbox.unpark(outbox.parked(1).get(0).token()));
+      Stores.parkAll(outbox, "still too large");
+      console.confirm(stale).says("has changed since the dry run");
+      assertEquals(2, outbox.parked(9).size());
+    }
+  }
+
+  @Test
+  void lettersAreCorrectedAndDiscarded() {
+    send(letter("a", "no account"), letter("b", "no account"), letter("c", "no account"));
+    try (ConsoleVisit console = changing(broker.address())) {
+      Answer question =
+          console.submit(
+              firstLetter(console).target("/dead-letters/correct"), "body=good%0D%0Aone");
+      console.confirm(question.says("Correct and replay 1 message?")).says("1 message replayed");
+      question = console.submit(console.open("/dead-letters").target("/dead-letters/discard"), "");
+      console
+          .confirm(question.says("Discard 2 messages?", "cannot be undone"))
+          .says("2 messages discarded");
+
+      console.open("/dead-letters").says("no dead letters");
+      assertEquals(List.of("good\none"), bodies("beans"));
+    }
+  }
+
+  @Test
+  void parkedKeysAreCorrectedSkippedAndRetried() {
+    try (StoringGroup group = new StoringGroup(store)) {
+      group.store("anna", "bad").store("bert", "bad", "second").store("carl", "bad code", "last");
+      try (ConsoleVisit console = changing(InMemoryBroker.named(group.topic).address())) {
+        console.open("/keys").says("3 keys with 5 messages, 3 parked");
+        String key = "/keys/key?group=billing&topic=" + group.topic + "&key=";
+
+        console.confirm(
+            console
+                .submit(console.open(key + "anna").target("/keys/edit"), "body=good")
+                .says("Correct and retry 1 message?"));
+        group.awaitHandled("good");
+        console.confirm(
+            console
+                .submit(console.open(key + "bert").target("/keys/skip"), "")
+                .says("Skip 1 message?"));
+        group.awaitHandled("good", "second");
+        group.repaired = true;
+        console.confirm(
+            console
+                .submit(console.open(key + "carl").target("/keys/retry"), "")
+                .says("Retry 2 messages?"));
+        group.awaitHandled("good", "second", "bad code", "last");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"retry, Retry, 2", "correct, Correct and send, 2", "drop, Drop, 1"})
+  void aParkedKeyOfAnOutboxIsReleased(String action, String verb, long left) throws Exception {
+    JdbcSchema.of(database).create();
+    Stores.parkOne(outbox);
+    try (ConsoleVisit console = changing(broker.address())) {
+      Answer key =
+          console.open(
+              console.open("/outbox").says("trades", "user-7", "too large").target("/outbox/key"));
+      Answer question =
+          console.submit(key.target("/outbox/" + action), "source=trade-service&body=7");
+      assertEquals(1, outbox.parked(9).size());
+
+      console.confirm(question.says(verb + " 1 message?")).says("Done");
+
+      console.open("/outbox").says("no parked keys");
+      assertEquals(left, outbox.pending().rows());
+      assertEquals(1, log.all().size());
+    }
+  }
+
+  @Test
+  void aGapIsResentAndDismissed() throws Exception {
+    send(letter("a", "why"));
+    JdbcSchema.of(database).create();
+    Message message = Message.to("beans").key("user-7").text("1");
+    outbox.inTransaction(connection -> outbox.append(connection, Collections.nCopies(7, message)));
+    for (LaneLease lease : outbox.take("relay", outbox.lanes(), Patience.limit())) {
+      outbox.finish(lease, outbox.read(lease, 100, 1_000).stream().map(OutboxRow::id).toList());
+    }
+    GapStore gaps = JdbcGapStore.in(database);
+    Stores.miss(gaps, "beans", "service", true, 6);
+    try (ConsoleVisit console = changing(broker.address())) {
+      Answer page = console.open("/gaps").says("lost 3 messages", "17 to 19");
+
+      console.confirm(
+          console
+              .submit(page.target("/gaps/resend"), "outbox=0:trades")
+              .says("Resend 3 messages?"));
+      assertEquals(3, outbox.pending().rows());
+      console.confirm(
+          console.submit(page.target("/gaps/dismiss"), "reason=resent").says("gap of 3 messages?"));
+      assertEquals(List.of(), gaps.gaps("beans", "service"));
+    }
+  }
+
+  @Test
+  void aDatabaseWithoutTablesIsNamedAndNotAFailure() {
+    send(letter("a", "why").header(DeadLetterHeaders.STACK, "Failure\n\tat Handler"));
+    try (ConsoleVisit console = console(broker.address(), "--store", store)) {
+      assertFalse(
+          console.open("/").says("no outbox", "bowline_outbox").text().contains("Cannot read"));
+      firstLetter(console).says("Failure at Handler");
+    }
+  }
+
+  @Test
+  void changesAreNeitherOfferedNorAcceptedByDefault() throws Exception {
+    send(letter("a", "why"));
+    JdbcSchema.of(database).create();
+    Stores.parkOne(outbox);
+    Stores.miss(JdbcGapStore.in(database), "beans", "service", true);
+    try (ConsoleVisit console = console(broker.address(), "--store", store)) {
+      Stream.concat(
+              SECTIONS.stream().map(console::open),
+              Stream.of(
+                  firstLetter(console),
+                  console.open(console.open("/outbox").target("/outbox/key"))))
+          .forEach(page -> assertFalse(page.body().contains("method=\"post\""), page::body));
+      for (String action : ACTIONS) {
+        Answer refused =
+            console.send(
+                "POST " + action, "topic=dead&group=service", console.cookie, console.origin);
+        assertEquals(403, refused.says("--allow-changes").status());
+      }
+    }
+  }
+
+  @Test
+  void requestsNeedTheTokenTheHostAndTheOrigin() {
+    try (ConsoleVisit console = console(broker.address(), "--allow-changes")) {
+      String replay = "POST /dead-letters/replay?topic=dead&group=service";
+      assertEquals("127.0.0.1", console.link.getHost());
+      Stream.of(
+              console.send("GET /", ""),
+              console.sendVerbatim("GET /?token=0", ""),
+              console.sendVerbatim("GET /", "", console.cookie),
+              console.send("GET /", "", console.cookie + "0"),
+              console.send(
+                  "GET /", "", console.cookie, "Host: other.example:" + console.link.getPort()),
+              console.send("GET /", "", console.cookie, "Sec-Fetch-Site: same-site"),
+              console.send(replay, "", console.origin),
+              console.send(replay, "", console.cookie),
+              console.send(replay, "", console.cookie, "Origin: http://other.example"))
+          .forEach(refused -> assertEquals(403, refused.status(), refused::toString));
+      ACTIONS.forEach(
+          action -> assertEquals(405, console.send("GET " + action, "", console.cookie).status()));
+      assertEquals(303, console.send(replay, "", console.cookie, console.origin).status());
+
+      String policy = console.open("/").header("Content-Security-Policy");
+      assertTrue(policy.startsWith("default-src 'none'") && !policy.contains("unsafe"), policy);
+    }
+  }
+
+  @Test
+  void theCookieAndAllLinksStayBelowARandomPath() {
+    send(letter("a", "why"));
+    try (ConsoleVisit console = changing(broker.address());
+        ConsoleVisit other = console(broker.address())) {
+      String path = console.setCookie.replaceFirst(".*; Path=([^;]*).*", "$1");
+      assertTrue(path.matches("/[0-9a-f]{24}/") && !other.setCookie.contains(path), path);
+      Pattern elsewhere = Pattern.compile("(href|src|action)=\"(?!#|" + path + ")");
+      Stream.concat(SECTIONS.stream().map(console::open), Stream.of(firstLetter(console)))
+          .forEach(page -> assertFalse(elsewhere.matcher(page.body()).find(), page::body));
+    }
+  }
+
+  @Test
+  void markupStaysTextAndSecretsAreHidden() {
+    String secret = "s3cret-of-the-store";
+    send(
+        letter("id" + MARKUP, "reason" + MARKUP + secret)
+            .key("key" + MARKUP)
+            .text("body" + MARKUP)
+            .header("note", "header" + MARKUP + secret));
+    JdbcSchema.of(database).create();
+    try (ConsoleVisit console =
+        new ConsoleVisit(
+            Map.of(Terminal.STORE_PASSWORD, secret),
+            broker.address(),
+            "--allow-changes",
+            "--store",
+            store + ";USER=other")) {
+      Answer letter = firstLetter(console);
+      Stream.of("id", "reason", "key", "body", "header")
+          .forEach(part -> letter.says(part + MARKUP));
+      String typed = URLEncoder.encode(MARKUP, UTF_8);
+      List<Answer> pages = new ArrayList<>(SECTIONS.stream().map(console::open).toList());
+      pages.add(letter);
+      pages.add(console.open("/dead-letters/list?topic=dead&group=service&key=key" + typed));
+      pages.add(
+          console.submit(letter.target("/dead-letters/correct"), "body=" + typed).says(MARKUP));
+      pages.add(console.open("/outbox").says("Cannot read from", "Not known"));
+
+      for (Answer page : pages) {
+        Stream.of(
+                "<img src=x", "\"'", secret, console.link.getQuery(), "style=", "<script>", "http:")
+            .forEach(
+                part -> assertFalse(page.body().contains(part), () -> part + " in " + page.body()));
+      }
+    }
+  }
+
+  @Test
+  void wrongArgumentsEndTheCommand() {
+    try (ConsoleVisit running = console(broker.address())) {
+      Stream.of(
+              "--port=70000",
+              "--port=" + running.link.getPort(),
+              "--store=nothing",
+              "--by=me",
+              "--every=0s")
+          .map(wrong -> Shell.run("console", broker.address(), wrong))
+          .forEach(result -> assertEquals(Exit.USAGE, result.status(), result::toString));
+      assertEquals(Exit.USAGE, Shell.run("console", "nothing://").status());
+    }
+  }
+}

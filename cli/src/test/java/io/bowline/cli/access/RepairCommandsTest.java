@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.bowline.Bowline;
+import io.bowline.cli.LoggedChanges;
+import io.bowline.cli.Shell;
+import io.bowline.cli.Shell.Result;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.Gap;
+import io.bowline.gap.GapStore;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.message.Message;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.Parked;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.TopicSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The commands that change parked messages and gaps, on an H2 in memory. */
+final class RepairCommandsTest {
+  private static final Duration LEASE = Duration.ofMinutes(10);
+
+  private final String address = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
+  private final DataSource database =
+      new UrlDatabase(address, Optional.empty(), Optional.empty(), Duration.ofSeconds(10));
+  private final JdbcOutbox outbox =
+      JdbcOutbox.in(database, "trades").keySequences("trade-service").keepSent(Duration.ofDays(1));
+  private final GapStore gaps = JdbcGapStore.in(database);
+  private final LoggedChanges log = new LoggedChanges();
+
+  @BeforeEach
+  void createTables() {
+    JdbcSchema.of(database).create();
+  }
+
+  @AfterEach
+  void close() {
+    log.close();
+  }
+
+  private Result run(String command, String arguments) {
+    return Shell.run(
+        Stream.of(command.split(" "), new String[] {address, log.by()}, arguments.split(" "))
+            .flatMap(Stream::of)
+            .toArray(String[]::new));
+  }
+
+  private Parked park() throws Exception {
+    Stores.parkOne(outbox);
+    return outbox.parked(1).get(0);
+  }
+
+  private static String named(Parked key) {
+    return "trades %s %s --key-sequences trade-service".formatted(key.token(), key.messageId());
+  }
+
+  /** Does what a relay does, and returns the messages. */
+  private List<Message> relay() {
+    List<LaneLease> leases = outbox.take("relay", outbox.lanes(), LEASE);
+    Stream.Builder<Message> sent = Stream.builder();
+    for (LaneLease lease : leases) {
+      List<OutboxRow> rows = outbox.read(lease, 100, 1_000);
+      rows.forEach(row -> sent.add(row.message()));
+      outbox.finish(lease, rows.stream().map(OutboxRow::id).toList());
+    }
+    outbox.leave("relay");
+    return sent.build().filter(message -> message.key().equals(Optional.of("user-7"))).toList();
+  }
+
+  @Test
+  void theMessagesOfAParkedKeyAreShown() throws Exception {
+    Parked key = park();
+    outbox.inTransaction(
+        connection -> outbox.append(connection, Message.to("beans").key("user-7").text("a\rb")));
+    Result page = Shell.run("outbox", "show", address, "trades", key.token());
+    assertTrue(page.out().contains("too large") && page.out().contains("a\\x0db"), page.out());
+    JsonNode json =
+        Shell.run("outbox", "show", address, "trades", key.token(), "--limit=1", "--json").json();
+    assertEquals("100", json.at("/messages/0/body").asText());
+    assertFalse(json.get("complete").asBoolean());
+    assertEquals(Exit.FINDINGS, Shell.run("outbox", "show", address, "trades", "00").status());
+  }
+
+  @Test
+  void aRefusedMessageIsDroppedOnceAndLogged() throws Exception {
+    Parked key = park();
+    assertEquals(Exit.FINE, run("outbox drop", named(key) + " --dry-run").status());
+    assertEquals(Exit.FINDINGS, run("outbox drop", "trades " + key.token() + " other").status());
+    assertEquals(List.of(), log.all());
+    Result drop = run("outbox drop", named(key));
+    assertEquals(Exit.FINE, drop.status(), drop.err());
+    assertEquals(Exit.FINDINGS, run("outbox drop", named(key)).status());
+    assertEquals(List.of(), relay());
+    assertEquals(List.of("dropped message " + key.messageId() + " of outbox trades"), log.all());
+  }
+
+  @Test
+  void aRefusedMessageIsCorrectedAndSent() throws Exception {
+    String correct = "outbox correct %s %s --file - --header a=b".formatted(address, named(park()));
+    assertEquals(Exit.USAGE, Shell.run(correct.split(" ")).status(), "the input is empty");
+    new Shell().input("dry").execute((correct + " --dry-run").split(" "));
+    assertEquals(List.of(), relay());
+    Result done = new Shell().input("7").execute(correct.split(" "));
+    assertEquals(Exit.FINE, done.status(), done.err());
+    Message sent = relay().get(0);
+    assertEquals('7', sent.body()[0]);
+    assertEquals(Map.of("a", "b"), sent.headers());
+  }
+
+  @Test
+  void gapsAreDismissedByIdOrAllAtOnce() {
+    Stores.miss(gaps, "beans", "service", true);
+    Gap.Chain chain = new Gap.Chain("beans", "service", Gap.Cause.RETENTION.source(), 20, 0);
+    gaps.saveLoss(new Gap(chain, 1, 50, List.of(), Instant.now(), Gap.State.GAP));
+    String id =
+        Shell.run("gaps", address, "beans", "service", "--json")
+            .json()
+            .at("/missing/0/id")
+            .asText();
+    assertEquals(Exit.FINDINGS, run("gap dismiss", "beans srevice --all --reason r").status());
+    assertEquals(Exit.FINDINGS, run("gap dismiss", "beans service --id 0 --reason r").status());
+    assertEquals(
+        Exit.FINE, run("gap dismiss", "beans service --all --reason r --dry-run").status());
+    assertEquals(2, gaps.gaps("beans", "service").size());
+    Result one = run("gap dismiss", "beans service --reason r --id " + id);
+    assertEquals(Exit.FINE, one.status(), one.err());
+    assertEquals(List.of(chain), gaps.gaps("beans", "service").stream().map(Gap::chain).toList());
+    assertEquals(Exit.FINE, run("gap dismiss", "beans service --all --reason r").status());
+    assertEquals(Exit.FINE, Shell.run("gaps", address, "beans", "service").status());
+    assertEquals(2, log.all().size());
+  }
+
+  @Test
+  void aGapIsResentIfItNamesAllItsMessages() throws Exception {
+    Message message = Message.to("beans").key("user-7").text("1");
+    outbox.inTransaction(connection -> outbox.append(connection, Collections.nCopies(7, message)));
+    outbox.beat("relay", LEASE);
+    assertEquals(7, relay().size());
+    String resend = "beans service --all --outbox trades --key-sequences trade-service";
+    Stores.miss(gaps, "beans", "service", true);
+    assertEquals(Exit.FINDINGS, run("gap resend", resend).status(), "it names 2 of 3");
+    Stores.miss(gaps, "beans", "service", true, 6);
+    Result dry = run("gap resend", resend + " --dry-run --outbox-store " + address);
+    assertTrue(dry.out().contains("3 messages would be sent again"), dry.toString());
+    assertEquals(List.of(), relay());
+    assertEquals(Exit.FINE, run("gap resend", resend).status());
+    assertEquals(3, relay().size());
+    assertEquals(1, log.all().size());
+  }
+
+  @Test
+  void aGapWithoutKeysIsResentByTimeExceptWhatTheInboxHas() throws Exception {
+    Message order = Message.to("beans").key("user-7").text("1");
+    List<Message> all = new ArrayList<>(Stream.of("done", "a", "b", "c").map(order::id).toList());
+    all.add(Message.to("other").key("user-7").id("of another topic"));
+    outbox.inTransaction(connection -> outbox.append(connection, all));
+    outbox.beat("relay", LEASE);
+    assertEquals(5, relay().size());
+    process(order.id("done"));
+    Stores.missWithoutKeys(gaps, "beans", "service");
+    assertTrue(Shell.run("gaps", address, "beans", "service").err().contains("--since"));
+
+    String resend = "beans service --all --outbox trades --key-sequences trade-service";
+    Result refused = run("gap resend", resend);
+    assertTrue(
+        refused.status() == Exit.FINDINGS && refused.out().contains("--since"), refused::toString);
+    Result early = run("gap resend", resend + " --since 2h --until 1h");
+    assertTrue(
+        early.status() == Exit.FINDINGS && early.out().contains("More were lost"), early::toString);
+    assertEquals(Exit.FINDINGS, run("gap resend", resend + "-typo --since 1h").status());
+    assertEquals(Exit.USAGE, run("gap resend", resend + " --until 1h").status());
+    assertTrue(run("gap resend", resend + " --since 1h --dry-run").out().contains("3 messages"));
+    assertEquals(List.of(), relay());
+
+    assertEquals(Exit.FINE, run("gap resend", resend + " --since 1h").status());
+    assertEquals(
+        List.of("a", "b", "c"), relay().stream().map(sent -> sent.id().orElseThrow()).toList());
+    assertEquals(1, log.all().size());
+  }
+
+  @SuppressWarnings("try") // the consumer only has to run
+  private void process(Message message) {
+    InMemoryBroker broker = InMemoryBroker.named("repair-" + UUID.randomUUID());
+    try (Bowline bowline = Bowline.connect(broker.address());
+        JdbcInbox inbox = JdbcInbox.in(database, "service").open()) {
+      bowline.admin().ensure(TopicSpec.of("beans").groups("service"));
+      bowline.producer("trade-service").open().send(message).join();
+      try (ReliableConsumer consumer =
+          bowline.consumer("beans", "service").start(inbox.handler((one, connection) -> {}))) {
+        Patience.until("it is processed", () -> broker.unaccepted("beans", "service") == 0);
+      }
+    }
+  }
+}

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.bowline.Bowline;
+import io.bowline.cli.Shell;
+import io.bowline.cli.Shell.Result;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.jdbc.OutboxKeys;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.retry.Retry;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.scenario.GrowingTopic;
+import io.bowline.transport.TopicSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+
+/** Orders of the key anna in every place that {@code bowline find} knows, and one of bert. */
+public final class TravellingOrders implements AutoCloseable {
+  public final String topic = "orders-" + UUID.randomUUID();
+  public final String dead = topic + "-dead";
+  public final String billing = topic + "-billing";
+  public final String store;
+  public final Bowline bowline;
+  public final DataSource database;
+
+  private final String broker;
+  private final TopicSpec spec = TopicSpec.of(topic).lanes(2).groups(billing).deadLetters(dead);
+
+  public TravellingOrders(String broker, String store) {
+    this.broker = broker;
+    this.store = store;
+    database = new UrlDatabase(store, Optional.empty(), Optional.empty(), Patience.connect());
+    JdbcSchema.of(database).create();
+    bowline = Patience.connect(broker);
+    bowline.admin().ensure(spec);
+  }
+
+  public static String h2() {
+    return "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
+  }
+
+  public void send(String key, String... ids) {
+    try (ReliableProducer shop = bowline.producer("shop").open()) {
+      Stream.of(ids).forEach(id -> shop.send(Message.to(topic).key(key).id(id).text(id)).join());
+    }
+  }
+
+  /** Sends three messages of a key, each to another lane as the topic grows; returns the key. */
+  public String sendWhileGrowing() {
+    String key = GrowingTopic.SLOW;
+    send(key, "first");
+    bowline.admin().grow(topic, 4, Duration.ZERO, (growth, left) -> {});
+    send(key, "second");
+    bowline.admin().grow(topic, 8, Duration.ZERO, (growth, left) -> {});
+    send(key, "third");
+    return key;
+  }
+
+  /** Lets billing process some orders, and then stops it. */
+  @SuppressWarnings("try") // the consumer only has to run
+  public TravellingOrders travel() throws Exception {
+    send("bert", "other");
+    send("anna", "paid", "bad-kept", "bad-replayed", "bad-discarded", "late");
+    JdbcRetryStore retries = JdbcRetryStore.in(database);
+    try (JdbcInbox inbox = JdbcInbox.in(database, billing).open();
+        ReliableConsumer bills =
+            bowline
+                .consumer(spec, billing)
+                .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
+                .retryStore(retries, Duration.ofSeconds(5))
+                .start(inbox.handler((order, connection) -> bill(order)))) {
+      Patience.until("the last is stored", () -> retries.keys(topic, billing).summary().keys() > 0);
+      Patience.until("all are acknowledged", () -> backlog(topic, billing) == 0);
+    }
+    Patience.until("the letters are counted", () -> backlog(dead, billing + ".replay") == 3);
+    assertEquals(
+        1,
+        bowline
+            .replay(dead, billing)
+            .ids(Set.of("bad-replayed"))
+            .onlyToGroup()
+            .run(Patience.limit())
+            .replayed());
+    assertEquals(
+        1,
+        bowline
+            .replay(dead, billing)
+            .ids(Set.of("bad-discarded"))
+            .discard(Patience.limit())
+            .discarded());
+    send("anna", "new");
+    Patience.until("the new ones are counted", () -> backlog(topic, billing) == 2);
+    Message order = Message.to(topic).key("anna");
+    JdbcOutbox outbox = JdbcOutbox.in(database, "shop").scheduling();
+    outbox.inTransaction(connection -> outbox.append(connection, order.id("unsent")));
+    outbox.inTransaction(
+        connection ->
+            outbox.schedule(connection, order.id("reminder"), Instant.now().plusSeconds(86_400)));
+    JdbcOutbox held = JdbcOutbox.in(database, "held");
+    held.inTransaction(connection -> held.append(connection, order.id("parked")));
+    OutboxKeys.in(database, "held").park(topic, "anna", "under review");
+    return this;
+  }
+
+  private long backlog(String of, String group) {
+    return bowline.admin().backlog(of, group).messages();
+  }
+
+  private static void bill(Received order) {
+    if (order.id().startsWith("bad")) {
+      throw new Unprocessable("no such user");
+    }
+    if (order.id().equals("late")) {
+      throw new IllegalStateException("the partner is down");
+    }
+  }
+
+  public Result find(String... options) {
+    return Shell.run(words(options));
+  }
+
+  public String[] words(String... options) {
+    return Shell.patient(
+        Stream.concat(Stream.of("find", broker, topic, "--store", store), Stream.of(options))
+            .toArray(String[]::new));
+  }
+
+  /** The ids and states of an answer in JSON. */
+  public static List<String> places(Result found) {
+    List<String> places = new ArrayList<>();
+    for (JsonNode place : found.json().get("places")) {
+      places.add(place.get("id").asText() + " " + place.get("state").asText());
+    }
+    return places;
+  }
+
+  /** For a broker that retains acknowledged messages. */
+  public void areAllFound() {
+    List<String> groups = bowline.admin().groups(topic);
+    Result byKey = find("--key=anna", "--json");
+    assertEquals(
+        List.of(
+            "paid ACKNOWLEDGED",
+            "paid APPLIED",
+            "bad-kept ACKNOWLEDGED",
+            "bad-kept DEAD_LETTER",
+            "bad-replayed WAITING",
+            "bad-replayed ACKNOWLEDGED",
+            "bad-replayed REPLAYED",
+            "bad-discarded ACKNOWLEDGED",
+            "bad-discarded DISCARDED",
+            "late ACKNOWLEDGED",
+            "late RETRYING",
+            "new WAITING",
+            "reminder SCHEDULED",
+            "unsent OUTBOX",
+            "parked OUTBOX_PARKED"),
+        places(byKey),
+        byKey::toString);
+    assertEquals(Exit.FINE, byKey.status(), byKey::toString);
+    assertEquals(
+        List.of("late ACKNOWLEDGED", "late RETRYING"), places(find("--id=late", "--json")));
+    assertEquals(groups, bowline.admin().groups(topic));
+    assertEquals(2, backlog(topic, billing));
+  }
+
+  @Override
+  public void close() {
+    bowline.close();
+  }
+}

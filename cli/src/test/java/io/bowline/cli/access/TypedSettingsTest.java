@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.cli.Shell;
+import io.bowline.cli.Shell.Result;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Secrets;
+import io.bowline.cli.terminal.TextFiles;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Files as editors save them, and addresses as people type them. */
+final class TypedSettingsTest {
+  @TempDir Path folder;
+
+  @ParameterizedTest
+  @CsvSource({
+    "UTF-8, false",
+    "UTF-8, true",
+    "UTF-16LE, true",
+    "UTF-16BE, true",
+    "UTF-16LE, false",
+    "UTF-16BE, false",
+    "ISO-8859-1, false"
+  })
+  void theEncodingAndTheLineEndsOfAFileDoNotMatter(Charset charset, boolean marked)
+      throws IOException {
+    Path file = folder.resolve("file");
+    String mark = marked ? "\ufeff" : "";
+    for (String end : List.of("\n", "\r\n", "\r", "\r\n\r\n", "")) {
+      Files.writeString(file, mark + "grün" + end, charset);
+      assertEquals("grün", Password.of(file, null).orElseThrow().text());
+
+      Files.writeString(file, mark + "a=grün" + end, charset);
+      assertEquals(Map.of("a", "grün"), TextFiles.properties(file));
+    }
+  }
+
+  @Test
+  void aLineIsContinuedDespiteBlanksAfterItsBackslash() throws IOException {
+    Path file = Files.writeString(folder.resolve("file"), "a=one \\ \r\n  two\r\nb=end\\ \r\n");
+
+    assertEquals(Map.of("a", "one two", "b", "end "), TextFiles.properties(file));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a=C:\\users\\me, 1, backslash", "abc\0def, 1, not a text", "ab, 600000, 1 MiB"})
+  void anUnreadableFileIsNamedWithTheCause(String text, int times, String cause)
+      throws IOException {
+    Path file = Files.writeString(folder.resolve("file"), text.repeat(times));
+
+    String refused =
+        assertThrows(IllegalArgumentException.class, () -> TextFiles.properties(file)).toString();
+
+    assertTrue(refused.contains(cause) && refused.contains(file.toString()), refused);
+  }
+
+  @Test
+  void aBlankAfterAPasswordIsPointedOut() throws IOException {
+    Path file = Files.writeString(folder.resolve("file"), "s3cret \r\n");
+
+    String said =
+        Shell.run("ensure", "memory://me@typed", "orders", "--password-file", file.toString())
+            .err();
+
+    assertTrue(said.contains("a blank at one end"), said);
+    assertFalse(said.contains("s3cret"), said);
+  }
+
+  @Test
+  void aFileOfArgumentsMayBeginWithAByteOrderMark() throws IOException {
+    Path file = Files.writeString(folder.resolve("file"), "\ufeffensure memory://typed orders\r\n");
+
+    Result result = Shell.run("@" + file);
+
+    assertEquals(Exit.FINE, result.status(), result.err());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {" %s\r", "\"%s\"", "'%s' "})
+  void theAddressOfAStoreMayBeQuotedAndItsSecretIsStillHidden(String form) {
+    Result clean = Shell.run("gaps", "jdbc:h2:mem:", "orders", "billing");
+    Secrets secrets = new Secrets();
+    secrets.addArguments(List.of(form.formatted("AMQP://me:s3cret@h")));
+
+    assertEquals(clean, Shell.run("gaps", form.formatted("JDBC:H2:mem:"), "orders", "billing"));
+    assertEquals("***", secrets.hiddenIn("s3cret"));
+  }
+
+  @Test
+  void anAddressOfMySqlHasADriver() {
+    assertDoesNotThrow(
+        () ->
+            new UrlDatabase(
+                "jdbc:mysql://127.0.0.1/shop", Optional.empty(), Optional.empty(), Duration.ZERO));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"postgres", "jdbc:postgresql", "mysql", "jdbc:mysql"})
+  void aLoginBeforeTheHostOfADatabaseIsRefusedWithWhereItBelongs(String scheme) {
+    String said =
+        Shell.run("gaps", scheme + "://me:s3cret@127.0.0.1/shop", "orders", "billing").err();
+
+    assertTrue(said.contains("no login before its host"), said);
+    assertFalse(said.contains("s3cret"), said);
+  }
+}

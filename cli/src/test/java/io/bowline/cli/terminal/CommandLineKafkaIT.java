@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.terminal;
+
+import static io.bowline.cli.Shell.patient;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.bowline.Bowline;
+import io.bowline.cli.Jar;
+import io.bowline.cli.KafkaTools;
+import io.bowline.cli.Shell;
+import io.bowline.cli.Shell.Result;
+import io.bowline.cli.access.TravellingOrders;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.TopicSpec;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The very jar that is handed out, in a process of its own, on a Kafka of one broker. */
+final class CommandLineKafkaIT {
+  private final String address = Servers.kafka().address();
+  private final String topic = "beans-" + UUID.randomUUID();
+  private final String dead = topic + ".dead";
+
+  @BeforeEach
+  void makeTopics() {
+    try (Bowline bowline = Patience.connect(address)) {
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(2));
+      bowline.admin().ensure(TopicSpec.of(dead).lanes(2));
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void oneBrokerFailsForItsReplicationFactor() {
+    Result audit = Jar.run(patient("audit", address, topic, "--json"));
+    assertEquals(Exit.FINDINGS, audit.status(), audit.err());
+    JsonNode findings = audit.json().get("topics").get(0).get("findings");
+    assertTrue(
+        StreamSupport.stream(findings.spliterator(), false)
+            .anyMatch(
+                finding ->
+                    finding.get("check").asText().equals("replication-factor")
+                        && finding.get("status").asText().equals("FAIL")),
+        audit.out());
+  }
+
+  @Test
+  @Tag("long")
+  void aTopicIsPlannedMadeAndThere() {
+    String[] ensure = {"ensure", address, topic + "-2", "--dead-letters", dead, "--dry-run"};
+    Result plan = Jar.run(patient(ensure));
+    assertEquals(Exit.FINDINGS, plan.status(), plan.err());
+    assertTrue(plan.out().contains("MISSING"), plan.out());
+    Result made = Jar.run(patient("ensure", address, topic + "-2", "--dead-letters", dead));
+    assertTrue(made.out().contains("MADE"), made.out() + made.err());
+    Result there = Shell.run(patient(ensure));
+    assertTrue(there.out().contains("PRESENT"), there.out());
+    assertFalse(there.out().contains("MISSING"), there.out());
+    assertTrue(Shell.run(patient("audit", address, "--json")).out().contains(topic + "-2"));
+  }
+
+  @Test
+  void sentMessagesAreCountedAndTailed() {
+    Result sent =
+        Jar.run(patient("send", address, topic, "100", "--key", "user-7", "--id", "id-1"));
+    assertEquals(Exit.FINE, sent.status(), sent.err());
+    assertTrue(sent.out().startsWith("CONFIRMED id id-1 in lane "), sent.out());
+    Result misspelled = Jar.run(patient("backlog", address, topic, "service"));
+    assertEquals(Exit.FINDINGS, misspelled.status(), misspelled.err());
+    assertTrue(misspelled.err().contains("has no members and no committed"), misspelled.err());
+    Result tail =
+        Jar.run(patient("tail", address, topic, "--count", "1", "--idle", "2m", "--group", "look"));
+    assertEquals("user-7\t100", tail.out().strip(), tail.err());
+    Result next = Shell.run(patient("send", address, topic, "200", "--key", "user-7"));
+    assertEquals(Exit.FINE, next.status(), next.err());
+    Result backlog = Jar.run(patient("backlog", address, topic, "--most", "0"));
+    assertEquals(Exit.FINDINGS, backlog.status(), backlog.err());
+    assertTrue(backlog.out().contains("bowline-tail-look  1 "), backlog.out());
+  }
+
+  @Test
+  void groupsAreListedWithTheAgeOfTheirOldestUnreadMessage() {
+    Shell.run(patient("send", address, topic, "read", "--key", "user-7"));
+    Shell.run(patient("tail", address, topic, "--count", "1", "--idle", "2m", "--group", "age"));
+    long before = System.currentTimeMillis();
+    Shell.run(patient("send", address, topic, "unread", "--key", "user-7"));
+    Result backlog = Shell.run(patient("backlog", address, topic, "--json"));
+    double since = (System.currentTimeMillis() - before) / 1_000.0;
+    assertEquals("bowline-tail-age", backlog.json().at("/groups/0/group").asText(), backlog.err());
+    JsonNode age = backlog.json().at("/groups/0/ageSeconds");
+    assertTrue(age.isNumber() && age.asDouble() <= since, backlog.out());
+  }
+
+  @Test
+  void aMessageIsFoundWhereverItIs() throws Exception {
+    try (TravellingOrders orders = new TravellingOrders(address, Servers.postgres().address())) {
+      orders.travel().areAllFound();
+      List<String> groups = orders.bowline.admin().groups(orders.topic);
+      assertFalse(groups.stream().anyMatch(group -> group.startsWith("bowline")), groups::toString);
+    }
+  }
+
+  @Test
+  void aKeyIsSearchedInItsLaneUnlessAllAreAskedFor() throws Exception {
+    // Lane 0 is always read: it had every key if the topic began with one partition.
+    String key = keyOfFirstLane();
+    KafkaTools.send(address, topic, 1, key.getBytes(UTF_8));
+    Result own = Shell.run(patient("find", address, topic, "--key=" + key));
+    assertEquals(Exit.FINDINGS, own.status(), own::toString);
+    Result all =
+        Shell.run(patient("find", address, topic, "--key=" + key, "--all-lanes", "--json"));
+    assertEquals("STORED", all.json().at("/places/0/state").asText(), all::toString);
+  }
+
+  @Test
+  @Tag("long")
+  void aKeyIsFoundInEachLaneThatItHadAsItsTopicGrew() {
+    try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
+      String key = orders.sendWhileGrowing();
+      assertEquals(
+          List.of("first STORED", "second STORED", "third STORED"),
+          TravellingOrders.places(orders.find("--key=" + key, "--json")));
+    }
+  }
+
+  private static String keyOfFirstLane() {
+    return Stream.iterate("a", one -> one + "a")
+        .filter(one -> Lanes.of(one, 2) == 0)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void aBinaryKeyIsFoundInTheLaneOfItsBytes() throws Exception {
+    byte[] key = {(byte) 0xff, 0};
+    String text = "0xff00";
+    KafkaTools.send(address, topic, 1 - Lanes.of(text, 2), key);
+    Result found = Shell.run(patient("find", address, topic, "--key=" + text));
+    assertTrue(found.status() == Exit.FINE && found.out().contains("STORED"), found::toString);
+  }
+
+  @Test
+  @Tag("long")
+  void findIsIncompleteIfRetentionHasRemovedUnreadMessagesOrLetters() throws Exception {
+    KafkaTools.commit(address, topic, "service", 0);
+    KafkaTools.commit(address, dead, "service.replay", 0);
+    Map<String, String> failed =
+        Map.of(DeadLetterHeaders.TOPIC, topic, DeadLetterHeaders.GROUP, "service");
+    String key = keyOfFirstLane();
+    try (Bowline bowline = Patience.connect(address);
+        ReliableProducer shop = bowline.producer("shop").open()) {
+      for (String id : List.of("removed", "kept")) {
+        shop.send(Message.to(topic).id(id).key(key).text("1")).join();
+        shop.send(Message.to(dead).id(id).key(key).text("1").headers(failed)).join();
+      }
+    }
+    String[] find = patient("find", address, topic, "--key=" + key);
+    assertEquals(Exit.FINE, Shell.run(find).status());
+    for (String expired : List.of(dead, topic)) {
+      KafkaTools.deleteBefore(address, expired, 1);
+      Result found = Shell.run(find);
+      assertEquals(Exit.FINDINGS, found.status(), found::toString);
+      assertTrue(found.err().contains("lost in lane 0 of " + expired + ":"), found::toString);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void deadLettersGoBack() {
+    Result sent =
+        Shell.run(patient("send", address, topic, "100", "--key", "user-7", "--id", "bad-1"));
+    assertEquals(Exit.FINE, sent.status(), sent.err());
+    kill();
+    Result list = Jar.run(patient("dead-letters", "list", address, dead, "service", "--json"));
+    assertEquals("bad-1", list.json().get("letters").get(0).get("id").asText(), list.err());
+    Result show = Shell.run(patient("dead-letters", "show", address, dead, "service", "bad-1"));
+    assertTrue(show.out().contains("no such bean"), show.out());
+    Result replay = Jar.run(patient("dead-letters", "replay", address, dead, "service", "--all"));
+    assertEquals(Exit.FINE, replay.status(), replay.err());
+    assertTrue(replay.out().contains("1 replayed"), replay.out());
+    Result left = Shell.run(patient("dead-letters", "list", address, dead, "service", "--json"));
+    assertEquals(0, left.json().get("letters").size(), left.out());
+  }
+
+  private void kill() {
+    try (Bowline bowline = Patience.connect(address);
+        var consumer =
+            bowline
+                .consumer(topic, "service")
+                .deadLetters(dead)
+                .start(
+                    message -> {
+                      throw new Unprocessable("no such bean");
+                    })) {
+      // A consumer that is closed earlier leaves the message to the next one.
+      Patience.until(
+          consumer + " sent the dead letter",
+          () -> bowline.admin().backlog(dead, "service.replay").messages() == 1);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void theTimeoutOfASilentBrokerIsWrittenInWords() throws IOException {
+    try (ServerSocket silent =
+        new ServerSocket(0, 50, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
+      Result away =
+          Shell.run("audit", "kafka://127.0.0.1:" + silent.getLocalPort(), "--timeout=1s");
+      assertTrue(away.err().contains("within 1 s"), away::toString);
+    }
+  }
+
+  @Test
+  void wrongUsageAndAClosedPortHaveTheirStatus() {
+    Result wrong = Jar.run("audit");
+    assertEquals(Exit.USAGE, wrong.status(), wrong.err());
+    assertTrue(wrong.err().contains("bowline audit --help"), wrong.err());
+    Result away = Jar.run("audit", "kafka://127.0.0.1:1", topic, "--timeout", "1s");
+    assertEquals(Exit.UNREACHABLE, away.status(), away.err());
+    assertEquals("", away.out());
+
+    assertFalse(away.err().contains("\tat "), away.err());
+    assertEquals(1, away.err().strip().lines().count(), away.err());
+  }
+
+  @Test
+  void theJarKnowsItsVersionAndAllTransports() {
+    assertFalse(Jar.run("--version").out().contains("not run from its jar"));
+    for (String scheme : new String[] {"rabbitmq", "amqps", "rocketmq"}) {
+      Result away = Jar.run("audit", scheme + "://127.0.0.1:1", topic, "--timeout", "1s");
+      assertEquals(Exit.UNREACHABLE, away.status(), away.err());
+      assertFalse(away.err().contains("\tat "), away.err());
+    }
+  }
+
+  @Test
+  void theJarHasTheDriversOfItsDatabases() {
+    for (String database : new String[] {"postgresql", "mariadb"}) {
+      String nowhere = "jdbc:" + database + "://127.0.0.1:1/beans";
+      Result away = Jar.run("gaps", nowhere, topic, "service");
+      assertEquals(Exit.UNREACHABLE, away.status(), away.err());
+    }
+  }
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.terminal;
+
+import static io.bowline.cli.access.TravellingOrders.h2;
+import static io.bowline.cli.access.TravellingOrders.places;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.cli.Shell;
+import io.bowline.cli.Shell.Result;
+import io.bowline.cli.access.TravellingOrders;
+import io.bowline.dedupe.DedupeKey;
+import io.bowline.dedupe.DedupeStore;
+import io.bowline.jdbc.JdbcDedupeStore;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.TopicSpec;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** {@code bowline find}, on a broker and an H2 in memory. */
+final class FindCommandTest {
+  private final InMemoryBroker broker = InMemoryBroker.named("find-" + UUID.randomUUID());
+  private final TravellingOrders orders = new TravellingOrders(broker.address(), h2());
+
+  @AfterEach
+  void close() {
+    orders.close();
+  }
+
+  private static void isIncomplete(int status, String why, Result found) {
+    assertEquals(status, found.status(), found::toString);
+    assertFalse(found.json().get("complete").asBoolean(), found::toString);
+    assertTrue(found.err().contains("NOT CHECKED: ") && found.err().contains(why), found::toString);
+  }
+
+  @Test
+  void eachPlaceOfAMessageIsFound() throws Exception {
+    orders.travel().areAllFound();
+    assertEquals(List.of("parked OUTBOX_PARKED"), places(orders.find("--id=parked", "--json")));
+    assertEquals(List.of("reminder SCHEDULED"), places(orders.find("--id=reminder", "--json")));
+    assertEquals(List.of(), places(orders.find("--id=late", "--key=bert", "--json")));
+  }
+
+  @Test
+  void aRemovedLetterIsNotCalledDiscardedOnceTheTopicHasLostItsMessage() throws Exception {
+    orders.travel();
+    broker.lose(orders.topic, message -> message.messageId().equals("bad-replayed"));
+    assertEquals(
+        List.of("bad-replayed REPLAYED_OR_DISCARDED"),
+        places(orders.find("--id=bad-replayed", "--json")));
+  }
+
+  @Test
+  void aRemovedLetterIsNotShownWithTheTimeOfItsFailure() throws Exception {
+    orders.travel();
+    broker.lose(orders.topic, message -> message.messageId().equals("bad-replayed"));
+    assertTrue(orders.find("--id=bad-replayed", "--json").json().at("/places/0/at").isNull());
+  }
+
+  @Test
+  void onlyAProcessedMessageOfADedupeStoreIsApplied() {
+    DedupeStore store = JdbcDedupeStore.in(orders.database);
+    var mine =
+        (DedupeStore.Answer.Mine) store.claim(new DedupeKey(orders.topic, orders.billing, "a"));
+    assertEquals(List.of(), places(orders.find("--id=a", "--json")));
+    store.done(mine.claim());
+    assertEquals(List.of("a APPLIED"), places(orders.find("--id=a", "--json")));
+  }
+
+  @Test
+  void withoutAGroupTheInboxIsNotCalledChecked() {
+    orders.bowline.admin().ensure(TopicSpec.of("unread"));
+    isIncomplete(
+        Exit.FINDINGS,
+        "Give --group",
+        Shell.run(
+            Shell.patient(
+                "find",
+                broker.address(),
+                "unread",
+                "--store",
+                orders.store,
+                "--id=a",
+                "--no-dead-letters",
+                "--json")));
+  }
+
+  @Test
+  void anUnknownIdIsNotFoundAndFails() {
+    Result found = orders.find("--id=none");
+    assertEquals(Exit.FINDINGS, found.status());
+    assertTrue(
+        found.out().startsWith("Not found\nChecked: ") && found.err().isEmpty(), found::toString);
+  }
+
+  @Test
+  void aPartThatCannotBeCheckedIsNamedAndTheOthersAnswer() {
+    orders.send("anna", "a", "b", "c");
+    Result limited = orders.find("--key=anna", "--limit=2", "--json");
+    isIncomplete(Exit.FINDINGS, "only the newest 2", limited);
+    assertEquals(List.of("b WAITING", "c WAITING"), places(limited));
+    isIncomplete(Exit.FINDINGS, "group biling", orders.find("--id=a", "--group=biling", "--json"));
+    isIncomplete(
+        Exit.FINDINGS, "letters in typo", orders.find("--id=a", "--dead-letters=typo", "--json"));
+    isIncomplete(
+        Exit.FINDINGS, "store 2: it has none", orders.find("--id=a", "--store", h2(), "--json"));
+    String absent = h2() + ";IFEXISTS=TRUE;PASSWORD=Sekr3t9";
+    Result away = orders.find("--id=a", "--store", absent, "--json");
+    assertEquals(List.of("a WAITING"), places(away));
+    assertTrue(away.status() != Exit.FINE && !away.toString().contains("Sekr3t9"), away::toString);
+  }
+
+  @Test
+  void aTopicWithoutAKnownDeadLetterTopicNeedsAnOption() {
+    orders.bowline.admin().ensure(TopicSpec.of("plain").groups("stats"));
+    Shell.run("send", broker.address(), "plain", "1", "--id=a");
+    isIncomplete(
+        Exit.FINDINGS,
+        "--no-dead-letters",
+        Shell.run("find", broker.address(), "plain", "--id=a", "--json"));
+    assertEquals(
+        Exit.FINE,
+        Shell.run("find", broker.address(), "plain", "--id=a", "--no-dead-letters").status());
+  }
+
+  @Test
+  void theStoresAnswerWhileTheBrokerIsDown() throws Exception {
+    orders.travel();
+    broker.kill();
+    Result found =
+        Shell.run(
+            "find",
+            broker.address(),
+            orders.topic,
+            "--id=unsent",
+            "--store",
+            orders.store,
+            "--timeout=100ms",
+            "--json");
+    isIncomplete(Exit.UNREACHABLE, "the broker", found);
+    assertEquals(List.of("unsent OUTBOX"), places(found));
+  }
+
+  @Test
+  void progressIsShownOnATerminalAndIdsStayText() {
+    orders.send("-", "a\u001b[2J");
+    String live = new Shell().onTerminal().execute(orders.words("--key=-")).out();
+    assertTrue(live.startsWith("\u001b[Ksearching " + orders.topic + " 1 of 1\r"), live);
+    assertTrue(live.contains("a\\x1b[2J  \"-\""), live);
+  }
+
+  @Test
+  void unclearArgumentsAreRefused() {
+    Stream.of(
+            orders.find(),
+            orders.find("--id= "),
+            orders.find("--id=a", "--limit=0"),
+            orders.find("--id=a", "--store=nonsense"),
+            orders.find("--id=a", "--store-user=me", "--store-user=you"),
+            orders.find("--id=a", "--no-dead-letters", "--dead-letters=dead"))
+        .forEach(wrong -> assertEquals(Exit.USAGE, wrong.status(), wrong::toString));
+  }
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.access;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+
+/**
+ * The properties under a prefix, and which of them were used. Boot's own classes for them need a
+ * broker's client, and are in another package in each version. Not thread-safe.
+ */
+public final class BootProperties {
+  private static final Logger log = LoggerFactory.getLogger(BootProperties.class);
+
+  private final Environment environment;
+  private final Binder binder;
+  private final String prefix;
+  private final Set<String> used = new HashSet<>();
+
+  public BootProperties(Environment environment, String prefix) {
+    this.environment = environment;
+    this.binder = Binder.get(environment);
+    this.prefix = prefix;
+  }
+
+  /** The whole name of a property. */
+  String name(String name) {
+    return prefix + "." + name;
+  }
+
+  /** Empty also if it is set to nothing. */
+  public Optional<String> text(String name) {
+    return bound(name, Bindable.of(String.class)).filter(StringUtils::hasLength);
+  }
+
+  Optional<Boolean> flag(String name) {
+    return bound(name, Bindable.of(Boolean.class));
+  }
+
+  List<String> list(String name) {
+    return bound(name, Bindable.listOf(String.class)).orElse(List.of());
+  }
+
+  /** Its entries count as unused until they are passed to {@link #used}. */
+  Map<String, String> map(String name) {
+    return bound(name, Bindable.mapOf(String.class, String.class)).orElse(Map.of());
+  }
+
+  private <T> Optional<T> bound(String name, Bindable<T> type) {
+    Optional<T> value = Optional.ofNullable(binder.bind(name(name), type).orElse(null));
+    value.ifPresent(found -> used(name(name)));
+    return value;
+  }
+
+  /** Notes a property by its whole name. */
+  public void used(String name) {
+    used.add(relaxed(name));
+  }
+
+  /** The names of those that have a value and were not used, sorted. */
+  public Set<String> unused() {
+    ConfigurationPropertyName root = ConfigurationPropertyName.of(prefix);
+    Set<String> names = new TreeSet<>();
+    for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+      if (source instanceof IterableConfigurationPropertySource listed) {
+        listed.stream()
+            .filter(name -> root.equals(name) || root.isAncestorOf(name))
+            .filter(name -> !used.contains(relaxed(name.toString())))
+            .filter(name -> hasValue(source, name))
+            .forEach(name -> names.add(name.toString()));
+      }
+    }
+    return names;
+  }
+
+  private static boolean hasValue(
+      ConfigurationPropertySource source, ConfigurationPropertyName name) {
+    ConfigurationProperty property = source.getConfigurationProperty(name);
+    return property != null && !"".equals(property.getValue());
+  }
+
+  /**
+   * Logs those that were not used.
+   *
+   * @param owner a class of the Spring project that reads them; without it they have no effect
+   */
+  void logUnused(String owner) {
+    Set<String> names = unused();
+    if (!names.isEmpty()) {
+      log.atLevel(ClassUtils.isPresent(owner, null) ? Level.INFO : Level.WARN)
+          .log(
+              "Bowline takes address, login and TLS from {}.*, and does not use {}. Settings of its"
+                  + " client belong in bowline.properties, those of listeners in bowline.listener",
+              prefix,
+              names);
+    }
+  }
+
+  /** One key for all spellings of a name, and for all elements of a list. */
+  private static String relaxed(String name) {
+    return name.toLowerCase(Locale.ROOT).replaceAll("\\[\\d+]|[^a-z0-9]", "");
+  }
+}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.access;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Brokers that Boot knows by a service connection, as for Testcontainers and Docker Compose. The
+ * types of the details are in another package in each version of Boot, so they are known by name.
+ */
+final class ServiceConnections {
+  private final List<ConnectionDetails> all;
+
+  /**
+   * A Kafka cluster.
+   *
+   * @param protocol its {@code security.protocol}, if it names one
+   */
+  record Kafka(List<String> hosts, Optional<String> protocol, Optional<SslBundle> bundle) {}
+
+  /** A RabbitMQ broker. */
+  record Rabbit(
+      List<String> hosts,
+      Optional<String> user,
+      Optional<String> password,
+      Optional<String> virtualHost,
+      Optional<SslBundle> bundle) {
+
+    /** Without the password. */
+    @Override
+    public String toString() {
+      return hosts.toString();
+    }
+  }
+
+  ServiceConnections(List<ConnectionDetails> all) {
+    this.all = all;
+  }
+
+  Optional<Kafka> kafka() {
+    return first("KafkaConnectionDetails").map(ServiceConnections::kafka);
+  }
+
+  Optional<Rabbit> rabbit() {
+    return first("RabbitConnectionDetails").map(ServiceConnections::rabbit);
+  }
+
+  /** Those that Boot read from properties aside: they exist also where there is no broker. */
+  private Optional<ConnectionDetails> first(String type) {
+    return all.stream()
+        .filter(one -> !one.getClass().getSimpleName().startsWith("Properties"))
+        .filter(
+            one ->
+                Stream.of(ClassUtils.getAllInterfaces(one))
+                    .anyMatch(known -> known.getSimpleName().equals(type)))
+        .findFirst();
+  }
+
+  private static Kafka kafka(Object details) {
+    Kafka producer = client(read(details, "getProducer").orElse(details));
+    Kafka consumer = client(read(details, "getConsumer").orElse(details));
+    if (!producer.hosts.equals(consumer.hosts) || !producer.protocol.equals(consumer.protocol)) {
+      throw new IllegalStateException(
+          "The service connection to Kafka has other servers or another protocol for producers than"
+              + " for consumers, and Bowline uses one connection. Declare a bean of type Bowline"
+              + " for each");
+    }
+    return producer.bundle.isPresent() ? producer : consumer;
+  }
+
+  private static Kafka client(Object details) {
+    return new Kafka(
+        list(details, "getBootstrapServers").map(String::valueOf).toList(),
+        text(details, "getSecurityProtocol"),
+        bundle(details));
+  }
+
+  private static Rabbit rabbit(Object details) {
+    return new Rabbit(
+        list(details, "getAddresses")
+            .map(host -> required(host, "host") + ":" + required(host, "port"))
+            .toList(),
+        text(details, "getUsername"),
+        text(details, "getPassword"),
+        text(details, "getVirtualHost"),
+        bundle(details));
+  }
+
+  private static Optional<SslBundle> bundle(Object details) {
+    return read(details, "getSslBundle").map(SslBundle.class::cast);
+  }
+
+  private static Optional<String> text(Object from, String name) {
+    return read(from, name).map(Object::toString).filter(text -> !text.isEmpty());
+  }
+
+  private static Stream<?> list(Object from, String name) {
+    return ((List<?>) required(from, name)).stream();
+  }
+
+  private static Object required(Object from, String name) {
+    return read(from, name)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "The service connection %s returns nothing from %s. Remove it, and set bowline.address"
+                        .formatted(from.getClass().getName(), name)));
+  }
+
+  private static Optional<Object> read(Object from, String name) {
+    Method method = ClassUtils.getMethodIfAvailable(from.getClass(), name, new Class<?>[0]);
+    if (method == null) {
+      return Optional.empty();
+    }
+    ReflectionUtils.makeAccessible(method);
+    return Optional.ofNullable(ReflectionUtils.invokeMethod(method, from));
+  }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.access;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.ApplicationContext;
+
+/**
+ * Temporary PKCS12 copies of TLS stores. A transport reads its files again for each new connection,
+ * so replacing the copies passes a renewed certificate on to it. Their password exists only in
+ * memory. Thread-safe.
+ */
+final class StoreCopies {
+  private static final Logger log = LoggerFactory.getLogger(StoreCopies.class);
+
+  private final String password = UUID.randomUUID().toString();
+  private final Map<Path, BiFunction<TlsStores, String, Path>> writers = new HashMap<>();
+
+  /**
+   * Writes a copy, and returns the transport's properties for it.
+   *
+   * @param store the prefix of the properties for type and password
+   * @param location the property for the path
+   * @param writer writes the trusted certificates or the key, with a password
+   */
+  synchronized Map<String, String> add(
+      String store, String location, TlsStores stores, BiFunction<TlsStores, String, Path> writer) {
+    Path file = writer.apply(stores, password);
+    writers.put(file, writer);
+    return Map.of(
+        location, file.toString(), store + ".type", "PKCS12", store + ".password", password);
+  }
+
+  /** Replaces the copies whenever Boot reloads this bundle. */
+  void follow(ApplicationContext context, String bundle) {
+    context
+        .getBean(SslBundles.class)
+        .addBundleUpdateHandler(bundle, fresh -> replace(bundle, fresh));
+  }
+
+  private synchronized void replace(String name, SslBundle fresh) {
+    try {
+      TlsStores stores = new TlsStores(fresh, "the SSL bundle " + name);
+      for (var copy : writers.entrySet()) {
+        Files.move(
+            copy.getValue().apply(stores, password), copy.getKey(), StandardCopyOption.ATOMIC_MOVE);
+      }
+      log.info("New connections to the broker use the reloaded SSL bundle {}", name);
+    } catch (IOException
+        | RuntimeException failure) { // would keep Boot from calling other handlers
+      log.warn(
+          "The reloaded SSL bundle {} cannot be used, so the earlier one stays in use",
+          name,
+          failure);
+    }
+  }
+
+  synchronized void delete() {
+    for (Path file : writers.keySet()) {
+      try {
+        Files.deleteIfExists(file);
+      } catch (IOException e) {
+        log.warn("The temporary store {} could not be deleted", file, e);
+      }
+    }
+    writers.clear();
+  }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.access;
+
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the in-memory brokers of test contexts apart. Spring's test framework leaves contexts
+ * running in its cache, and their listeners would take the messages of later tests. Thread-safe.
+ */
+final class TestBrokers {
+  private static final Logger log = LoggerFactory.getLogger(TestBrokers.class);
+
+  /** The brokers of the test contexts that are open. */
+  private static final Set<String> IN_USE = ConcurrentHashMap.newKeySet();
+
+  private TestBrokers() {}
+
+  /** This broker, unless another test context has it: then a new one. */
+  static BrokerAccess unshared(BrokerAccess asked) {
+    if (!isForTestCache()) {
+      return asked;
+    }
+    String name = asked.parsed().hosts(0).get(0);
+    if (IN_USE.add(name)) {
+      return new BrokerAccess(asked.address(), asked.properties(), () -> IN_USE.remove(name));
+    }
+    String own = "memory://context-" + UUID.randomUUID();
+    log.warn(
+        "Another cached test context uses {}, so this one uses {}. If its tests look at the broker"
+            + " by InMemoryBroker.named, give them a name of their own in bowline.address",
+        asked,
+        own);
+    return new BrokerAccess(own, asked.allProperties());
+  }
+
+  /** Contexts that a test starts itself share a broker on purpose. */
+  private static boolean isForTestCache() {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames.anyMatch(
+                    frame ->
+                        frame
+                            .getClassName()
+                            .startsWith("org.springframework.test.context.cache.")));
+  }
+}

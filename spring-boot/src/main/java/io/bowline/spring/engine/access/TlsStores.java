@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.access;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.Key;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateEncodingException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.io.FileSystemResource;
+import org.springframework.core.io.Resource;
+
+/** The trusted certificates and the key of an SSL bundle, in the forms that transports read. */
+final class TlsStores {
+  private final String origin;
+  private final List<Certificate> trusted = new ArrayList<>();
+  private final List<Certificate> chain = new ArrayList<>();
+  private @Nullable Key key;
+
+  /**
+   * Reads a bundle.
+   *
+   * @param origin the setting that it comes from, for errors
+   */
+  TlsStores(SslBundle bundle, String origin) {
+    this.origin = origin;
+    if (!bundle.getManagers().getClass().getSimpleName().equals("DefaultSslManagerBundle")) {
+      throw refused("it has key or trust managers of its own. Use a bundle of stores", null);
+    }
+    try {
+      readTrusted(bundle.getStores().getTrustStore());
+      readKey(bundle);
+    } catch (GeneralSecurityException e) {
+      throw refused("its stores cannot be read. Check their types and passwords", e);
+    }
+  }
+
+  static SslBundle bundle(ApplicationContext context, String property, String name) {
+    SslBundles bundles = context.getBeanProvider(SslBundles.class).getIfAvailable();
+    if (bundles == null) {
+      throw new IllegalStateException(
+          "%s is %s, and there are no SSL bundles. Define it in spring.ssl.bundle"
+              .formatted(property, name));
+    }
+    return bundles.getBundle(name);
+  }
+
+  /** The store that a property names: as Spring finds a resource, or else as a path. */
+  static Resource resource(ApplicationContext context, String property, String location) {
+    Resource found = context.getResource(location);
+    found = found.exists() ? found : new FileSystemResource(location);
+    if (!found.exists()) {
+      throw new IllegalStateException(
+          "The store of %s does not exist. Write file:path or classpath:name".formatted(property));
+    }
+    return found;
+  }
+
+  private void readTrusted(@Nullable KeyStore store) throws GeneralSecurityException {
+    if (store == null) {
+      return;
+    }
+    for (String alias : Collections.list(store.aliases())) {
+      Optional.ofNullable(store.getCertificate(alias)).ifPresent(trusted::add);
+    }
+    if (trusted.isEmpty()) { // otherwise the JVM's authorities would be trusted
+      throw refused("its trust store has no certificate. Check its file and password", null);
+    }
+  }
+
+  private void readKey(SslBundle bundle) throws GeneralSecurityException {
+    KeyStore store = bundle.getStores().getKeyStore();
+    if (store == null) {
+      return;
+    }
+    String asked = bundle.getKey().getAlias();
+    List<String> aliases = new ArrayList<>();
+    for (String alias : asked == null ? Collections.list(store.aliases()) : List.of(asked)) {
+      if (store.entryInstanceOf(alias, KeyStore.PrivateKeyEntry.class)) {
+        aliases.add(alias);
+      }
+    }
+    if (aliases.isEmpty() && asked == null) {
+      return; // a store of certificates only, as Java's own key manager takes it
+    }
+    if (aliases.size() != 1) {
+      throw refused("it does not name one key. Use a bundle whose key.alias does", null);
+    }
+    String password =
+        Optional.ofNullable(bundle.getKey().getPassword())
+            .or(() -> Optional.ofNullable(bundle.getStores().getKeyStorePassword()))
+            .orElse("");
+    Key found = store.getKey(aliases.get(0), password.toCharArray());
+    if (found.getEncoded() == null) {
+      throw refused("its key cannot leave its store. Use a key in a PEM or PKCS12 file", null);
+    }
+    key = found;
+    chain.addAll(List.of(store.getCertificateChain(aliases.get(0))));
+  }
+
+  /** Without any, the JVM's authorities are trusted. */
+  boolean hasTrusted() {
+    return !trusted.isEmpty();
+  }
+
+  boolean hasKey() {
+    return key != null;
+  }
+
+  String trustedPem() {
+    return pem(trusted);
+  }
+
+  String chainPem() {
+    return pem(chain);
+  }
+
+  /** A secret. */
+  String keyPem() {
+    return key == null ? "" : pem("PRIVATE KEY", key.getEncoded());
+  }
+
+  private String pem(List<Certificate> certificates) {
+    StringBuilder text = new StringBuilder();
+    try {
+      for (Certificate certificate : certificates) {
+        text.append(pem("CERTIFICATE", certificate.getEncoded()));
+      }
+    } catch (CertificateEncodingException e) {
+      throw refused("a certificate cannot be encoded. Check its stores", e);
+    }
+    return text.toString();
+  }
+
+  private static String pem(String kind, byte[] bytes) {
+    return "-----BEGIN "
+        + kind
+        + "-----\n"
+        + Base64.getMimeEncoder().encodeToString(bytes)
+        + "\n-----END "
+        + kind
+        + "-----\n";
+  }
+
+  /** Writes the trusted certificates to a temporary PKCS12 file that only this user can read. */
+  Path writeTrusted(String password) {
+    return write(password, false);
+  }
+
+  /** Writes the key and its chain to a PKCS12 file, and returns its path. */
+  Path writeKey(String password) {
+    return write(password, true);
+  }
+
+  private Path write(String password, boolean ofKey) {
+    try {
+      KeyStore store = KeyStore.getInstance("PKCS12");
+      store.load(null, null);
+      if (ofKey) {
+        store.setKeyEntry("key", key, password.toCharArray(), chain.toArray(Certificate[]::new));
+      } else {
+        for (int i = 0; i < trusted.size(); i++) {
+          store.setCertificateEntry("trusted-" + i, trusted.get(i));
+        }
+      }
+      Path file = Files.createTempFile("bowline-", ".p12");
+      file.toFile().deleteOnExit();
+      try (OutputStream out = Files.newOutputStream(file)) {
+        store.store(out, password.toCharArray());
+      }
+      return file;
+    } catch (IOException | GeneralSecurityException e) {
+      throw refused("no temporary copy can be written. Make java.io.tmpdir writable", e);
+    }
+  }
+
+  private IllegalStateException refused(String why, @Nullable Throwable cause) {
+    return new IllegalStateException(
+        "Bowline cannot use the TLS settings of " + origin + ": " + why, cause);
+  }
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.codec;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.Module;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.bowline.message.Codec;
+import io.bowline.message.Received;
+import io.bowline.message.Undecodable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Values as JSON by the application's mapper of Jackson 2. Errors name the type and the place, and
+ * show nothing of the body. Thread-safe.
+ */
+public final class Jackson2Codec implements Codec<Object> {
+  private static final String BOOT_3_SETTINGS =
+      "org.springframework.boot.autoconfigure.jackson.JacksonProperties";
+
+  private final ObjectMapper mapper;
+  private final JavaType type;
+
+  public Jackson2Codec(ObjectMapper mapper, Type type) {
+    this.mapper = Jackson2TimeUnitCheck.addedTo(mapper);
+    this.type = mapper.constructType(type);
+  }
+
+  /** The application's mapper; if it has none, one as Boot would create it. */
+  public static ObjectMapper mapper(ListableBeanFactory beans, Environment environment) {
+    return ApplicationMappers.chosen(
+            beans.getBeanProvider(ObjectMapper.class),
+            mapper -> JsonFactory.FORMAT_NAME_JSON.equals(mapper.getFactory().getFormatName()))
+        .orElseGet(() -> created(beans, environment));
+  }
+
+  private static ObjectMapper created(ListableBeanFactory beans, Environment environment) {
+    JsonMapper.Builder mapper =
+        JsonMapper.builder()
+            .addModules(modules(beans))
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+            .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS);
+    if (ClassUtils.isPresent(BOOT_3_SETTINGS, Jackson2Codec.class.getClassLoader())) {
+      Jackson2Settings.apply(environment, mapper);
+    } else {
+      ApplicationMappers.requireNoSettings(environment);
+    }
+    return mapper.build();
+  }
+
+  /** Those of the class path, unless a bean takes their place, and then the beans. */
+  private static List<Module> modules(ListableBeanFactory beans) {
+    List<Module> own = beans.getBeanProvider(Module.class).orderedStream().toList();
+    Stream<Module> found =
+        ObjectMapper.findModules().stream()
+            .filter(module -> own.stream().noneMatch(module.getClass()::isInstance));
+    return Stream.concat(found, own.stream()).toList();
+  }
+
+  @Override
+  public String contentType() {
+    return "application/json";
+  }
+
+  @Override
+  public byte[] encode(Object value) {
+    try {
+      return mapper.writerFor(type).writeValueAsBytes(value);
+    } catch (InvalidDefinitionException undefined) { // its text names types only
+      throw new IllegalArgumentException(
+          "A value of %s cannot be written as JSON: %s"
+              .formatted(type.toCanonical(), undefined.getOriginalMessage()));
+    } catch (JsonProcessingException failure) {
+      throw new IllegalArgumentException(
+          "A value of " + type.toCanonical() + " cannot be written as JSON: " + kind(failure));
+    }
+  }
+
+  @Override
+  public Object decode(Received message) {
+    Object value;
+    try {
+      value = mapper.readValue(message.body(), type);
+    } catch (InvalidDefinitionException undefined) {
+      throw new IllegalStateException(
+          "Jackson cannot create a " + type.toCanonical() + " as the type is defined");
+    } catch (JsonProcessingException failure) {
+      throw new Undecodable(message, no() + kind(failure));
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible); // of a byte array
+    }
+    if (value == null) {
+      throw new Undecodable(message, no() + "it is null");
+    }
+    return value;
+  }
+
+  private String no() {
+    return "no " + type.toCanonical() + ": ";
+  }
+
+  /** Jackson's messages quote values. */
+  private static String kind(JsonProcessingException failure) {
+    JsonLocation at = failure.getLocation();
+    boolean ours = failure instanceof Jackson2TimeUnitCheck.WrongUnit;
+    return (ours ? failure.getOriginalMessage() : failure.getClass().getSimpleName())
+        + (at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr());
+  }
+
+  @Override
+  public String toString() {
+    return "JSON of " + type.toCanonical();
+  }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.codec;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.KeyDeserializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.deser.ContextualKeyDeserializer;
+import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.bowline.engine.EpochNumbers;
+import java.io.IOException;
+import java.time.DateTimeException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Refuses values and keys of maps that are {@linkplain EpochNumbers times in a wrong unit}. */
+final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
+  private static final long serialVersionUID = 1;
+  private static final Logger log = LoggerFactory.getLogger(Jackson2TimeUnitCheck.class);
+
+  private Jackson2TimeUnitCheck() {}
+
+  /** A copy of the mapper with this check; the application's own is unchanged. */
+  static ObjectMapper addedTo(ObjectMapper mapper) {
+    ObjectMapper copy;
+    try {
+      copy = mapper.copy();
+    } catch (IllegalStateException noCopy) {
+      log.warn(
+          "Times in messages are not checked for their unit, so milliseconds may be read as"
+              + " seconds. Override copy() in {}",
+          mapper.getClass().getName());
+      return mapper;
+    }
+    return copy.registerModule(
+        new SimpleModule("bowline-times").setDeserializerModifier(new Jackson2TimeUnitCheck()));
+  }
+
+  /** Thrown for such a time. Its original message contains nothing of the body. */
+  static final class WrongUnit extends MismatchedInputException {
+    private static final long serialVersionUID = 1;
+
+    private WrongUnit(JsonParser parser, String problem) {
+      super(parser, problem);
+    }
+  }
+
+  @Override
+  public JsonDeserializer<?> modifyDeserializer(
+      DeserializationConfig config, BeanDescription type, JsonDeserializer<?> found) {
+    return EpochNumbers.isTime(type.getBeanClass()) ? new Values(found) : found;
+  }
+
+  /** A contextual one is the application's own, and would lose its context in a wrapper. */
+  @Override
+  public KeyDeserializer modifyKeyDeserializer(
+      DeserializationConfig config, JavaType type, KeyDeserializer found) {
+    if (!EpochNumbers.isTime(type.getRawClass()) || found instanceof ContextualKeyDeserializer) {
+      return found;
+    }
+    return new KeyDeserializer() {
+      @Override
+      public @Nullable Object deserializeKey(String key, DeserializationContext context)
+          throws IOException {
+        return checked(context.getParser(), key, found.deserializeKey(key, context));
+      }
+    };
+  }
+
+  private static @Nullable Object checked(JsonParser parser, String text, @Nullable Object time)
+      throws WrongUnit {
+    Optional<String> problem = EpochNumbers.misreading(text, time);
+    if (problem.isPresent()) {
+      throw new WrongUnit(parser, problem.get());
+    }
+    return time;
+  }
+
+  private static final class Values extends DelegatingDeserializer {
+    private static final long serialVersionUID = 1;
+
+    Values(JsonDeserializer<?> times) {
+      super(times);
+    }
+
+    @Override
+    protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> contextual) {
+      return new Values(contextual);
+    }
+
+    @Override
+    public @Nullable Object deserialize(JsonParser parser, DeserializationContext context)
+        throws IOException {
+      JsonToken token = parser.currentToken();
+      String text = token != null && token.isScalarValue() ? parser.getText() : "";
+      try {
+        return checked(parser, text, super.deserialize(parser, context));
+      } catch (DateTimeException | ArithmeticException tooLarge) {
+        throw new WrongUnit(parser, "a time that is out of range");
+      }
+    }
+  }
+}

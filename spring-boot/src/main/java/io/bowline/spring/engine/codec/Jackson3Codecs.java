@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.codec;
+
+import io.bowline.codec.jackson.JacksonCodec;
+import io.bowline.message.Codec;
+import io.bowline.spring.ValueCodecs;
+import java.lang.reflect.Type;
+import java.util.function.Supplier;
+import org.springframework.core.io.ResourceLoader;
+import org.springframework.util.ClassUtils;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Values as JSON by a mapper of Jackson 3, which is not needed before the first value. */
+public record Jackson3Codecs(Supplier<JsonMapper> mapper, ResourceLoader classes)
+    implements ValueCodecs {
+
+  @Override
+  public Codec<?> of(Type type) {
+    if (!ClassUtils.isPresent("io.bowline.codec.jackson.JacksonCodec", classes.getClassLoader())) {
+      throw new IllegalStateException(
+          "JSON of %s needs bowline-codec-jackson, which the starter depends on: do not exclude it"
+              .formatted(type.getTypeName()));
+    }
+    TypeReference<Object> reference =
+        new TypeReference<>() {
+          @Override
+          public Type getType() {
+            return type;
+          }
+        };
+    return JacksonCodec.of(reference, mapper.get());
+  }
+}

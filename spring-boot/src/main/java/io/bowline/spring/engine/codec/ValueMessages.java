@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.codec;
+
+import io.bowline.message.Codec;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.message.Received.Origin;
+import io.bowline.spring.ValueCodecs;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.util.ClassUtils;
+
+/** Writes values into messages and reads them back, with the application's mapper. Thread-safe. */
+public final class ValueMessages {
+  private final ObjectProvider<ValueCodecs> codecs;
+
+  /** One per class of the application that was sent: creating a codec copies the mapper. */
+  private final Map<Class<?>, Codec<Object>> known = new ConcurrentHashMap<>();
+
+  /** The codecs of the classes that a test has read. */
+  private final Map<Class<?>, Codec<Object>> read = new ConcurrentHashMap<>();
+
+  public ValueMessages(ObjectProvider<ValueCodecs> codecs) {
+    this.codecs = codecs;
+  }
+
+  /**
+   * The message with this value as its body. A String or byte[] is taken as it is. Any other value
+   * also sets the content type and the type, unless the caller has set them.
+   *
+   * @throws NullPointerException if the value is null
+   * @throws IllegalArgumentException if the value is a message, or cannot be written
+   * @throws IllegalStateException if the application has nothing to write it
+   */
+  public Message with(Message message, Object value) {
+    Objects.requireNonNull(
+        value,
+        () ->
+            "The value for topic %s is null. For an empty body, pass a Message without a value"
+                .formatted(message.topic()));
+    if (value instanceof String text) {
+      return message.text(text);
+    }
+    if (value instanceof byte[] bytes) {
+      return message.body(bytes);
+    }
+    requireNoMessage(message, value);
+    Class<?> type =
+        value instanceof Enum<?> constant
+            ? constant.getDeclaringClass()
+            : ClassUtils.getUserClass(value);
+    // The headers that a copy has from its original describe another body.
+    Map<String, String> own =
+        message.raw().map(raw -> raw.rest(message.headers())).orElse(message.headers());
+    Message written = message.body(value, known.computeIfAbsent(type, this::codec));
+    String contentType = own.get(Codec.CONTENT_TYPE);
+    if (contentType != null) {
+      written = written.header(Codec.CONTENT_TYPE, contentType);
+    }
+    Optional<String> named = typeIn(own);
+    if (named.isEmpty()) {
+      Optional<String> afterCodec = typeIn(written.headers());
+      boolean namedByCodec =
+          afterCodec.isPresent() && !afterCodec.equals(typeIn(message.headers()));
+      return hasName(type) && !namedByCodec ? written.type(type.getSimpleName()) : written;
+    }
+    return named.equals(typeIn(written.headers())) ? written : written.type(named.get());
+  }
+
+  /** The value of a message; empty if its type names a written class that is not of this type. */
+  public <T> Optional<T> read(Received message, Class<T> type) {
+    if (type == String.class || type == byte[].class) {
+      return Optional.of(type.cast(type == String.class ? message.text() : message.body()));
+    }
+    String name = message.type().orElse(null);
+    List<Class<?>> named =
+        Stream.concat(Stream.of(type), known.keySet().stream())
+            .filter(one -> one.getSimpleName().equals(name))
+            .toList();
+    Stream<Class<?>> candidates = named.isEmpty() ? Stream.of(type) : named.stream();
+    return candidates
+        .filter(type::isAssignableFrom)
+        .findFirst()
+        .map(one -> type.cast(message.body(read.computeIfAbsent(one, this::codec))));
+  }
+
+  private static void requireNoMessage(Message message, Object value) {
+    if (value instanceof Message
+        || value instanceof Received
+        || value instanceof org.springframework.messaging.Message<?>) {
+      throw new IllegalArgumentException(
+          "The value for topic %s is itself a message (%s). Pass its payload as the value, or pass a Message of Bowline as the only argument; Message.copyOf makes one of a Received"
+              .formatted(message.topic(), value.getClass().getName()));
+    }
+  }
+
+  /** In any of the headers that a receiver takes it from. */
+  private static Optional<String> typeIn(Map<String, String> headers) {
+    return Received.of(new Origin("none", 0, "0", "none"), null, headers, new byte[0]).type();
+  }
+
+  /** The class of a list or map of the JDK depends on its size, and says nothing of its content. */
+  private static boolean hasName(Class<?> type) {
+    boolean container = Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type);
+    return !type.isAnonymousClass() && !(container && type.getName().startsWith("java."));
+  }
+
+  @SuppressWarnings("unchecked") // it is only given values of this class
+  private Codec<Object> codec(Class<?> type) {
+    ValueCodecs values = codecs.getIfAvailable();
+    if (values == null) {
+      throw new IllegalStateException(
+          "A value of %s is neither String nor byte[], and there is nothing to write it: add spring-boot-starter-jackson (on Boot 3: spring-boot-starter-json), or a bean of type ValueCodecs"
+              .formatted(type.getName()));
+    }
+    return (Codec<Object>) values.of(type);
+  }
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import io.bowline.Bowline;
+import io.bowline.engine.LateStart;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The connection to the broker. It is made at the start of the application, before anything that
+ * uses it; if the broker is away then, the application starts all the same, and it is tried again
+ * in the background. Thread-safe.
+ */
+public final class BrokerConnection extends PhasedLifecycle
+    implements Supplier<Bowline>, AutoCloseable {
+  /** Before the relay and the consumers. */
+  static final int PHASE = RelayLifecycle.PHASE - 1;
+
+  public static final String ADVICE =
+      "Set bowline.address, spring.kafka.bootstrap-servers or spring.rabbitmq.host";
+
+  private static final Logger log = LoggerFactory.getLogger(BrokerConnection.class);
+
+  private final @Nullable Supplier<Bowline> broker;
+  private final String system;
+  private final Runnable connect;
+  private final Runnable disconnect;
+  private volatile @Nullable LateStart<AutoCloseable> tries;
+  private volatile boolean reached;
+
+  /**
+   * A connection.
+   *
+   * @param broker returns it, connected or not; null if no address is known
+   * @param system the kind of broker; empty if it is unknown
+   * @param connect reaches and prepares the broker; called again after it threw
+   */
+  public BrokerConnection(
+      @Nullable Supplier<Bowline> broker, String system, Runnable connect, Runnable disconnect) {
+    super(PHASE);
+    this.broker = broker;
+    this.system = system;
+    this.connect = connect;
+    this.disconnect = disconnect;
+  }
+
+  /**
+   * The broker, connected.
+   *
+   * @throws TransportException if it is away, or the application has ended
+   * @throws IllegalStateException if there is no address
+   */
+  @Override
+  public Bowline get() {
+    Supplier<Bowline> known = known();
+    reach();
+    return known.get();
+  }
+
+  /** The broker, also while it is away. */
+  public Bowline evenIfAway() {
+    Supplier<Bowline> known = known();
+    begin();
+    return known.get();
+  }
+
+  private Supplier<Bowline> known() {
+    if (broker == null) {
+      throw new IllegalStateException("There is no address of a broker. " + ADVICE);
+    }
+    return broker;
+  }
+
+  private void reach() {
+    if (!reached) {
+      connect.run();
+      reached = true;
+    }
+  }
+
+  /**
+   * Makes the first attempt.
+   *
+   * @throws RuntimeException if another would not help: a setting is wrong, or the broker refuses
+   *     the user
+   */
+  private synchronized void begin() {
+    if (tries != null) {
+      return;
+    }
+    try {
+      reach();
+    } catch (TransportException away) {
+      if (away.verdict() == Verdict.REFUSED) {
+        throw away;
+      }
+      log.warn("The broker is away. The application starts without it, and tries again", away);
+      tries =
+          LateStart.of(
+              "connection",
+              () -> {
+                reach();
+                return () -> {};
+              });
+    }
+  }
+
+  /** Whether there is an address. */
+  public boolean isKnown() {
+    return broker != null;
+  }
+
+  /** The kind of broker, such as {@code kafka}; empty if the application connects by itself. */
+  String system() {
+    return system;
+  }
+
+  /** Whether the broker was reached. Waits for nothing. */
+  boolean isReached() {
+    return reached;
+  }
+
+  /** The tries in the background, while the broker has not been reached. */
+  public Optional<LateStart<?>> waiting() {
+    return Optional.ofNullable(reached ? null : tries);
+  }
+
+  @Override
+  void onStart() {
+    if (isKnown()) {
+      begin();
+    }
+  }
+
+  @Override
+  public void close() {
+    disconnect.run(); // first, since it ends the wait for an attempt
+    LateStart<?> ending = tries;
+    if (ending != null) {
+      ending.close();
+    }
+  }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import io.bowline.engine.LateStart;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxRelayBuilder;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
+
+/**
+ * Runs the relay of the outbox: from the start of the application until the web server has answered
+ * its last request, and no longer than the connection pool. Thread-safe.
+ */
+public final class RelayLifecycle extends PhasedLifecycle {
+  /** After the end of Boot's web server, which stops at 2,048 below the default. */
+  static final int PHASE = DEFAULT_PHASE - 4096;
+
+  public static final String NO_BROKER =
+      "this service sends none of its messages, since it has no broker. " + BrokerConnection.ADVICE;
+
+  private static final Logger log = LoggerFactory.getLogger(RelayLifecycle.class);
+
+  private final JdbcOutbox outbox;
+  private final Brokers brokers;
+  private final String source;
+  private final ObjectProvider<MeterRegistry> meters;
+  private volatile Optional<LateStart<OutboxRelay>> relay = Optional.empty();
+
+  public RelayLifecycle(
+      JdbcOutbox outbox, Brokers brokers, String source, ObjectProvider<MeterRegistry> meters) {
+    super(PHASE);
+    this.outbox = outbox;
+    this.brokers = brokers;
+    this.source = source;
+    this.meters = meters;
+  }
+
+  private OutboxRelay open() {
+    OutboxRelayBuilder builder = OutboxRelay.of(outbox, brokers.get("").producer(source));
+    meters.ifUnique(builder::metrics);
+    return builder.start();
+  }
+
+  /** The relay that runs, or is to run. */
+  public Optional<LateStart<OutboxRelay>> relay() {
+    return relay;
+  }
+
+  @Override
+  void onStart() {
+    if (brokers.areKnown()) {
+      relay = Optional.of(brokers.startDaemon("relay of outbox " + outbox.name(), this::open));
+    } else {
+      log.warn("Outbox {}: {}", outbox.name(), NO_BROKER);
+    }
+  }
+
+  @Override
+  void onStop() {
+    Optional<LateStart<OutboxRelay>> ending = relay;
+    relay = Optional.empty();
+    ending.ifPresent(LateStart::close);
+  }
+}

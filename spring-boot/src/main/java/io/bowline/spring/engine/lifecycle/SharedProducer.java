@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.message.Message;
+import io.bowline.message.MessageInterceptor;
+import io.bowline.producer.Outcome;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.SendException;
+import io.bowline.spring.BowlineSender;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
+
+/**
+ * The one producer of the {@link BowlineSender}. It is opened by the first send, and closed after
+ * listeners, web server and task executors have stopped. A send after that, as from a destroy
+ * method or in a restarted context, opens another one. Thread-safe.
+ */
+public final class SharedProducer extends PhasedLifecycle implements AutoCloseable {
+  /** Below 0, the phase of beans that only implement {@code Lifecycle}. */
+  private static final int PHASE = -1024;
+
+  /** How long sends in flight have at the end of the application. */
+  private static final Duration CLOSED_WITHIN = Duration.ofSeconds(10);
+
+  private static final Logger log = LoggerFactory.getLogger(SharedProducer.class);
+
+  private final Brokers brokers;
+  private final ObjectProvider<MessageInterceptor> interceptors;
+  private final Supplier<String> source;
+  private final BooleanSupplier injected;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /** The producer, or the attempt to open it: concurrent sends wait for one attempt together. */
+  private volatile @Nullable CompletableFuture<ReliableProducer> current;
+
+  private boolean closed;
+
+  /**
+   * A producer that is not open yet.
+   *
+   * @param source throws if the application has no name
+   * @param injected whether a bean has the sender, so that missing settings end the start
+   */
+  public SharedProducer(
+      Brokers brokers,
+      ObjectProvider<MessageInterceptor> interceptors,
+      Supplier<String> source,
+      BooleanSupplier injected) {
+    super(PHASE);
+    this.brokers = brokers;
+    this.interceptors = interceptors;
+    this.source = source;
+    this.injected = injected;
+  }
+
+  public CompletableFuture<Receipt> send(Message message) {
+    CompletableFuture<Receipt> sent = handOver(message);
+    var unused = sent.whenComplete((receipt, failure) -> logFailure(message.topic(), failure));
+    return sent;
+  }
+
+  private CompletableFuture<Receipt> handOver(Message message) {
+    CompletableFuture<ReliableProducer> known = current;
+    CompletableFuture<ReliableProducer> producer = known == null ? open() : known;
+    if (producer == null) {
+      return rejected(message, "the application has ended", null);
+    }
+    try {
+      return producer.join().send(message);
+    } catch (CompletionException notOpened) {
+      if (notOpened.getCause() instanceof TransportException away) {
+        return rejected(
+            message, "there is no connection to the broker: " + away.getMessage(), away);
+      }
+      throw notOpened.getCause() instanceof RuntimeException mistake ? mistake : notOpened;
+    }
+  }
+
+  /** Null after the end of the application. */
+  private @Nullable CompletableFuture<ReliableProducer> open() {
+    CompletableFuture<ReliableProducer> attempt = new CompletableFuture<>();
+    synchronized (this) {
+      if (closed || current != null) {
+        return current;
+      }
+      current = attempt;
+    }
+    try {
+      String name = source.get();
+      ProducerBuilder builder = brokers.get("").producer(name);
+      interceptors.orderedStream().forEach(builder::intercept);
+      attempt.complete(builder.open());
+    } catch (RuntimeException | Error failure) {
+      forget(attempt);
+      attempt.completeExceptionally(failure);
+    }
+    return attempt;
+  }
+
+  private synchronized void forget(CompletableFuture<ReliableProducer> attempt) {
+    if (attempt == current) {
+      current = null;
+    }
+  }
+
+  private static CompletableFuture<Receipt> rejected(
+      Message message, String why, @Nullable Throwable cause) {
+    String reason = "A message was not sent to topic " + message.topic() + ", since " + why;
+    return CompletableFuture.failedFuture(
+        new SendException(Outcome.REJECTED, message.id().orElse(""), 0, reason, cause));
+  }
+
+  /** Many callers ignore the future. */
+  private void logFailure(String topic, @Nullable Throwable failure) {
+    if (failure != null && warnings.allows(topic)) {
+      log.warn("A message to topic {} was not confirmed. Logged once a minute", topic, failure);
+    }
+  }
+
+  @Override
+  void onStart() {
+    if (injected.getAsBoolean()) {
+      String name = source.get();
+      if (!brokers.areKnown()) {
+        throw new IllegalStateException(
+            "A bean of %s has a BowlineSender, and there is no broker. %s"
+                .formatted(name, BrokerConnection.ADVICE));
+      }
+    }
+  }
+
+  @Override
+  void onStop() {
+    CompletableFuture<ReliableProducer> ending;
+    synchronized (this) {
+      ending = current;
+      current = null;
+    }
+    ReliableProducer producer = ending == null ? null : ending.exceptionally(none -> null).join();
+    if (producer != null) {
+      producer.close(CLOSED_WITHIN);
+    }
+  }
+
+  @Override
+  public void close() {
+    synchronized (this) {
+      closed = true;
+    }
+    stop();
+  }
+}

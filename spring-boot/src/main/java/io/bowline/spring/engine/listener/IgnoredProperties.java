@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.audit.AuditMode;
+import io.bowline.spring.BowlineProperties;
+import io.bowline.spring.engine.access.BootProperties;
+import io.bowline.spring.engine.lifecycle.BrokerConnection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.BoundConfigurationProperties;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.Environment;
+
+/**
+ * Warns of properties that have no effect. They do not end the start, since the application may
+ * read them itself. Only names are logged: a value may be a secret.
+ */
+public final class IgnoredProperties {
+  private static final Logger log = LoggerFactory.getLogger(IgnoredProperties.class);
+
+  private static final List<String> OF_CONNECTION =
+      List.of(
+          "bowline.address",
+          "bowline.properties",
+          "bowline.connect-timeout",
+          "bowline.confirm-timeout",
+          "spring.kafka",
+          "spring.rabbitmq");
+
+  private IgnoredProperties() {}
+
+  /** Of those under {@code bowline} that no class of properties has bound. */
+  public static void warnOfUnknown(ApplicationContext context) {
+    Stream.of(context.getBeanNamesForAnnotation(ConfigurationProperties.class))
+        .filter(name -> name.startsWith("bowline"))
+        .forEach(context::getBean); // with lazy initialization they are not bound yet
+    BootProperties all = new BootProperties(context.getEnvironment(), "bowline");
+    context
+        .getBeanProvider(BoundConfigurationProperties.class)
+        .ifUnique(bound -> bound.getAll().keySet().forEach(name -> all.used(name.toString())));
+    Set<String> unknown = all.unused();
+    if (!unknown.isEmpty()) {
+      log.warn(
+          "Bowline does not use the properties {}. Check their spelling in"
+              + " docs/reference/spring-properties.md, or remove them",
+          unknown);
+    }
+  }
+
+  /** Of topics without a broker, and of an audit without topics. */
+  public static void warnOfTopics(BowlineProperties settings, BrokerConnection connection) {
+    if (settings.topics().isEmpty() && settings.audit() != AuditMode.OFF) {
+      log.warn("bowline.audit has nothing to check. Name the topics in bowline.topics");
+    } else if (!settings.topics().isEmpty() && !connection.isKnown()) {
+      log.warn("bowline.topics is not used, since there is no broker. {}", BrokerConnection.ADVICE);
+    }
+  }
+
+  /** Of the start of a listener whose group has got its position by {@code bowline.topics}. */
+  static void warnOfStart(ListenerSettings.Declared listener) {
+    log.warn(
+        "The property 'from' of listener {} has no effect, except on Kafka: bowline.topics names"
+            + " its group {}, which therefore began at the oldest message of topic {}. Use a new"
+            + " group that bowline.topics does not name, or remove 'from'",
+        listener.id(),
+        listener.group(),
+        listener.topic());
+  }
+
+  /** Of those that describe a connection, where the application makes its own. */
+  public static void warnOfConnection(Environment environment) {
+    Set<String> set = new TreeSet<>();
+    OF_CONNECTION.forEach(name -> set.addAll(new BootProperties(environment, name).unused()));
+    if (!set.isEmpty()) {
+      log.warn(
+          "The application declares a bean of type Bowline, to which the starter cannot apply {}."
+              + " Pass the address, login, TLS and timeouts to its builder, or remove the bean",
+          set);
+    }
+  }
+}

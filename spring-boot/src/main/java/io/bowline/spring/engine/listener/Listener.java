@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.TypeRoutes;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
+import io.bowline.message.Received;
+import io.bowline.spring.BowlineListener;
+import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.log.LogFormatUtils;
+
+/**
+ * The methods that one consumer calls: a single one, or those of a topic and group that take
+ * different types. Immutable.
+ */
+public final class Listener {
+  private static final Logger log = LoggerFactory.getLogger(Listener.class);
+
+  /** The end of work that is done. */
+  static final CompletionStage<?> DONE = CompletableFuture.completedFuture(null);
+
+  /** In {@link BowlineListener#types}: all types that no other method takes. */
+  private static final String OTHERS = "*";
+
+  private final ListenerSettings settings;
+  private final List<Member> members;
+  private final TypeRoutes<Call> routes;
+
+  /** What is called for a message, or for several if the method takes a list. */
+  interface Call {
+    CompletionStage<?> with(List<Received> messages, @Nullable Connection connection)
+        throws Exception;
+  }
+
+  /**
+   * One of the methods.
+   *
+   * @param types those that its annotation names
+   */
+  private record Member(
+      ListenerMethod method,
+      ListenerSettings settings,
+      ListenerArguments arguments,
+      List<String> types)
+      implements Call {
+    @Override
+    public CompletionStage<?> with(List<Received> messages, @Nullable Connection connection)
+        throws Exception {
+      return method.invoke(arguments.of(messages, connection));
+    }
+  }
+
+  /** What is needed to turn methods into listeners. */
+  public record Factory(
+      ListenerTexts texts,
+      ListenerProperties properties,
+      Supplier<ListenerArguments.Sources> sources) {
+    /**
+     * The listeners of these methods.
+     *
+     * @throws IllegalStateException if a method is declared wrongly, or a message could reach the
+     *     wrong one
+     */
+    public List<Listener> of(List<ListenerMethod> methods) {
+      Map<List<String>, List<Member>> sharing = new LinkedHashMap<>();
+      for (ListenerMethod method : methods) {
+        Member member = member(method);
+        sharing
+            .computeIfAbsent(member.settings.declared().subscription(), any -> new ArrayList<>())
+            .add(member);
+      }
+      List<Listener> listeners = new ArrayList<>();
+      for (List<Member> members : sharing.values()) {
+        members.forEach(one -> requireSameTags(one, members.get(0)));
+        if (members.stream().allMatch(one -> isLike(one, members.get(0)))) {
+          members.forEach(one -> listeners.add(new Listener(List.of(one))));
+        } else {
+          listeners.add(new Listener(members));
+        }
+      }
+      return listeners;
+    }
+
+    private Member member(ListenerMethod method) {
+      ListenerSettings settings =
+          new ListenerSettings(ListenerSettings.Declared.of(method, texts), properties);
+      if (settings.inbox() && method.isAsynchronous()) {
+        throw method.refused(
+            "an inbox commits when the method returns, so its work must not be asynchronous: make"
+                + " it void, without @Async");
+      }
+      List<String> types =
+          Arrays.stream(method.listener().types()).map(type -> texts.of(method, type)).toList();
+      return new Member(
+          method, settings, new ListenerArguments(method, settings.inbox(), sources.get()), types);
+    }
+  }
+
+  /** A member acknowledges for the whole group what its filter does not pass. */
+  private static void requireSameTags(Member member, Member first) {
+    if (!member.settings.tags().equals(first.settings.tags())) {
+      throw member.method.refused(
+          "it shares group %s with %s, whose tags differ, so each would drop messages of the other: give each method its own group, or both the same tags"
+              .formatted(first.settings.declared().group(), first.method));
+    }
+  }
+
+  /** Whether two methods take the same messages: then they are two members of their group. */
+  private static boolean isLike(Member one, Member other) {
+    return one.types.equals(other.types)
+        && Objects.equals(one.arguments.value(), other.arguments.value());
+  }
+
+  private Listener(List<Member> members) {
+    Member first = members.get(0);
+    this.members = members;
+    this.settings = first.settings;
+    boolean takesAll = members.size() == 1 && first.types.isEmpty();
+    this.routes = takesAll ? TypeRoutes.<Call>empty().otherwise(first) : routes(members);
+    if (takesAll && settings.skipsUnknownTypes()) {
+      log.warn(
+          "unknown-types=skip has no effect on {}: a single method without types gets every"
+              + " message. Add types = \"name\" to skip the others",
+          first.method);
+    }
+  }
+
+  private static TypeRoutes<Call> routes(List<Member> members) {
+    Member first = members.get(0);
+    Call skip = skipping(first.settings.declared().group());
+    TypeRoutes<Call> routes = TypeRoutes.empty();
+    routes = first.settings.skipsUnknownTypes() ? routes.otherwise(skip) : routes;
+    Map<String, Member> taken = new HashMap<>();
+    for (Member member : members) {
+      requireAlike(member, first);
+      for (String type : typesOf(member)) {
+        Member other = taken.put(type, member);
+        if (other != null) {
+          throw member.method.refused(
+              "%s of group %s also takes the type %s: give each method its own types = …"
+                  .formatted(other.method, first.settings.declared().group(), type));
+        }
+        routes = type.equals(OTHERS) ? routes.otherwise(member) : routes.on(type, member);
+      }
+    }
+    return routes;
+  }
+
+  private static Call skipping(String group) {
+    OncePerMinute warnings = new OncePerMinute();
+    return (messages, connection) -> {
+      if (warnings.allows("skip")) {
+        Received message = messages.get(0);
+        log.warn(
+            "Group {} skips message {} of {}, since no method takes its type {}"
+                + " (unknown-types=skip). If one should, add that name to its types. Logged at most"
+                + " once a minute",
+            group,
+            UserText.escaped(message.id()),
+            message.topic(),
+            message.type().map(type -> LogFormatUtils.formatValue(type, true)).orElse("(none)"));
+      }
+      return DONE;
+    };
+  }
+
+  private static void requireAlike(Member member, Member first) {
+    ListenerSettings.Declared declared = member.settings.declared();
+    if (member.arguments.takesBatches()) {
+      throw member.method.refused(
+          "the messages of group %s are dispatched by type, and a list could have several types: take one message, or use one method for all"
+              .formatted(declared.group()));
+    }
+    if (!declared.equals(first.settings.declared())) {
+      throw member.method.refused(
+          "it shares the consumer of group %s with %s, so id, orderPerLane, deadLetters, concurrency and inbox must be the same on both"
+              .formatted(declared.group(), first.method));
+    }
+  }
+
+  private static Set<String> typesOf(Member member) {
+    Set<String> names = new LinkedHashSet<>(member.types);
+    if (names.isEmpty()) {
+      if (!(member.arguments.value() instanceof Class<?> type)
+          || type.isArray()
+          || type.getName().startsWith("java.")) {
+        throw member.method.refused(
+            "other methods of group %s read the same topic, and its parameters name no type of message: add types = \"name\", or types = \"*\" for all others"
+                .formatted(member.settings.declared().group()));
+      }
+      names.addAll(ListenerValues.byTypeName(type).keySet());
+    }
+    return names;
+  }
+
+  public ListenerSettings settings() {
+    return settings;
+  }
+
+  public List<ListenerMethod> methods() {
+    return members.stream().map(Member::method).toList();
+  }
+
+  /** Whether its method takes a list of messages. */
+  boolean takesBatches() {
+    return members.get(0).arguments.takesBatches();
+  }
+
+  /** Whether no method blocks, so that calls need no threads of their own. */
+  boolean isAsynchronous() {
+    return members.stream().allMatch(one -> one.method.isAsynchronous());
+  }
+
+  /** Calls the method for these messages; returns the end of its work. */
+  CompletionStage<?> begin(List<Received> messages, @Nullable Connection connection)
+      throws Exception {
+    return routes.of(messages.get(0)).with(messages, connection);
+  }
+
+  /** Calls the method for these messages, and waits for the end of its work. */
+  void handle(List<Received> messages, @Nullable Connection connection) throws Exception {
+    begin(messages, connection).toCompletableFuture().get();
+  }
+
+  @Override
+  public String toString() {
+    return methods().stream().map(Object::toString).collect(Collectors.joining(", "));
+  }
+}

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.Unprocessable;
+import io.bowline.message.Received;
+import java.lang.reflect.Type;
+import java.lang.reflect.TypeVariable;
+import java.sql.Connection;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.boot.convert.ApplicationConversionService;
+import org.springframework.core.DefaultParameterNameDiscoverer;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedMethod;
+import org.springframework.core.convert.ConversionException;
+import org.springframework.core.convert.ConversionService;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.MessagingException;
+import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.messaging.handler.annotation.Payload;
+import org.springframework.messaging.handler.annotation.support.HeaderMethodArgumentResolver;
+import org.springframework.messaging.handler.annotation.support.HeadersMethodArgumentResolver;
+import org.springframework.messaging.handler.invocation.HandlerMethodArgumentResolver;
+
+/** What a listener method is called with. Every mistake in its parameters ends the start. */
+public final class ListenerArguments {
+  /** Packages whose types only the clients of other listeners can provide. */
+  private static final List<String> FOREIGN =
+      List.of(
+          "org.springframework.kafka.",
+          "org.springframework.amqp.",
+          "org.apache.kafka.",
+          "com.rabbitmq.",
+          "org.apache.rocketmq.",
+          "kotlin.coroutines.");
+
+  /** Headers that Spring's containers add, and that no sender writes. */
+  private static final String FOREIGN_HEADERS =
+      "amqp_.*|kafka_(received.*|offset|groupId|deliveryAttempt|acknowledgment|consumer|timestampType|data|nativeHeaders)";
+
+  private final ListenerMethod method;
+  private final Sources sources;
+  private final boolean batches;
+  private final List<Argument> arguments = new ArrayList<>();
+  private @Nullable Type value;
+
+  /**
+   * What the application has for arguments.
+   *
+   * @param resolvers its own, and then Spring's for headers
+   */
+  public record Sources(ListenerValues values, List<HandlerMethodArgumentResolver> resolvers) {
+    public static Sources of(
+        ListenerValues values,
+        Stream<HandlerMethodArgumentResolver> own,
+        ConfigurableBeanFactory beans) {
+      ConversionService conversions =
+          Objects.requireNonNullElseGet(
+              beans.getConversionService(), ApplicationConversionService::getSharedInstance);
+      Stream<HandlerMethodArgumentResolver> headers =
+          Stream.of(
+              new HeaderMethodArgumentResolver(conversions, beans),
+              new HeadersMethodArgumentResolver());
+      return new Sources(values, Stream.concat(own, headers).toList());
+    }
+  }
+
+  private interface Argument {
+    @Nullable Object of(List<Received> messages, @Nullable Connection connection) throws Exception;
+  }
+
+  /**
+   * The arguments of a method.
+   *
+   * @param inbox whether it runs in the transaction of an inbox
+   * @throws IllegalStateException if it has a parameter that cannot be given
+   */
+  ListenerArguments(ListenerMethod method, boolean inbox, Sources sources) {
+    this.method = method;
+    this.sources = sources;
+    MethodParameter[] parameters = new AnnotatedMethod(method.declared()).getMethodParameters();
+    this.batches = Arrays.stream(parameters).anyMatch(one -> isList(one) && resolver(one) == null);
+    if (!batches && method.listener().acrossKeys()) {
+      throw method.refused("it has acrossKeys = true, but takes one message: take a List");
+    }
+    for (MethodParameter parameter : parameters) {
+      parameter.initParameterNameDiscovery(new DefaultParameterNameDiscoverer());
+      arguments.add(argument(parameter, inbox));
+    }
+  }
+
+  /** Whether the method takes a list of messages. */
+  boolean takesBatches() {
+    return batches;
+  }
+
+  /** The type into which bodies are read; null if no parameter takes it. */
+  @Nullable Type value() {
+    return value;
+  }
+
+  @Nullable Object[] of(List<Received> messages, @Nullable Connection connection) throws Exception {
+    @Nullable Object[] all = new Object[arguments.size()];
+    for (int i = 0; i < all.length; i++) {
+      all[i] = arguments.get(i).of(messages, connection);
+    }
+    return all;
+  }
+
+  private static boolean isList(MethodParameter parameter) {
+    return parameter.getParameterType() == List.class;
+  }
+
+  private @Nullable HandlerMethodArgumentResolver resolver(MethodParameter parameter) {
+    return sources.resolvers.stream()
+        .filter(one -> one.supportsParameter(parameter))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private Argument argument(MethodParameter parameter, boolean inbox) {
+    if (parameter.getParameterType() == Connection.class) {
+      if (!inbox) {
+        throw method.refused("it has a Connection, which only inbox = true provides");
+      }
+      return (messages, connection) -> connection;
+    }
+    HandlerMethodArgumentResolver resolver = resolver(parameter);
+    if (batches && (resolver != null || !isList(parameter))) {
+      throw method.refused(
+          "it has parameters for one message beside those for a list of messages: take headers and"
+              + " keys from a List<Received>");
+    }
+    if (resolver != null) {
+      checkHeader(parameter);
+      return (messages, connection) -> resolved(resolver, parameter, messages.get(0));
+    }
+    ResolvableType type =
+        ResolvableType.forType(
+            GenericTypeResolver.resolveType(
+                parameter.getGenericParameterType(), method.beanClass()));
+    Function<Received, @Nullable Object> one =
+        element(parameter, batches ? type.getGeneric() : type);
+    return batches
+        ? (messages, connection) -> messages.stream().map(one).toList()
+        : (messages, connection) -> one.apply(messages.get(0));
+  }
+
+  private void checkHeader(MethodParameter parameter) {
+    Header header = parameter.getParameterAnnotation(Header.class);
+    if (header == null) {
+      return;
+    }
+    String name = header.name().isEmpty() ? parameter.getParameterName() : header.name();
+    if (name == null) {
+      throw method.refused("a @Header has no name: name it, or compile with -parameters");
+    }
+    if (name.matches(FOREIGN_HEADERS)) {
+      throw method.refused(
+          "no message has the @Header %s: for the key write @Header(BowlineListener.KEY), and take topic, lane, position and attempt from a parameter of type Received"
+              .formatted(name));
+    }
+  }
+
+  private @Nullable Object resolved(
+      HandlerMethodArgumentResolver resolver, MethodParameter parameter, Received message)
+      throws Exception {
+    try {
+      return resolver.resolveArgument(parameter, SpringMessages.of(message, message.body()));
+    } catch (MessagingException | ConversionException failure) {
+      Header header = parameter.getParameterAnnotation(Header.class);
+      if (header == null) {
+        throw failure;
+      }
+      // Without the cause, which quotes the headers.
+      throw new Unprocessable(
+          "Message %s of %s %s for parameter %d of %s"
+              .formatted(
+                  message.id(),
+                  message.topic(),
+                  (failure instanceof ConversionException
+                          ? "has no " + parameter.getParameterType().getSimpleName() + " in header "
+                          : "lacks the header ")
+                      + (header.name().isEmpty() ? parameter.getParameterName() : header.name()),
+                  parameter.getParameterIndex() + 1,
+                  method));
+    }
+  }
+
+  private Function<Received, @Nullable Object> element(
+      MethodParameter parameter, ResolvableType type) {
+    Class<?> raw = type.toClass();
+    if (raw == Received.class) {
+      return message -> message;
+    }
+    if (FOREIGN.stream().anyMatch(raw.getName()::startsWith)) {
+      throw method.refused(
+          "Bowline cannot give it a %s: take the value, and a Received for key, headers and position. The message is acknowledged when the method returns"
+              .formatted(raw.getName()));
+    }
+    if (raw != Message.class) {
+      return value(parameter, type.getType());
+    }
+    Type payload = type.getGeneric().resolve() == null ? byte[].class : type.getGeneric().getType();
+    Function<Received, @Nullable Object> reader = value(parameter, payload);
+    return message ->
+        SpringMessages.of(
+            message, Objects.requireNonNullElse(reader.apply(message), message.body()));
+  }
+
+  private Function<Received, @Nullable Object> value(MethodParameter parameter, Type type) {
+    if (type instanceof TypeVariable<?> || type == ResolvableType.NONE.getType()) {
+      throw method.refused(
+          "the type of its value is not known: name it, in the method or where %s extends its superclass"
+              .formatted(method.beanClass().getSimpleName()));
+    }
+    if (value != null) {
+      throw method.refused("it has several parameters for the value of one message");
+    }
+    Payload payload = parameter.getParameterAnnotation(Payload.class);
+    if (payload != null && !payload.expression().isEmpty()) {
+      throw method.refused("@Payload with an expression is not supported: take the whole value");
+    }
+    value = type;
+    Function<Received, Object> reader = sources.values.reader(method, parameter, type);
+    boolean optional = payload != null && !payload.required();
+    return message -> optional && message.body().length == 0 ? null : reader.apply(message);
+  }
+}

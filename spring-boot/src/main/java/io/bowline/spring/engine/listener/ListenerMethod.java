@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.spring.BowlineListener;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.BridgeMethodResolver;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.messaging.handler.annotation.SendTo;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+import reactor.core.publisher.Mono;
+
+/**
+ * A method with {@link BowlineListener} on its bean, and how its result is awaited. Thread-safe.
+ */
+public final class ListenerMethod {
+  private static final String MONO = "reactor.core.publisher.Mono";
+
+  /** Packages whose annotations do nothing on a listener of Bowline. */
+  private static final List<String> FOREIGN =
+      List.of("org.springframework.kafka.", "org.springframework.amqp.");
+
+  private final Object bean;
+  private final Class<?> beanClass;
+  private final Method declared;
+  private final Method invocable;
+  private final BowlineListener listener;
+
+  /**
+   * A method of a bean.
+   *
+   * @throws IllegalStateException if a message could be acknowledged before its work is done, or an
+   *     annotation of the method would be ignored
+   */
+  ListenerMethod(Object bean, Method declared, BowlineListener listener) {
+    this.bean = bean;
+    this.beanClass = AopUtils.getTargetClass(bean);
+    this.declared = declared;
+    this.invocable = invocable(bean, declared);
+    this.listener = listener;
+    if (AopUtils.isCglibProxy(bean) && Modifier.isFinal(declared.getModifiers())) {
+      throw refused(
+          "it is final, and would run on the proxy of its bean, whose fields are null: remove"
+              + " final");
+    }
+    checkResult();
+    checkAnnotations();
+    ReflectionUtils.makeAccessible(invocable);
+  }
+
+  /** A JDK proxy has the method of a generic interface only with the erased parameters. */
+  private static Method invocable(Object bean, Method declared) {
+    if (AopUtils.isJdkDynamicProxy(bean)) {
+      for (Method bridge : declared.getDeclaringClass().getMethods()) {
+        if (bridge.isBridge() && BridgeMethodResolver.findBridgedMethod(bridge).equals(declared)) {
+          return AopUtils.selectInvocableMethod(bridge, bean.getClass());
+        }
+      }
+    }
+    return AopUtils.selectInvocableMethod(declared, bean.getClass());
+  }
+
+  /** Whether the class of its bean has a field or a constructor parameter of this type. */
+  boolean hasDependency(Class<?> type) {
+    return ReflectionUtils.findField(beanClass, null, type) != null
+        || Arrays.stream(ClassUtils.getUserClass(beanClass).getDeclaredConstructors())
+            .anyMatch(constructor -> List.of(constructor.getParameterTypes()).contains(type));
+  }
+
+  private void checkResult() {
+    if (declared.getReturnType() != void.class && !isAsynchronous()) {
+      throw refused(
+          "it returns a value, which would be lost: make it void, or return a CompletionStage or a"
+              + " Mono");
+    }
+    boolean async =
+        AnnotatedElementUtils.hasAnnotation(declared, Async.class)
+            || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class)
+            || AnnotatedElementUtils.hasAnnotation(declared.getDeclaringClass(), Async.class);
+    if (async && !isAsynchronous()) {
+      throw refused(
+          "with @Async it returns before its work is done, and a failure would be acknowledged:"
+              + " remove @Async and set concurrency, or return a CompletableFuture");
+    }
+  }
+
+  private void checkAnnotations() {
+    if (AnnotatedElementUtils.hasAnnotation(declared, SendTo.class)) {
+      throw refused("@SendTo is not supported: send from within the method, best by the outbox");
+    }
+    for (Annotation annotation : declared.getAnnotations()) {
+      Class<?> type = annotation.annotationType();
+      if (isForeign(type) && !type.getSimpleName().matches(".*Listeners?")) {
+        throw refused(
+            "@%s would be ignored: remove it, and see deadLetters, types and bowline.listener.retry"
+                .formatted(type.getSimpleName()));
+      }
+    }
+  }
+
+  private static boolean isForeign(Class<?> type) {
+    return FOREIGN.stream().anyMatch(type.getName()::startsWith);
+  }
+
+  BowlineListener listener() {
+    return listener;
+  }
+
+  /** As the class of the bean declares it. */
+  Method declared() {
+    return declared;
+  }
+
+  /** Without proxies. */
+  Class<?> beanClass() {
+    return beanClass;
+  }
+
+  /** Whether it returns before its work is done. */
+  boolean isAsynchronous() {
+    Class<?> result = declared.getReturnType();
+    return CompletionStage.class.isAssignableFrom(result) || result.getName().equals(MONO);
+  }
+
+  /** Calls it; returns the end of its work. */
+  CompletionStage<?> invoke(@Nullable Object[] arguments) throws Exception {
+    Object result = null;
+    try {
+      result = invocable.invoke(bean, arguments);
+    } catch (InvocationTargetException thrown) {
+      ReflectionUtils.rethrowException(thrown.getTargetException());
+    }
+    if (!isAsynchronous()) {
+      return Listener.DONE;
+    }
+    if (result == null) {
+      throw new IllegalStateException(this + " returned null, so it is not known when it is done");
+    }
+    return result instanceof CompletionStage<?> stage ? stage : Reactor.subscribe(result);
+  }
+
+  /** Loaded only if the application has Reactor. */
+  private static final class Reactor {
+    static CompletionStage<?> subscribe(Object mono) {
+      return ((Mono<?>) mono).toFuture();
+    }
+  }
+
+  /** The error for a mistake in its declaration. */
+  public IllegalStateException refused(String why) {
+    return new IllegalStateException(
+        "%s cannot handle messages, since %s".formatted(declared.toGenericString(), why));
+  }
+
+  @Override
+  public String toString() {
+    return beanClass.getSimpleName() + "." + declared.getName();
+  }
+}

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
+import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
+import org.springframework.core.env.Environment;
+import org.springframework.util.unit.DataSize;
+
+/**
+ * The properties {@code bowline.listener.*} and {@code bowline.listeners.<id>.*}.
+ *
+ * @param listener Settings of all listeners. An attribute of the annotation overrides them.
+ * @param listeners Settings of one listener, by its id, which is its group by default. They
+ *     override its annotation.
+ */
+@ConfigurationProperties("bowline")
+public record ListenerProperties(
+    @DefaultValue Settings listener, @DefaultValue Map<String, Settings> listeners) {
+
+  /** What happens to a message whose type no method takes. */
+  enum UnknownTypes {
+    /** It is dead-lettered at once. */
+    DEAD_LETTER,
+    /** It is acknowledged without a call. */
+    SKIP
+  }
+
+  /** Whether a listener uses the retry store. */
+  enum StoreMode {
+    /** Keys with a long back-off, and parked keys, wait there. */
+    ON,
+    /** Stored keys are retried in order, and no further key is stored. */
+    DRAIN,
+    /** The store is not read: stored messages would be overtaken. */
+    OFF
+  }
+
+  /**
+   * Settings of a listener; null where they are not set.
+   *
+   * @param autoStartup Whether the listener starts with the application. Otherwise the
+   *     ListenerRegistry starts it. Default: true.
+   * @param tags Patterns of the tags that are handled, where * is one word and # any number. Other
+   *     messages are acknowledged. Default: all.
+   * @param from Where a group without a position starts: oldest, newest, or a time such as
+   *     2026-03-01T12:00Z. Default: oldest.
+   * @param concurrency Most messages that are handled at once. Default: 16, or fewer with an inbox.
+   * @param deadLetters Topic for messages that cannot be processed. Without one, or if it is empty,
+   *     such a message is retried for ever and blocks its key.
+   * @param inbox Whether the method runs in a transaction that also records the message, so that a
+   *     duplicate has no effect. Default: false.
+   * @param retry How failed messages are tried again.
+   * @param retryStore Lets keys with long back-offs wait in a database, so that their lane
+   *     continues.
+   * @param fatal Exceptions that are not retried, with their subclasses, in addition to
+   *     Unprocessable and Undecodable.
+   * @param retryable Exceptions that are retried although a superclass is fatal.
+   * @param circuitBreaker Holds messages back while the handler fails again and again.
+   * @param rateLimit Most calls per second in this process. Default: no limit.
+   * @param orderPerLane Whether the messages of a lane are handled one at a time and in order,
+   *     whatever their keys. Not with a retry store, and not on RocketMQ. Default: false.
+   * @param parkKey Whether a message that failed for good stops the later messages of its key. They
+   *     follow it to the dead letters or, with a retry store, wait there with it. Default: false.
+   * @param unknownTypes What happens to a message whose type no method takes. Default: dead-letter.
+   * @param stuckAfter Duration of a call after which health is DOWN. Default: 5m.
+   * @param redeliveredFor How long after its processing a message may be delivered again. Set it to
+   *     the retention of the topic; the inbox must remember messages at least as long. Default: 7d.
+   * @param maxInMemory Most that is held in memory.
+   */
+  record Settings(
+      @Nullable Boolean autoStartup,
+      @Nullable List<String> tags,
+      @Nullable String from,
+      @Nullable Integer concurrency,
+      @Nullable String deadLetters,
+      @Nullable Boolean inbox,
+      @DefaultValue Retries retry,
+      @DefaultValue StoreUse retryStore,
+      @Nullable List<Class<? extends Throwable>> fatal,
+      @Nullable List<Class<? extends Throwable>> retryable,
+      @DefaultValue Breaker circuitBreaker,
+      @Nullable Double rateLimit,
+      @Nullable Boolean orderPerLane,
+      @Nullable Boolean parkKey,
+      @Nullable UnknownTypes unknownTypes,
+      @Nullable Duration stuckAfter,
+      @Nullable Duration redeliveredFor,
+      @DefaultValue Memory maxInMemory) {}
+
+  /**
+   * Retries.
+   *
+   * @param attempts Most attempts, the first included. Default: 5.
+   * @param backoff Wait before the second attempt; it doubles with each one. Default: 100ms.
+   * @param maxBackoff Longest wait between attempts. Default: 30s, or the first wait if that is
+   *     longer.
+   */
+  record Retries(
+      @Nullable Integer attempts, @Nullable Duration backoff, @Nullable Duration maxBackoff) {}
+
+  /**
+   * The use of the retry store: the bean of type RetryStore, or else tables in the DataSource.
+   *
+   * @param mode Whether the retry store is used. With drain, stored messages are retried but no
+   *     further key is stored. Run all instances with drain before you change to on, and until the
+   *     store is empty before you change to off. Default: on if 'after' is set, otherwise off.
+   * @param after Longest wait for a retry that is spent in memory. A message that must wait longer
+   *     moves to the retry store.
+   * @param maxKeys Most stored keys of the topic and group. Default: 100000.
+   * @param maxMessages Most stored messages of the topic and group. Default: 1000000.
+   */
+  record StoreUse(
+      @Nullable StoreMode mode,
+      @Nullable Duration after,
+      @Nullable Integer maxKeys,
+      @Nullable Integer maxMessages) {}
+
+  /**
+   * A circuit breaker.
+   *
+   * @param failures Number of consecutive failures after which the circuit breaker stops calling
+   *     the listener. Without it, or with 0, there is no circuit breaker.
+   * @param backoff Wait before the first probe, a single call that tests whether the listener works
+   *     again. It doubles with each probe. Default: 1s.
+   * @param maxBackoff Longest wait between probes. Default: 1m, or the first wait if that is
+   *     longer.
+   * @param exceptions Exceptions that count as failures for the circuit breaker, also as the cause
+   *     of another one. Default: all.
+   */
+  record Breaker(
+      @Nullable Integer failures,
+      @Nullable Duration backoff,
+      @Nullable Duration maxBackoff,
+      @Nullable List<Class<? extends Throwable>> exceptions) {}
+
+  /**
+   * Limits of memory.
+   *
+   * @param messages Most unacknowledged messages that are held in memory. Default: 32000.
+   * @param bytes Most bytes of the bodies, keys and headers of the messages in memory. Default:
+   *     64MB.
+   */
+  record Memory(@Nullable Integer messages, @Nullable DataSize bytes) {}
+
+  /** Fails for a property of listeners that does not exist, such as a misspelt one. */
+  public static void requireKnown(Environment environment) {
+    Binder binder = Binder.get(environment);
+    BindHandler strict =
+        new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter());
+    binder.bind("bowline.listener", Bindable.of(Settings.class), strict);
+    binder.bind("bowline.listeners", Bindable.mapOf(String.class, Settings.class), strict);
+  }
+
+  /** The settings for this id only; null if it has none. */
+  @Nullable Settings own(String id) {
+    return listeners.entrySet().stream()
+        .filter(entry -> relaxed(entry.getKey()).equals(relaxed(id)))
+        .map(Map.Entry::getValue)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Fails for settings of an id that no listener has. */
+  public void requireUsed(Set<String> ids) {
+    for (String id : listeners.keySet()) {
+      if (ids.stream().noneMatch(known -> relaxed(known).equals(relaxed(id)))) {
+        throw new IllegalStateException(
+            "bowline.listeners.%s would be ignored, since no listener has this id. The ids are %s; write one with dots as bowline.listeners[a.b]"
+                .formatted(id, ids));
+      }
+    }
+  }
+
+  /** As the name of an environment variable can say it. */
+  private static String relaxed(String id) {
+    return id.toLowerCase(Locale.ROOT).replaceAll("[-_.]", "");
+  }
+}

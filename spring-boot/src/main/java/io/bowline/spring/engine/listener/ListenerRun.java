@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.LateStart;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Whether one listener runs, is paused or is stopped. Thread-safe. */
+public final class ListenerRun {
+  public final Listener listener;
+  private final Supplier<LateStart<RunningListener>> starter;
+  private volatile @Nullable LateStart<RunningListener> running;
+  private boolean wanted;
+  private @Nullable String paused;
+
+  public ListenerRun(Listener listener, Supplier<LateStart<RunningListener>> starter) {
+    this.listener = listener;
+    this.starter = starter;
+  }
+
+  public String id() {
+    return listener.settings().declared().id();
+  }
+
+  /** Its consumer, which may still wait for the broker; empty while it is stopped. */
+  public Optional<LateStart<RunningListener>> running() {
+    return Optional.ofNullable(running);
+  }
+
+  public Optional<ReliableConsumer> consumer() {
+    return running().flatMap(LateStart::started).map(RunningListener::consumer);
+  }
+
+  /** Starts it; if it is paused, that is left to {@link #resume}. */
+  public synchronized void start() {
+    if (running == null && paused == null) {
+      running = starter.get();
+    }
+    wanted = true;
+  }
+
+  /** Waits for its handlers. A pause outlasts this. */
+  public void stop() {
+    LateStart<RunningListener> stopped;
+    synchronized (this) {
+      wanted = false;
+      stopped = running;
+      running = null;
+    }
+    if (stopped != null) {
+      stopped.close(); // outside the lock, since a handler may pause its own listener
+    }
+  }
+
+  public void pause(String reason) {
+    LateStart<RunningListener> waiting;
+    synchronized (this) {
+      paused = reason;
+      Optional<ReliableConsumer> consumer = consumer();
+      if (consumer.isPresent()) {
+        consumer.get().pause(reason);
+        return;
+      }
+      waiting = running;
+      running = null;
+    }
+    if (waiting != null) {
+      waiting.close(); // it would call the method as soon as the broker is back
+    }
+  }
+
+  public synchronized void resume() {
+    paused = null;
+    consumer().ifPresent(ReliableConsumer::resume);
+    if (wanted) {
+      start();
+    }
+  }
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.spring.BowlineListener;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.type.MethodMetadata;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Finds the methods with {@link BowlineListener}, however their beans are created: early, lazily,
+ * by a factory, or after the start. Thread-safe.
+ */
+public final class ListenerScan implements BeanPostProcessor {
+  private final ConfigurableListableBeanFactory beans;
+  private final Map<Class<?>, Map<Method, BowlineListener>> methods = new ConcurrentHashMap<>();
+
+  /** The beans with listeners that were created before the start. */
+  private final List<Created> created = new CopyOnWriteArrayList<>();
+
+  private volatile @Nullable Consumer<List<ListenerMethod>> late;
+
+  private record Created(String name, Object bean) {}
+
+  public ListenerScan(ConfigurableListableBeanFactory beans) {
+    this.beans = beans;
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if (hasListeners(AopUtils.getTargetClass(bean)) && !ScopedProxyUtils.isScopedTarget(name)) {
+      Consumer<List<ListenerMethod>> started = late;
+      if (started == null) {
+        created.add(new Created(name, bean));
+      } else {
+        started.accept(methodsOf(bean));
+      }
+    }
+    return bean;
+  }
+
+  /**
+   * Creates the lazy beans with listeners, and returns the methods of all. Called once.
+   *
+   * @param later gets the methods of each bean that is created from now on
+   * @throws IllegalStateException if a bean with listeners is no singleton and does not exist
+   */
+  public List<ListenerMethod> all(Consumer<List<ListenerMethod>> later) {
+    List<Object> found = new ArrayList<>();
+    List<String> names = List.of(beans.getBeanNamesForType(Object.class, true, true));
+    for (String name : names) {
+      Class<?> type = ScopedProxyUtils.isScopedTarget(name) ? null : beans.getType(name, false);
+      if (type != null && mayHideListeners(name, type)) {
+        beans.getBean(name); // this post-processor then sees its class
+      }
+      if (type == null || !hasListeners(ClassUtils.getUserClass(type))) {
+        continue;
+      }
+      if (beans.isSingleton(name)) {
+        found.add(beans.getBean(name));
+      } else if (created.stream().noneMatch(one -> one.name.equals(name))) {
+        throw new IllegalStateException(
+            "Bean %s has @BowlineListener, which would never be called, since the bean is no singleton and nothing has created it. Make it a singleton"
+                .formatted(name));
+      }
+    }
+    for (Created one : created) {
+      // Later post-processors may have put a proxy around what was seen here.
+      boolean shared = names.contains(one.name) && beans.isSingleton(one.name);
+      found.add(shared ? beans.getBean(one.name) : one.bean);
+    }
+    late = later;
+    created.clear();
+    Set<Object> distinct = Collections.newSetFromMap(new IdentityHashMap<>());
+    return found.stream().filter(distinct::add).flatMap(bean -> methodsOf(bean).stream()).toList();
+  }
+
+  /**
+   * Whether a {@code @Bean} method of the application declares less than the class of its bean, and
+   * is lazy only because {@code spring.main.lazy-initialization} makes all beans so.
+   */
+  private boolean mayHideListeners(String name, Class<?> type) {
+    if (beans.containsSingleton(name)
+        || !beans.containsBeanDefinition(name)
+        || !(beans.getBeanDefinition(name) instanceof AnnotatedBeanDefinition definition)) {
+      return false;
+    }
+    MethodMetadata factory = definition.getFactoryMethodMetadata();
+    return factory != null
+        && definition.isSingleton()
+        && (type == Object.class || Modifier.isAbstract(type.getModifiers()))
+        && !factory.isAnnotated(Lazy.class.getName())
+        && !definition.getMetadata().isAnnotated(Lazy.class.getName())
+        && !factory
+            .getDeclaringClassName()
+            .matches("org\\.springframework\\..*|.*AutoConfiguration.*");
+  }
+
+  private boolean hasListeners(Class<?> type) {
+    return !annotated(type).isEmpty();
+  }
+
+  private Map<Method, BowlineListener> annotated(Class<?> type) {
+    if (!AnnotationUtils.isCandidateClass(type, BowlineListener.class)) {
+      return Map.of();
+    }
+    MethodIntrospector.MetadataLookup<BowlineListener> lookup =
+        method -> AnnotatedElementUtils.findMergedAnnotation(method, BowlineListener.class);
+    return methods.computeIfAbsent(type, any -> MethodIntrospector.selectMethods(type, lookup));
+  }
+
+  private List<ListenerMethod> methodsOf(Object bean) {
+    List<ListenerMethod> all = new ArrayList<>();
+    annotated(AopUtils.getTargetClass(bean))
+        .forEach((method, listener) -> all.add(new ListenerMethod(bean, method, listener)));
+    return all;
+  }
+}

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.CircuitBreaker;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.retry.Retry;
+import io.bowline.spring.BowlineListener;
+import io.bowline.transport.TagFilter;
+import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.unit.DataSize;
+
+/**
+ * The settings of one listener. Each is the first that is set of: the properties for its id, its
+ * annotation, the properties for all listeners, and the default of a consumer.
+ */
+public final class ListenerSettings {
+  private final Declared declared;
+  private final ListenerProperties.@Nullable Settings own;
+  private final ListenerProperties.Settings all;
+  private final ListenerRetryStore retryStore;
+
+  /**
+   * What annotations say, with placeholders filled in.
+   *
+   * @param tags empty if not said
+   * @param deadLetters empty if not said
+   * @param concurrency 0 if not said
+   */
+  record Declared(
+      String id,
+      String broker,
+      String topic,
+      String group,
+      Set<String> tags,
+      String deadLetters,
+      int concurrency,
+      boolean inbox,
+      boolean orderPerLane) {
+
+    static Declared of(ListenerMethod method, ListenerTexts texts) {
+      BowlineListener listener = method.listener();
+      String topic = texts.of(method, listener.topic());
+      String group = texts.of(method, listener.group());
+      if (topic.isBlank() || group.isBlank()) {
+        throw method.refused("its topic or its group is empty");
+      }
+      if (listener.concurrency() < 0 || listener.batch() < 1) {
+        throw method.refused("its concurrency is negative, or its batch is less than 1");
+      }
+      String id = texts.of(method, listener.id());
+      return new Declared(
+          id.isEmpty() ? group : id,
+          texts.of(method, listener.broker()),
+          topic,
+          group,
+          Arrays.stream(listener.tags())
+              .map(tag -> texts.of(method, tag))
+              .collect(Collectors.toSet()),
+          texts.of(method, listener.deadLetters()),
+          listener.concurrency(),
+          listener.inbox(),
+          listener.orderPerLane());
+    }
+
+    /** Equal for methods that share the messages of a topic. */
+    List<String> subscription() {
+      return List.of(broker, topic, group);
+    }
+  }
+
+  ListenerSettings(Declared declared, ListenerProperties properties) {
+    this.declared = declared;
+    this.own = properties.own(declared.id);
+    this.all = properties.listener();
+    this.retryStore = new ListenerRetryStore(declared.id, properties);
+  }
+
+  Declared declared() {
+    return declared;
+  }
+
+  private <T> Optional<T> get(Function<ListenerProperties.Settings, @Nullable T> setting) {
+    return get(setting, null);
+  }
+
+  private <T> Optional<T> get(
+      Function<ListenerProperties.Settings, @Nullable T> setting, @Nullable T annotated) {
+    T value = own == null ? null : setting.apply(own);
+    if (value == null) {
+      value = annotated != null ? annotated : setting.apply(all);
+    }
+    return Optional.ofNullable(value);
+  }
+
+  public boolean startsByItself() {
+    return get(one -> one.autoStartup()).orElse(true);
+  }
+
+  /** Whether a new group is to start elsewhere than at the oldest message. */
+  boolean hasStart() {
+    return get(one -> one.from())
+        .filter(from -> !from.strip().equalsIgnoreCase("oldest"))
+        .isPresent();
+  }
+
+  boolean inbox() {
+    return get(one -> one.inbox(), declared.inbox ? Boolean.TRUE : null).orElse(false);
+  }
+
+  /** Empty unless it is set. */
+  Optional<Integer> concurrency() {
+    return get(one -> one.concurrency(), declared.concurrency == 0 ? null : declared.concurrency);
+  }
+
+  /**
+   * The filter of its group.
+   *
+   * @throws IllegalStateException if a pattern is wrong
+   */
+  TagFilter tags() {
+    try {
+      return get(one -> one.tags(), declared.tags.isEmpty() ? null : List.copyOf(declared.tags))
+          .map(TagFilter::of)
+          .orElse(TagFilter.ALL);
+    } catch (IllegalArgumentException wrong) {
+      throw new IllegalStateException(
+          "The tags of listener %s are wrong: %s".formatted(declared.id, wrong.getMessage()),
+          wrong);
+    }
+  }
+
+  boolean skipsUnknownTypes() {
+    return get(one -> one.unknownTypes()).equals(Optional.of(ListenerProperties.UnknownTypes.SKIP));
+  }
+
+  ListenerRetryStore retryStore() {
+    return retryStore;
+  }
+
+  boolean parksKeys() {
+    return get(one -> one.parkKey()).orElse(false);
+  }
+
+  private Duration firstBackoff() {
+    return get(one -> one.retry().backoff()).orElse(Retry.DEFAULT_FIRST);
+  }
+
+  Duration longestBackoff() {
+    return get(one -> one.retry().maxBackoff())
+        .orElse(longer(firstBackoff(), Retry.DEFAULT_LONGEST));
+  }
+
+  /**
+   * Sets what is set, except the retry store.
+   *
+   * @throws IllegalStateException if a value is out of range
+   */
+  void applyTo(ConsumerBuilder builder) {
+    try {
+      applyFailures(builder);
+      get(one -> one.from()).ifPresent(from -> applyStart(builder, from.strip()));
+      builder.tags(tags().patterns().toArray(String[]::new));
+      concurrency().ifPresent(builder::concurrency);
+      if (get(one -> one.orderPerLane(), declared.orderPerLane ? Boolean.TRUE : null)
+          .orElse(false)) {
+        builder.orderPerLane();
+      }
+      get(one -> one.rateLimit()).ifPresent(builder::rateLimit);
+      get(one -> one.stuckAfter()).ifPresent(builder::stuckAfter);
+      get(one -> one.redeliveredFor()).ifPresent(builder::redeliveredFor);
+      builder.maxInMemory(
+          get(one -> one.maxInMemory().messages()).orElse(ConsumerBuilder.DEFAULT_MAX_MESSAGES),
+          get(one -> one.maxInMemory().bytes())
+              .map(DataSize::toBytes)
+              .orElse(ConsumerBuilder.DEFAULT_MAX_BYTES));
+    } catch (IllegalArgumentException wrong) {
+      throw new IllegalStateException(
+          "A value in bowline.listener or bowline.listeners.%s is wrong: %s"
+              .formatted(declared.id, wrong.getMessage()),
+          wrong);
+    }
+  }
+
+  private static void applyStart(ConsumerBuilder builder, String from) {
+    try {
+      if (from.equalsIgnoreCase("newest")) {
+        builder.fromNewest();
+      } else if (!from.equalsIgnoreCase("oldest")) {
+        builder.from(OffsetDateTime.parse(from).toInstant());
+      }
+    } catch (DateTimeParseException wrong) {
+      throw new IllegalArgumentException(
+          "from is '%s': write oldest, newest, or a time such as 2026-03-01T12:00Z, in YAML within quotes"
+              .formatted(from),
+          wrong);
+    }
+  }
+
+  private void applyFailures(ConsumerBuilder builder) {
+    get(one -> one.deadLetters(), declared.deadLetters.isEmpty() ? null : declared.deadLetters)
+        .filter(topic -> !topic.isEmpty())
+        .ifPresent(builder::deadLetters);
+    builder.retry(
+        Retry.attempts(get(one -> one.retry().attempts()).orElse(Retry.DEFAULT_ATTEMPTS))
+            .backoff(firstBackoff(), longestBackoff()));
+    exceptions(one -> one.fatal()).forEach(type -> builder.fatal(type));
+    exceptions(one -> one.retryable()).forEach(type -> builder.retryable(type));
+    if (parksKeys()) {
+      builder.parkKey();
+    }
+    applyBreaker(builder);
+  }
+
+  private void applyBreaker(ConsumerBuilder builder) {
+    Optional<Integer> failures = get(one -> one.circuitBreaker().failures());
+    Optional<Duration> first = get(one -> one.circuitBreaker().backoff());
+    Optional<Duration> longest = get(one -> one.circuitBreaker().maxBackoff());
+    List<Class<? extends Throwable>> counted = exceptions(one -> one.circuitBreaker().exceptions());
+    if (failures.isEmpty() && (first.isPresent() || longest.isPresent() || !counted.isEmpty())) {
+      throw new IllegalArgumentException("circuit-breaker has settings, but no failures");
+    }
+    if (failures.orElse(0) != 0) {
+      Duration wait = first.orElse(CircuitBreaker.DEFAULT_FIRST);
+      builder.circuitBreaker(
+          new CircuitBreaker(
+              failures.orElseThrow(),
+              wait,
+              longest.orElse(longer(wait, CircuitBreaker.DEFAULT_LONGEST)),
+              counted));
+    }
+  }
+
+  /** Binding does not check the bound of a class. */
+  private List<Class<? extends Throwable>> exceptions(
+      Function<ListenerProperties.Settings, @Nullable List<Class<? extends Throwable>>> setting) {
+    List<Class<? extends Throwable>> types = get(setting).orElse(List.of());
+    for (Class<?> type : types) {
+      if (!Throwable.class.isAssignableFrom(type)) {
+        throw new IllegalArgumentException(type.getName() + " is no exception");
+      }
+    }
+    return types;
+  }
+
+  private static Duration longer(Duration one, Duration other) {
+    return one.compareTo(other) > 0 ? one : other;
+  }
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.Unprocessable;
+import io.bowline.message.Codec;
+import io.bowline.message.Received;
+import io.bowline.spring.ValueCodecs;
+import io.bowline.spring.engine.codec.SerializerCodecs;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedParameterizedType;
+import java.lang.reflect.AnnotatedType;
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ResolvableType;
+import org.springframework.messaging.Message;
+import org.springframework.validation.BeanPropertyBindingResult;
+import org.springframework.validation.Errors;
+import org.springframework.validation.FieldError;
+import org.springframework.validation.ObjectError;
+import org.springframework.validation.SmartValidator;
+import org.springframework.validation.Validator;
+import org.springframework.validation.annotation.ValidationAnnotationUtils;
+
+/** Reads the values of messages for a parameter: decodes them, and validates them if it says so. */
+public record ListenerValues(
+    ObjectProvider<ValueCodecs> codecs, ObjectProvider<Validator> validators) {
+
+  /**
+   * The reader for a parameter; it throws {@link Unprocessable} for a value that is not valid.
+   *
+   * @throws IllegalStateException if the application has nothing to decode or to validate it
+   */
+  Function<Received, Object> reader(ListenerMethod method, MethodParameter parameter, Type type) {
+    Function<Received, Object> decoder = decoder(method, type);
+    List<Annotation> annotations = new ArrayList<>(List.of(parameter.getParameterAnnotations()));
+    addOfElement(parameter.getParameter().getAnnotatedType(), annotations);
+    for (Annotation annotation : annotations) {
+      Object[] groups = ValidationAnnotationUtils.determineValidationHints(annotation);
+      if (groups != null) {
+        Validator validator = validator(method, ResolvableType.forType(type).toClass());
+        return message -> valid(message, decoder.apply(message), validator, groups);
+      }
+    }
+    return decoder;
+  }
+
+  /**
+   * Adds the annotations of the value in a {@code List<@Valid T>} or a {@code Message<@Valid T>}.
+   */
+  private static void addOfElement(AnnotatedType type, List<Annotation> annotations) {
+    Class<?> raw = ResolvableType.forType(type.getType()).toClass();
+    if ((raw == List.class || raw == Message.class)
+        && type instanceof AnnotatedParameterizedType generic) {
+      AnnotatedType element = generic.getAnnotatedActualTypeArguments()[0];
+      annotations.addAll(List.of(element.getAnnotations()));
+      addOfElement(element, annotations);
+    }
+  }
+
+  private Function<Received, Object> decoder(ListenerMethod method, Type type) {
+    if (type == String.class) {
+      return Received::text;
+    }
+    if (type == byte[].class) {
+      return Received::body;
+    }
+    ValueCodecs values = codecs.getIfAvailable();
+    if (values == null) {
+      throw method.refused(
+          "its value is neither String nor byte[], and there is nothing to read it: add Jackson, or"
+              + " a bean of type ValueCodecs");
+    }
+    if (values instanceof SerializerCodecs serializers && !serializers.reads()) {
+      throw method.refused("there is nothing to read its value: set bowline.values.deserializer");
+    }
+    Codec<?> codec = values.of(type);
+    Map<String, Codec<?>> subclasses = new HashMap<>();
+    Class<?> declared = ResolvableType.forType(type).toClass();
+    byTypeName(declared)
+        .forEach(
+            (name, subclass) -> {
+              if (subclass != declared) {
+                subclasses.put(name, values.of(subclass));
+              }
+            });
+    return subclasses.isEmpty()
+        ? message -> message.body(codec)
+        : message -> message.body(subclasses.getOrDefault(message.type().orElse(""), codec));
+  }
+
+  /** A class and, if it is sealed, its subclasses, each by its full and its simple name. */
+  static Map<String, Class<?>> byTypeName(Class<?> type) {
+    Map<String, Class<?>> classes = new LinkedHashMap<>();
+    classes.put(type.getName(), type);
+    classes.put(type.getSimpleName(), type);
+    if (type.isSealed() && !type.isEnum()) {
+      for (Class<?> subclass : type.getPermittedSubclasses()) {
+        classes.putAll(byTypeName(subclass));
+      }
+    }
+    return classes;
+  }
+
+  private Validator validator(ListenerMethod method, Class<?> type) {
+    Validator validator = validators.getIfUnique();
+    if (validator == null || !validator.supports(type)) {
+      throw method.refused(
+          "it has @Valid or @Validated, and there is no single or primary bean of Spring's type Validator for %s: add spring-boot-starter-validation"
+              .formatted(type.getName()));
+    }
+    return validator;
+  }
+
+  private static Object valid(
+      Received message, Object value, Validator validator, Object[] groups) {
+    Errors errors = new BeanPropertyBindingResult(value, "value");
+    if (validator instanceof SmartValidator smart) {
+      smart.validate(value, errors, groups);
+    } else {
+      validator.validate(value, errors);
+    }
+    if (errors.hasErrors()) {
+      throw new Unprocessable(
+          "Message %s of %s is no valid %s: %s"
+              .formatted(
+                  message.id(),
+                  message.topic(),
+                  value.getClass().getName(),
+                  errors.getAllErrors().stream().map(ListenerValues::rule).sorted().toList()));
+    }
+    return value;
+  }
+
+  /** Without the value and the message of the constraint, which may quote it. */
+  private static String rule(ObjectError error) {
+    String where = error instanceof FieldError field ? field.getField() : "the value";
+    return where.replaceAll("\\[[^]]*[^]0-9][^]]*]", "[…]") + " violates " + error.getCode();
+  }
+}

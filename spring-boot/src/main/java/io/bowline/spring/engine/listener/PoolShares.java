@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.ConsumerBuilder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalInt;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Divides half of the connection pool among the listeners with an inbox, each call of which holds a
+ * connection. The other half is left to requests and the relay. Thread-safe.
+ */
+public final class PoolShares {
+  private static final Logger log = LoggerFactory.getLogger(PoolShares.class);
+
+  /** Assumed for a pool whose size Boot cannot read: HikariCP's default, 10 connections. */
+  private static final int USUAL_SIZE = 10;
+
+  /** Boot 4 has it in a module that a service need not have. */
+  private static final String METADATA =
+      "org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider";
+
+  private final OptionalInt size;
+  private final List<ListenerSettings> sharing = new ArrayList<>();
+
+  public PoolShares(DataSource database, BeanFactory beans) {
+    boolean readable = ClassUtils.isPresent(METADATA, PoolShares.class.getClassLoader());
+    this.size = readable ? Metadata.size(database, beans) : OptionalInt.empty();
+  }
+
+  /** Loaded only if Boot has these classes. */
+  private static final class Metadata {
+    static OptionalInt size(DataSource database, BeanFactory beans) {
+      return beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream()
+          .map(provider -> provider.getDataSourcePoolMetadata(database))
+          .filter(Objects::nonNull)
+          .map(DataSourcePoolMetadata::getMax)
+          .filter(most -> most != null && most > 0)
+          .mapToInt(Integer::intValue)
+          .findFirst();
+    }
+  }
+
+  /** Adds listeners; logs a warning if all together can take every connection. */
+  synchronized void add(List<ListenerSettings> listeners) {
+    sharing.addAll(listeners);
+    long taken = sharing.stream().mapToLong(this::concurrency).sum();
+    if (size.isPresent() && taken >= size.getAsInt()) {
+      log.warn(
+          "Listeners with an inbox can hold {} connections at once, and the pool has {}, so a"
+              + " backlog blocks all other use of the database. Enlarge the pool, or lower their"
+              + " concurrency: {}",
+          taken,
+          size.getAsInt(),
+          sharing.stream().map(one -> one.declared().id() + "=" + concurrency(one)).toList());
+    }
+  }
+
+  /** What is set for a listener that was added, or else its share. */
+  synchronized int concurrency(ListenerSettings listener) {
+    return listener.concurrency().orElseGet(this::share);
+  }
+
+  private int share() {
+    long set = sharing.stream().mapToLong(one -> one.concurrency().orElse(0)).sum();
+    long others = sharing.stream().filter(one -> one.concurrency().isEmpty()).count();
+    long share = (size.orElse(USUAL_SIZE) / 2 - set) / others;
+    return (int) Math.max(1, Math.min(ConsumerBuilder.DEFAULT_CONCURRENCY, share));
+  }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.message.Received;
+import io.bowline.spring.BowlineListener;
+import java.util.Map;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageHeaders;
+import org.springframework.messaging.support.GenericMessage;
+
+/** Received messages as those of spring-messaging. */
+final class SpringMessages {
+  private SpringMessages() {}
+
+  /** With this payload, the headers of the message, and its key as {@link BowlineListener#KEY}. */
+  static Message<Object> of(Received message, Object payload) {
+    return new GenericMessage<>(payload, new SentHeaders(message));
+  }
+
+  /** Spring would replace a sender's headers {@code id} and {@code timestamp} with its own. */
+  private static final class SentHeaders extends MessageHeaders {
+    private static final long serialVersionUID = 1;
+
+    SentHeaders(Received message) {
+      super(null, ID_VALUE_NONE, -1L);
+      Map<String, Object> all = getRawHeaders();
+      all.putAll(message.headers());
+      all.remove(BowlineListener.KEY);
+      message.key().ifPresent(key -> all.put(BowlineListener.KEY, key));
+    }
+  }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import io.bowline.engine.ScheduledSends;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.message.Message;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
+import org.springframework.jdbc.support.SQLExceptionTranslator;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * The appends and changes of scheduled messages in one transaction of Spring and one outbox. Fails
+ * the commit if they would not be part of it, and notifies the relay after it. The first appended
+ * message stands for all: whatever rolls back the transaction after a later one removes it too. For
+ * the thread of the transaction.
+ */
+public final class AppendedMessages implements TransactionSynchronization {
+  private static final SQLExceptionTranslator TRANSLATOR = new SQLExceptionSubclassTranslator();
+
+  /** More than one, since a message that is scheduled and then cancelled proves nothing. */
+  private static final int MOST_VERIFIED = 4;
+
+  private final JdbcOutbox outbox;
+  private final Connection connection;
+  private final Undoable<Appended> first = new Undoable<>();
+  private final Undoable<SQLException> failure = new Undoable<>();
+
+  /** By id, the due times of the first changed messages; empty for a cancelled one. */
+  private final Undoable<Map<String, Optional<Instant>>> dueTimes = new Undoable<>();
+
+  private record Appended(Message message, String id) {}
+
+  /** A value that a rollback to a savepoint of Spring resets to what it was then. */
+  private static final class Undoable<T> {
+    private final IdentityHashMap<Object, T> atSavepoints = new IdentityHashMap<>();
+    private @Nullable T value;
+
+    void setIfAbsent(T one) {
+      if (value == null) {
+        value = one;
+      }
+    }
+
+    void savepoint(Object savepoint) {
+      if (value != null) {
+        atSavepoints.put(savepoint, value);
+      }
+    }
+
+    void rolledBackTo(Object savepoint) {
+      value = atSavepoints.get(savepoint);
+    }
+  }
+
+  private AppendedMessages(JdbcOutbox outbox, Connection connection) {
+    this.outbox = outbox;
+    this.connection = connection;
+  }
+
+  /** Those of the current transaction, which has this connection. */
+  public static AppendedMessages current(JdbcOutbox outbox, Connection connection) {
+    for (Object one : TransactionSynchronizationManager.getSynchronizations()) {
+      if (one instanceof AppendedMessages known && known.outbox == outbox) {
+        return known;
+      }
+    }
+    AppendedMessages appended = new AppendedMessages(outbox, connection);
+    TransactionSynchronizationManager.registerSynchronization(appended);
+    return appended;
+  }
+
+  public void add(Message message, String id) {
+    first.setIfAbsent(new Appended(message, id));
+  }
+
+  public void scheduled(String id, Instant due) {
+    expect(id, Optional.of(Instant.ofEpochMilli(ScheduledSends.dueMillis(due))));
+  }
+
+  public void cancelled(String id) {
+    expect(id, Optional.empty());
+  }
+
+  private void expect(String id, Optional<Instant> due) {
+    Map<String, Optional<Instant>> expected = new HashMap<>(expectedDueTimes());
+    if (expected.size() < MOST_VERIFIED || expected.containsKey(id)) {
+      expected.put(id, due);
+      dueTimes.value = expected;
+    }
+  }
+
+  private Map<String, Optional<Instant>> expectedDueTimes() {
+    return dueTimes.value == null ? Map.of() : dueTimes.value;
+  }
+
+  public void failed(SQLException thrown) {
+    failure.setIfAbsent(thrown);
+  }
+
+  @Override
+  public void savepoint(Object savepoint) {
+    first.savepoint(savepoint);
+    failure.savepoint(savepoint);
+    dueTimes.savepoint(savepoint);
+  }
+
+  @Override
+  public void savepointRollback(Object savepoint) {
+    first.rolledBackTo(savepoint);
+    failure.rolledBackTo(savepoint);
+    dueTimes.rolledBackTo(savepoint);
+  }
+
+  @Override
+  public void beforeCommit(boolean readOnly) {
+    try {
+      if (failure.value != null) {
+        throw new SQLTransactionRollbackException(
+            "An append or a change of a scheduled message failed, but the exception was caught, so"
+                + " the change would be committed without its message. Let the exception propagate,"
+                + " or append with propagation NESTED, which rolls back to a savepoint",
+            "40000",
+            failure.value);
+      }
+      if (!PlatformTransactions.isInInbox()) {
+        verify();
+      }
+    } catch (SQLException refused) {
+      throw translated("Committing messages of outbox " + outbox.name(), refused);
+    }
+  }
+
+  private void verify() throws SQLException {
+    if (first.value != null) {
+      outbox.verify(connection, first.value.message, first.value.id);
+    }
+    for (Map.Entry<String, Optional<Instant>> expected : expectedDueTimes().entrySet()) {
+      if (!outbox.dueAt(connection, expected.getKey()).equals(expected.getValue())) {
+        throw new SQLTransactionRollbackException(
+            "A message was scheduled, rescheduled or cancelled in this transaction, but that was"
+                + " undone, as by a deadlock whose exception was caught. Let such exceptions"
+                + " propagate, use propagation NESTED for savepoints, and change scheduled messages"
+                + " only through TransactionalOutbox",
+            "40000");
+      }
+    }
+  }
+
+  @Override
+  public void afterCommit() {
+    outbox.wake();
+  }
+
+  public static DataAccessException translated(String task, SQLException failure) {
+    DataAccessException known = TRANSLATOR.translate(task, null, failure);
+    return known == null ? new UncategorizedSQLException(task, null, failure) : known;
+  }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.spring.BowlineProperties.CreateTables;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.InitializingBean;
+
+/** Creates Bowline's tables at the start, where that is wanted. */
+public final class BowlineTables implements InitializingBean {
+  private static final Logger log = LoggerFactory.getLogger(BowlineTables.class);
+  private static final String IN_MEMORY = "jdbc:h2:mem:";
+
+  private final DataSource database;
+  private final CreateTables when;
+
+  public BowlineTables(DataSource database, CreateTables when) {
+    this.database = database;
+    this.when = when;
+  }
+
+  @Override
+  public void afterPropertiesSet() {
+    if (when == CreateTables.ALWAYS || (when == CreateTables.EMBEDDED && isInMemory())) {
+      JdbcSchema.of(database).create();
+    }
+  }
+
+  /** A database that is away now, or has no default target, is none in memory. */
+  private boolean isInMemory() {
+    try {
+      return SpringConnections.address(database).startsWith(IN_MEMORY);
+    } catch (SQLException away) {
+      log.debug("The database is away at the start", away);
+      return false;
+    } catch (IllegalStateException noTarget) {
+      if (DatabaseProperties.routes(database)) {
+        return false;
+      }
+      throw noTarget;
+    }
+  }
+}

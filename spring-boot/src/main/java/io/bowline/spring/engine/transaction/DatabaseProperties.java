@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+
+/**
+ * The properties {@code bowline.database.*}.
+ *
+ * @param routesToReplicas Declares that a routing data source sends all writes to one database, and
+ *     only reads to its replicas. Without it, the outbox, the inboxes and the retry store refuse a
+ *     routing data source.
+ */
+@ConfigurationProperties(value = "bowline.database", ignoreUnknownFields = false)
+public record DatabaseProperties(@DefaultValue("false") boolean routesToReplicas) {
+
+  /**
+   * Fails if this data source may lead to several databases.
+   *
+   * @param what cannot work then
+   * @param instead why, and what to write
+   */
+  public void requireOne(DataSource database, String what, String instead) {
+    if (!routesToReplicas && routes(database)) {
+      throw new IllegalStateException(
+          "%s cannot use a routing data source: %s. If it only chooses between one primary and its replicas, set bowline.database.routes-to-replicas=true"
+              .formatted(what, instead));
+    }
+  }
+
+  /** Whether it chooses its target by the calling thread, also behind proxies. */
+  static boolean routes(DataSource database) {
+    try {
+      return database.isWrapperFor(AbstractRoutingDataSource.class);
+    } catch (SQLException | UnsupportedOperationException noWrapper) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import io.bowline.jdbc.JdbcInboxBuilder;
+import java.time.Duration;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The properties {@code bowline.inbox.*}.
+ *
+ * @param remembers How long the ids of processed messages are kept. It must be longer than the time
+ *     in which a message may be delivered again.
+ * @param timeout Longest time for a statement of a listener and, except on H2, between two of them.
+ *     A listener that exceeds it fails.
+ * @param purge Whether ids that need no longer be remembered are deleted in the background.
+ * @param purgeEvery Pause after a purge that left nothing to delete.
+ */
+@ConfigurationProperties(value = "bowline.inbox", ignoreUnknownFields = false)
+public record InboxProperties(
+    @DefaultValue("15d") Duration remembers,
+    @DefaultValue("30s") Duration timeout,
+    @DefaultValue("true") boolean purge,
+    @DefaultValue("1m") Duration purgeEvery) {
+
+  /**
+   * Sets them.
+   *
+   * @throws IllegalStateException if a value is out of range
+   */
+  public JdbcInboxBuilder applyTo(JdbcInboxBuilder inbox) {
+    try {
+      inbox.remembers(remembers).timeout(timeout).purgeEvery(purgeEvery);
+      return purge ? inbox : inbox.purgeByHand();
+    } catch (IllegalArgumentException wrong) {
+      throw new IllegalStateException(
+          "A value in bowline.inbox is wrong: " + wrong.getMessage(), wrong);
+    }
+  }
+}

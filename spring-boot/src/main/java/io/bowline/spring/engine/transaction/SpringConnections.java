@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.SimpleConnectionHandle;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ReflectionUtils;
+
+/** The connection of the transaction that Spring manages on this thread. */
+public final class SpringConnections {
+  /** Only a holder knows it, and does not say so to other packages. */
+  private static final @Nullable Method IS_TRANSACTION_ACTIVE =
+      ReflectionUtils.findMethod(ConnectionHolder.class, "isTransactionActive");
+
+  static {
+    if (IS_TRANSACTION_ACTIVE != null) {
+      ReflectionUtils.makeAccessible(IS_TRANSACTION_ACTIVE);
+    }
+  }
+
+  private SpringConnections() {}
+
+  /** The data source that Spring's transactions know: the one behind its proxy. */
+  public static DataSource target(DataSource source) {
+    DataSource found = source;
+    while (found instanceof TransactionAwareDataSourceProxy proxy
+        && proxy.getTargetDataSource() != null) {
+      found = proxy.getTargetDataSource();
+    }
+    return found;
+  }
+
+  /**
+   * The connection of the current transaction; to be released by {@link
+   * DataSourceUtils#releaseConnection}.
+   *
+   * @param database as by {@link #target}
+   * @throws IllegalStateException if the current transaction is not one of this database
+   */
+  public static Connection current(DataSource database) {
+    Object bound = TransactionSynchronizationManager.getResource(database);
+    if (!(bound instanceof ConnectionHolder holder) || isBeside(holder)) {
+      throw new IllegalStateException(
+          "The current transaction is not one of the data source "
+              + database
+              + ", so what is written there would not be part of it: use the transaction manager of"
+              + " this data source, by @Transactional(transactionManager = …)");
+    }
+    return DataSourceUtils.getConnection(database);
+  }
+
+  /** Whether Spring took this connection for a transaction of another database. */
+  private static boolean isBeside(ConnectionHolder holder) {
+    boolean ofJpa = !(holder.getConnectionHandle() instanceof SimpleConnectionHandle);
+    return !ofJpa
+        && IS_TRANSACTION_ACTIVE != null
+        && Boolean.FALSE.equals(ReflectionUtils.invokeMethod(IS_TRANSACTION_ACTIVE, holder));
+  }
+
+  /** The JDBC address of a database, read from a connection that is left as it was. */
+  static String address(DataSource database) throws SQLException {
+    return ask(database, metaData -> String.valueOf(metaData.getURL()));
+  }
+
+  static boolean isPostgresql(DataSource database) throws SQLException {
+    return ask(database, DatabaseMetaData::getDatabaseProductName).equalsIgnoreCase("PostgreSQL");
+  }
+
+  private interface Question {
+    String to(DatabaseMetaData metaData) throws SQLException;
+  }
+
+  /** A pool that sees the question rolls back, which undoes settings that it has not committed. */
+  private static String ask(DataSource database, Question question) throws SQLException {
+    try (Connection pooled = database.getConnection()) {
+      Connection target = DataSourceUtils.getTargetConnection(pooled);
+      Connection own =
+          target.isWrapperFor(Connection.class) ? target.unwrap(Connection.class) : target;
+      return question.to(own.getMetaData());
+    }
+  }
+}

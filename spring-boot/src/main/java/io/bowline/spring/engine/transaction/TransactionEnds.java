@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Knows whether the transaction of this thread has ended. Spring reports it as active, and lets
+ * others join it, until its last callback has returned. Listens to each transaction manager that is
+ * a bean. Thread-safe.
+ */
+public final class TransactionEnds implements BeanPostProcessor {
+  /** The rest of an error, after "since". */
+  public static final String ADVICE =
+      "the transaction has already been committed or rolled back. Use"
+          + " @TransactionalEventListener(phase = BEFORE_COMMIT), or begin another transaction with"
+          + " @Transactional(propagation = REQUIRES_NEW)";
+
+  private static final ThreadLocal<@Nullable Begun> INNERMOST = new ThreadLocal<>();
+
+  /** Whether the thread is in a callback after the commit or rollback of its transaction. */
+  public static boolean hasEnded() {
+    Begun current = current();
+    // The second also holds for a manager that is no bean, but not in all callbacks.
+    return (current != null && current.ended)
+        || (TransactionSynchronizationManager.isActualTransactionActive()
+            && !TransactionSynchronizationManager.isSynchronizationActive());
+  }
+
+  /** Skips completed ones, since Spring calls no listener after some failures. */
+  private static @Nullable Begun current() {
+    Begun found = INNERMOST.get();
+    while (found != null && found.transaction.isCompleted()) {
+      found = found.outer;
+    }
+    return found;
+  }
+
+  @Override
+  public Object postProcessBeforeInitialization(Object bean, String name) {
+    if (bean instanceof PlatformTransactionManager
+        && bean instanceof ConfigurableTransactionManager manager) {
+      // A copy, since the application may have set a list that cannot be changed.
+      List<TransactionExecutionListener> listeners =
+          new ArrayList<>(manager.getTransactionExecutionListeners());
+      listeners.add(0, new Boundaries());
+      manager.setTransactionExecutionListeners(listeners);
+    }
+    return bean;
+  }
+
+  private static final class Boundaries implements TransactionExecutionListener {
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+      if (failure == null
+          && transaction.isNewTransaction()
+          && TransactionSynchronizationManager.isSynchronizationActive()) {
+        Begun begun = new Begun(transaction, current());
+        INNERMOST.set(begun);
+        TransactionSynchronizationManager.registerSynchronization(begun);
+      }
+    }
+
+    @Override
+    public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
+      forget(transaction);
+    }
+
+    @Override
+    public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+      forget(transaction);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Spring passes the same object to each call
+    private static void forget(TransactionExecution transaction) {
+      Begun current = current();
+      if (current != null && current.transaction == transaction) {
+        INNERMOST.set(current.outer);
+      }
+    }
+  }
+
+  /** The first of the callbacks of a transaction. */
+  private static final class Begun implements TransactionSynchronization {
+    final TransactionExecution transaction;
+    final @Nullable Begun outer;
+    boolean ended;
+
+    Begun(TransactionExecution transaction, @Nullable Begun outer) {
+      this.transaction = transaction;
+      this.outer = outer;
+    }
+
+    @Override
+    public int getOrder() {
+      return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void afterCommit() {
+      ended = true;
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+      ended = true;
+    }
+  }
+}

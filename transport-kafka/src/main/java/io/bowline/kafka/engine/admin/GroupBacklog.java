@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.admin;
+
+import io.bowline.kafka.engine.connect.KafkaAnswers;
+import io.bowline.kafka.engine.connect.Lookups;
+import io.bowline.kafka.engine.connect.Lookups.Offset;
+import io.bowline.kafka.engine.receive.KafkaLosses;
+import io.bowline.kafka.engine.receive.LaneLookup;
+import io.bowline.kafka.engine.receive.StartPositions;
+import io.bowline.kafka.engine.receive.TopicWatch;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.Backlog.Quality;
+import io.bowline.transport.Loss;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The number of offsets between a group's commits and the end of a topic's partitions. Not all of
+ * them are messages for the group: markers of transactions, compacted records and messages that
+ * were acknowledged out of order count too, so the backlog is at most this. For one request.
+ */
+final class GroupBacklog {
+  /** Stands for a reader without commits, about which the broker is not asked. */
+  static final String NO_GROUP = "";
+
+  private final Supplier<Admin> admin;
+  private final Lookups lookups;
+  private final String topic;
+  private final String group;
+  private final long end;
+
+  /** Fetched at their first use. */
+  private @Nullable Map<TopicPartition, OffsetAndMetadata> allCommits;
+
+  /**
+   * Uses this client.
+   *
+   * @param patience the longest wait for all answers together
+   */
+  GroupBacklog(
+      Supplier<Admin> admin, Lookups lookups, String topic, String group, Duration patience) {
+    this.admin = admin;
+    this.lookups = lookups;
+    this.topic = topic;
+    this.group = group;
+    this.allCommits = group.equals(NO_GROUP) ? Map.of() : null;
+    this.end = System.nanoTime() + patience.toNanos();
+  }
+
+  /** Reads the end offsets last, so that messages committed meanwhile are not counted. */
+  Backlog count(TopicDescription described) {
+    int partitions = described.partitions().size();
+    Map<TopicPartition, OffsetAndMetadata> committed = committedFor(described);
+    Map<TopicPartition, ListOffsetsResultInfo> first = offsets(partitions, Offset.OLDEST);
+    Map<TopicPartition, ListOffsetsResultInfo> last = offsets(partitions, Offset.END);
+    dropThoseAhead(committed, last);
+    Map<TopicPartition, ListOffsetsResultInfo> stable = offsets(partitions, Offset.STABLE_END);
+    Map<Integer, Long> lanes = new HashMap<>();
+    Set<Integer> held = new TreeSet<>();
+    stable.forEach(
+        (partition, end) -> {
+          OffsetAndMetadata position = committed.get(partition);
+          boolean isOpen = end.offset() < Objects.requireNonNull(last.get(partition)).offset();
+          if (isOpen && position != null && position.offset() >= end.offset()) {
+            held.add(partition.partition());
+          }
+        });
+    last.forEach(
+        (partition, latest) ->
+            lanes.put(
+                partition.partition(),
+                unread(
+                    committed.get(partition),
+                    Objects.requireNonNull(first.get(partition)).offset(),
+                    latest.offset())));
+    Backlog all = Backlog.ofLanes(topic, group, lanes, Quality.AT_MOST);
+    return held.isEmpty()
+        ? all
+        : all.heldBack(
+            "in lanes %s until another producer ends its open transaction (kafka-transactions.sh find-hanging lists transactions that hang)"
+                .formatted(held));
+  }
+
+  private Map<TopicPartition, OffsetAndMetadata> committed() {
+    if (allCommits == null) {
+      allCommits =
+          KafkaAnswers.await(lookups.allCommits(group), left(), tried("Looking up the commits"));
+    }
+    return allCommits;
+  }
+
+  /** The commits, except those for a deleted topic of the same name, which members ignore. */
+  private Map<TopicPartition, OffsetAndMetadata> committedFor(TopicDescription described) {
+    Future<String> asked = lookups.clusterId();
+    Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>(committed());
+    String cluster = KafkaAnswers.await(asked, left(), tried("Looking up the cluster"));
+    Uuid id = described.topicId();
+    commits.values().removeIf(each -> each == null || TopicWatch.isOfAnother(each, id, cluster));
+    return commits;
+  }
+
+  private static void dropThoseAhead(
+      Map<TopicPartition, OffsetAndMetadata> commits,
+      Map<TopicPartition, ListOffsetsResultInfo> last) {
+    last.forEach(
+        (partition, end) ->
+            commits.computeIfPresent(
+                partition,
+                (same, commit) ->
+                    StartPositions.isAhead(commit, end.leaderEpoch()) ? null : commit));
+  }
+
+  /** The offsets that a member would read now, and the losses that it would report. */
+  KafkaCursor.Unread ranges(TopicDescription described) {
+    int partitions = described.partitions().size();
+    Set<TopicPartition> everCommitted = committed().keySet();
+    Map<TopicPartition, OffsetAndMetadata> committed = committedFor(described);
+    Map<TopicPartition, ListOffsetsResultInfo> first = offsets(partitions, Offset.OLDEST);
+    Map<TopicPartition, ListOffsetsResultInfo> last = offsets(partitions, Offset.END);
+    dropThoseAhead(committed, last);
+    List<KafkaCursor.Range> ranges = new ArrayList<>();
+    List<Loss> losses = new ArrayList<>();
+    last.forEach(
+        (partition, latest) -> {
+          long oldest = Objects.requireNonNull(first.get(partition)).offset();
+          OffsetAndMetadata commit = committed.get(partition);
+          long unread = unread(commit, oldest, latest.offset());
+          ranges.add(
+              new KafkaCursor.Range(partition, oldest, latest.offset() - unread, latest.offset()));
+          LaneLookup.Log log = new LaneLookup.Log(oldest, latest.leaderEpoch());
+          Uuid id = described.topicId();
+          int lane = partition.partition();
+          if (commit == null) {
+            if (everCommitted.contains(partition)) {
+              losses.add(KafkaLosses.deletion(id, lane, log));
+            }
+          } else if (commit.offset() < oldest) {
+            losses.add(KafkaLosses.retention(id, lane, commit.offset(), log));
+          } else if (commit.offset() > latest.offset()) {
+            losses.add(KafkaLosses.truncation(id, lane, commit.offset(), log));
+          }
+        });
+    return new KafkaCursor.Unread(topic, ranges, losses);
+  }
+
+  /** Whether the group has commits or members. */
+  boolean isKnown() {
+    if (!committed().isEmpty()) {
+      return true;
+    }
+    try {
+      ConsumerGroupDescription found =
+          KafkaAnswers.await(
+                  admin.get().describeConsumerGroups(List.of(group)).all(),
+                  left(),
+                  tried("Looking up the members"))
+              .get(group);
+      return found != null && !found.members().isEmpty();
+    } catch (TransportException e) {
+      if (e.getCause() instanceof GroupIdNotFoundException) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /** Whether any of the older messages is unread. */
+  boolean isOlder(TopicDescription described, Duration time) {
+    int partitions = described.partitions().size();
+    long since = System.currentTimeMillis() - time.toMillis();
+    Map<TopicPartition, OffsetAndMetadata> committed = committedFor(described);
+    Map<TopicPartition, ListOffsetsResultInfo> first = offsets(partitions, Offset.OLDEST);
+    Map<TopicPartition, ListOffsetsResultInfo> younger = offsetsAt(partitions, since);
+    Map<TopicPartition, ListOffsetsResultInfo> last = offsets(partitions, Offset.END);
+    dropThoseAhead(committed, last);
+    return last.entrySet().stream()
+        .anyMatch(
+            each -> {
+              TopicPartition partition = each.getKey();
+              long end = each.getValue().offset();
+              // Unknown times count as old.
+              long from = Objects.requireNonNull(younger.get(partition)).offset();
+              return unread(
+                      committed.get(partition),
+                      Objects.requireNonNull(first.get(partition)).offset(),
+                      end)
+                  > (from < 0 ? 0 : end - from);
+            });
+  }
+
+  /**
+   * Where a member would start if the partition was assigned to it now: see {@link StartPositions}.
+   */
+  static long unread(@Nullable OffsetAndMetadata committed, long first, long last) {
+    long position = committed == null ? first : committed.offset();
+    boolean isKept = position >= first && position <= last;
+    return Math.max(0, last - (isKept ? position : first));
+  }
+
+  private Map<TopicPartition, ListOffsetsResultInfo> offsets(int partitions, Offset which) {
+    List<TopicPartition> all = partitions(partitions);
+    return awaited(all, () -> lookups.offsets(which, all)::apply);
+  }
+
+  private Map<TopicPartition, ListOffsetsResultInfo> offsetsAt(int partitions, long timestamp) {
+    Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
+    partitions(partitions).forEach(one -> wanted.put(one, OffsetSpec.forTimestamp(timestamp)));
+    return awaited(wanted.keySet(), () -> admin.get().listOffsets(wanted)::partitionResult);
+  }
+
+  private List<TopicPartition> partitions(int count) {
+    return IntStream.range(0, count).mapToObj(lane -> new TopicPartition(topic, lane)).toList();
+  }
+
+  private Map<TopicPartition, ListOffsetsResultInfo> awaited(
+      Collection<TopicPartition> partitions,
+      Supplier<Function<TopicPartition, Future<ListOffsetsResultInfo>>> request) {
+    String tried = tried("Looking up the offsets");
+    return KafkaAnswers.onceKnown(
+        left(),
+        () -> {
+          var answers = request.get();
+          Map<TopicPartition, ListOffsetsResultInfo> offsets = new HashMap<>();
+          for (TopicPartition partition : partitions) {
+            offsets.put(partition, KafkaAnswers.await(answers.apply(partition), left(), tried));
+          }
+          return offsets;
+        });
+  }
+
+  private Duration left() {
+    return Duration.ofNanos(Math.max(1, end - System.nanoTime()));
+  }
+
+  private String tried(String what) {
+    String reader = group.equals(NO_GROUP) ? "" : " for group " + group;
+    return what + " of topic " + topic + reader + " on Kafka";
+  }
+}

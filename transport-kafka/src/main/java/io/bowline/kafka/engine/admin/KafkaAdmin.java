@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.admin;
+
+import io.bowline.audit.Fact;
+import io.bowline.audit.TopicAudit;
+import io.bowline.kafka.engine.audit.KafkaAudit;
+import io.bowline.kafka.engine.connect.BatchedRequest.Pace;
+import io.bowline.kafka.engine.connect.KafkaAnswers;
+import io.bowline.kafka.engine.connect.Lookups;
+import io.bowline.kafka.engine.connect.SharedAdmin;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Growable;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.Provisioning.Mode;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.Consumer;
+
+/** Requests to a cluster other than sending and receiving. Thread-safe. */
+public final class KafkaAdmin implements BrokerAdmin {
+  private final SharedAdmin admin;
+  private final Lookups prompt;
+
+  private volatile Lookups backlogs;
+
+  private final Duration patience;
+  private final KafkaAudit audit;
+  private final TopicProvision provision;
+  private final Optional<Growable> growth;
+  private final Supplier<Consumer<byte[], byte[]>> readers;
+
+  /**
+   * Uses this client.
+   *
+   * @param patience the longest wait for one answer
+   * @param largestRequest the limit of our producer, in bytes
+   * @param readers opens a consumer without a group
+   */
+  public KafkaAdmin(
+      SharedAdmin admin,
+      Duration patience,
+      IntSupplier largestRequest,
+      Function<TopicProvision, Growable> growth,
+      Supplier<Consumer<byte[], byte[]>> readers) {
+    this.readers = readers;
+    this.admin = admin;
+    this.prompt = new Lookups(admin, patience, Pace.PROMPT);
+    this.backlogs = prompt;
+    this.patience = patience;
+    this.audit = new KafkaAudit(admin, patience, largestRequest);
+    this.provision = new TopicProvision(admin, prompt, patience, audit::settings, Map.of());
+    this.growth = Optional.of(growth.apply(provision));
+  }
+
+  /** A new dead-letter topic accepts the largest message of its topic, with further headers. */
+  @Override
+  public Provisioning ensure(TopicSpec topic) {
+    TopicProvision withDeadLetters = provision.withDeadLettersOf(topic);
+    return new BrokerAdmin() {
+      @Override
+      public Provisioning provide(TopicSpec spec, Mode mode) {
+        return withDeadLetters.provide(spec, mode);
+      }
+
+      @Override
+      public Optional<Growable> growable() {
+        return growth;
+      }
+    }.ensure(topic);
+  }
+
+  @Override
+  public Optional<Growable> growable() {
+    return growth;
+  }
+
+  @Override
+  public Provisioning provide(TopicSpec topic, Mode mode) {
+    return provision.provide(topic, mode);
+  }
+
+  /** Topics except internal ones such as {@code __consumer_offsets}. */
+  @Override
+  public List<String> topics() {
+    Set<String> names =
+        KafkaAnswers.await(admin.get().listTopics().names(), patience, "Listing topics on Kafka");
+    return names.stream().sorted().toList();
+  }
+
+  /** For a transport with consumers, each of which may ask for its backlog at intervals. */
+  public void askForBacklogsBy(SharedAdmin background) {
+    backlogs = new Lookups(background, patience, Pace.BACKGROUND);
+  }
+
+  /** The backlog after the group's commits; the group needs no member. */
+  @Override
+  public Backlog backlog(String topic, String group) {
+    Duration wait = patience.plus(Pace.BACKGROUND.longest);
+    TopicDescription described =
+        KafkaAnswers.await(backlogs.topic(topic), wait, "Looking up topic " + topic + " on Kafka");
+    return new GroupBacklog(admin, backlogs, topic, group, wait).count(described);
+  }
+
+  /** Goes by the timestamps of the messages, which their producers set by default. */
+  @Override
+  public Backlog backlogWithAge(String topic, String group) {
+    GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);
+    TopicDescription described = described(topic);
+    Backlog backlog = question.count(described);
+    if (backlog.messages() == 0 || !backlog.heldBack().isEmpty()) {
+      return backlog;
+    }
+    try (KafkaCursor cursor = cursor(question.ranges(described))) {
+      OptionalLong first = cursor.firstTimestamp();
+      return first.isEmpty()
+          ? backlog
+          : backlog.age(
+              Duration.ofMillis(Math.max(0, System.currentTimeMillis() - first.getAsLong())));
+    } catch (TransportException unreadable) { // counting needs fewer permissions than reading
+      return backlog;
+    }
+  }
+
+  @Override
+  public Optional<BacklogCursor> browse(String topic, String group) {
+    GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);
+    return Optional.of(cursor(question.ranges(described(topic))));
+  }
+
+  @Override
+  public Optional<BacklogCursor> browse(String topic) {
+    GroupBacklog question = new GroupBacklog(admin, prompt, topic, GroupBacklog.NO_GROUP, patience);
+    return Optional.of(cursor(question.ranges(described(topic))));
+  }
+
+  private KafkaCursor cursor(KafkaCursor.Unread unread) {
+    return new KafkaCursor(readers.get(), unread, patience);
+  }
+
+  /** The groups with a commit for the topic, as far as the user may describe them. */
+  @Override
+  @SuppressWarnings({"deprecation", "removal"}) // clients before 4.1 have no listGroups
+  public List<String> groups(String topic) {
+    String tried = "Listing the groups of topic " + topic + " on Kafka";
+    Map<String, ListConsumerGroupOffsetsSpec> all = new HashMap<>();
+    KafkaAnswers.await(admin.get().listConsumerGroups().all(), patience, tried)
+        .forEach(group -> all.put(group.groupId(), new ListConsumerGroupOffsetsSpec()));
+    all.remove(KafkaGrowth.group(topic));
+    if (all.isEmpty()) {
+      return List.of();
+    }
+    return KafkaAnswers.await(admin.get().listConsumerGroupOffsets(all).all(), patience, tried)
+        .entrySet()
+        .stream()
+        .filter(
+            group -> group.getValue().keySet().stream().anyMatch(at -> at.topic().equals(topic)))
+        .map(Map.Entry::getKey)
+        .sorted()
+        .toList();
+  }
+
+  /** Kafka has a group as long as it has members or commits. */
+  @Override
+  public boolean knowsGroup(String topic, String group) {
+    return new GroupBacklog(admin, prompt, topic, group, patience).isKnown();
+  }
+
+  /**
+   * Uses the timestamp of each message, which the producer sets unless the topic is configured
+   * otherwise.
+   */
+  @Override
+  public Fact<Boolean> unreadFor(String topic, String group, Duration time) {
+    GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);
+    return Fact.of(question.isOlder(described(topic), time));
+  }
+
+  @Override
+  public TopicAudit audit(String topic) {
+    return audit.of(topic);
+  }
+
+  public Future<String> clusterId() {
+    return prompt.clusterId();
+  }
+
+  /**
+   * Describes a topic.
+   *
+   * @throws TransportException REFUSED if it does not exist
+   */
+  public TopicDescription described(String topic) {
+    return provision.described(topic);
+  }
+
+  /**
+   * How many partitions a topic has.
+   *
+   * @throws TransportException REFUSED if it does not exist
+   */
+  public int partitions(String topic) {
+    return provision.described(topic).partitions().size();
+  }
+}

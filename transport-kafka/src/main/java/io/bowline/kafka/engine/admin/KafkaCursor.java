@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.admin;
+
+import io.bowline.kafka.engine.connect.KafkaVerdicts;
+import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
+import io.bowline.kafka.engine.message.KafkaDelivery;
+import io.bowline.message.Lanes;
+import io.bowline.message.Received.Origin;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Loss;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/** Reads ranges of offsets with a consumer that has no group. Confined to one thread. */
+final class KafkaCursor implements BacklogCursor {
+  private static final Duration POLL = Duration.ofMillis(100);
+
+  /**
+   * The offsets of a partition.
+   *
+   * @param oldest the first that is retained
+   * @param from the first that the group has not read
+   * @param end the offset after the last
+   */
+  record Range(TopicPartition partition, long oldest, long from, long end) {}
+
+  /** What a group has not read of each partition, and what it has lost. */
+  record Unread(String topic, List<Range> ranges, List<Loss> losses) {}
+
+  private final Consumer<byte[], byte[]> consumer;
+  private final Unread unread;
+  private final Duration patience;
+
+  /** The ends of the partitions that are still being read. */
+  private final Map<TopicPartition, Long> ends = new HashMap<>();
+
+  private long size;
+
+  /**
+   * Takes over a consumer.
+   *
+   * @param patience the longest wait for a position
+   */
+  KafkaCursor(Consumer<byte[], byte[]> consumer, Unread unread, Duration patience) {
+    this.consumer = consumer;
+    this.unread = unread;
+    this.patience = patience;
+    start(unread.ranges, Range::from);
+  }
+
+  private void start(List<Range> ranges, ToLongFunction<Range> first) {
+    List<Range> filled = ranges.stream().filter(one -> first.applyAsLong(one) < one.end).toList();
+    ends.clear();
+    filled.forEach(range -> ends.put(range.partition, range.end));
+    consumer.assign(Set.copyOf(ends.keySet()));
+    filled.forEach(range -> consumer.seek(range.partition, first.applyAsLong(range)));
+    size = filled.stream().mapToLong(range -> range.end - first.applyAsLong(range)).sum();
+  }
+
+  @Override
+  public Predicate<Origin> unacknowledged() {
+    Map<Integer, Long> from = new HashMap<>();
+    unread.ranges.forEach(range -> from.put(range.partition.partition(), range.from));
+    return at -> Long.parseLong(at.position()) >= from.getOrDefault(at.lane(), 0L);
+  }
+
+  @Override
+  public void rewind(@Nullable String key) {
+    List<Range> all = unread.ranges;
+    // Such a text may stand for a binary key, whose bytes choose the partition.
+    if (key == null || key.startsWith("0x")) {
+      start(all, Range::oldest);
+      return;
+    }
+    Set<Integer> lanes = new HashSet<>();
+    for (int count = 1; count <= all.size(); count++) { // the topic may have had fewer
+      lanes.add(Lanes.of(key, count));
+    }
+    start(
+        all.stream().filter(range -> lanes.contains(range.partition.partition())).toList(),
+        Range::oldest);
+  }
+
+  @Override
+  public long size() {
+    return size;
+  }
+
+  @Override
+  public List<Delivery> next(Duration wait) {
+    try {
+      return isAtEnd() ? List.of() : within(consumer.poll(wait));
+    } catch (KafkaException e) {
+      throw KafkaVerdicts.exception(Moment.POLLED, "Reading topic " + unread.topic, e);
+    }
+  }
+
+  private List<Delivery> within(ConsumerRecords<byte[], byte[]> records) {
+    List<Delivery> deliveries = new ArrayList<>();
+    for (TopicPartition partition : records.partitions()) {
+      long end = ends.getOrDefault(partition, 0L);
+      for (ConsumerRecord<byte[], byte[]> record : records.records(partition)) {
+        if (record.offset() < end) {
+          deliveries.add(new KafkaDelivery(record, 0, 1));
+        }
+      }
+    }
+    // The last offsets may have no records: markers of transactions, or compacted ones.
+    for (TopicPartition partition :
+        records.isEmpty() ? Set.copyOf(ends.keySet()) : records.partitions()) {
+      if (consumer.position(partition, patience) >= ends.getOrDefault(partition, 0L)) {
+        ends.remove(partition);
+        consumer.pause(Set.of(partition));
+      }
+    }
+    return deliveries;
+  }
+
+  /**
+   * Reads the first records of each partition, and no further.
+   *
+   * @return their lowest timestamp; empty if they have none, or a partition did not answer in time
+   */
+  OptionalLong firstTimestamp() {
+    long end = System.nanoTime() + patience.toNanos();
+    LongStream.Builder timestamps = LongStream.builder();
+    while (!isAtEnd() && end - System.nanoTime() > 0) {
+      for (Delivery delivery : next(POLL)) {
+        delivery.logTimestamp().ifPresent(timestamps::add);
+        TopicPartition partition = new TopicPartition(unread.topic, delivery.lane());
+        if (ends.remove(partition) != null) {
+          consumer.pause(Set.of(partition));
+        }
+      }
+    }
+    return isAtEnd() ? timestamps.build().filter(time -> time > 0).min() : OptionalLong.empty();
+  }
+
+  @Override
+  public boolean isAtEnd() {
+    return ends.isEmpty();
+  }
+
+  @Override
+  public List<Loss> losses() {
+    return unread.losses;
+  }
+
+  @Override
+  public void close() {
+    boolean interrupted = Thread.interrupted();
+    try {
+      consumer.close();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.admin;
+
+import io.bowline.kafka.engine.connect.KafkaAnswers;
+import io.bowline.kafka.engine.connect.KafkaSettings;
+import io.bowline.kafka.engine.connect.SafeSettings;
+import io.bowline.transport.Growable;
+import io.bowline.transport.Growth;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.CreatePartitionsOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.InvalidPartitionsException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds partitions to topics. The record of a growth is the metadata of a commit of the group {@code
+ * bowline.grow.<topic>}, which has no members: Kafka deletes it with the topic, and after {@code
+ * offsets.retention.minutes}. Thread-safe.
+ */
+public final class KafkaGrowth implements Growable {
+
+  private static final String GROUP = "bowline.grow.";
+  private static final String OFFSETS_TOPIC = "__consumer_offsets";
+  private static final Pattern RECORD =
+      Pattern.compile("1;from=([1-9][0-9]{0,8});to=([1-9][0-9]{0,8});state=([A-Z]+);topic=(.*)");
+
+  private final Supplier<Admin> admin;
+  private final Transport transport;
+
+  /** Receives each count of the partitions of a topic. */
+  private final ObjIntConsumer<String> counted;
+
+  private final TopicProvision provision;
+  private final Duration patience;
+  private final Duration checkInterval;
+
+  /** Whether the cluster may have commits. */
+  private volatile boolean hasOffsets;
+
+  /**
+   * @param patience the longest wait for one answer
+   */
+  public KafkaGrowth(
+      Supplier<Admin> admin,
+      Transport transport,
+      ObjIntConsumer<String> counted,
+      TopicProvision provision,
+      Duration patience,
+      Duration checkInterval) {
+    this.admin = admin;
+    this.transport = transport;
+    this.counted = counted;
+    this.provision = provision;
+    this.patience = patience;
+    this.checkInterval = checkInterval;
+  }
+
+  /** The group that holds the record of a topic. */
+  static String group(String topic) {
+    return GROUP + topic;
+  }
+
+  @Override
+  public Duration checkInterval() {
+    return checkInterval;
+  }
+
+  @Override
+  public Duration settleTime() {
+    return SafeSettings.LONGEST_CHECK_INTERVAL.multipliedBy(4);
+  }
+
+  @Override
+  public int lanes(String topic) {
+    int partitions = provision.described(topic).partitions().size();
+    counted.accept(topic, partitions);
+    return partitions;
+  }
+
+  /** Waits half of the connect timeout, so that a first send can go on without it. */
+  @Override
+  public Optional<Growth> growth(String topic) {
+    if (!hasOffsets()) {
+      return Optional.empty();
+    }
+    TopicPartition first = new TopicPartition(topic, 0);
+    Duration wait = patience.dividedBy(2);
+    ListConsumerGroupOffsetsResult result =
+        admin
+            .get()
+            .listConsumerGroupOffsets(
+                Map.of(
+                    group(topic),
+                    new ListConsumerGroupOffsetsSpec().topicPartitions(List.of(first))),
+                new ListConsumerGroupOffsetsOptions()
+                    .timeoutMs((int) Math.min(Integer.MAX_VALUE, wait.toMillis())));
+    String tried = "Reading the growth of topic " + topic + " on Kafka";
+    try {
+      return Optional.ofNullable(
+              KafkaAnswers.await(result.partitionsToOffsetAndMetadata(group(topic)), wait, tried)
+                  .get(first))
+          .flatMap(commit -> read(topic, commit.metadata()));
+    } catch (TransportException e) {
+      if (e.getCause() instanceof GroupAuthorizationException) {
+        throw denied(tried, "Describe on group " + group(topic), e);
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * A request for commits would create their topic, which takes seconds, and never succeeds while
+   * the cluster has too few brokers for it.
+   */
+  private boolean hasOffsets() {
+    if (!hasOffsets) {
+      try {
+        provision.described(OFFSETS_TOPIC);
+      } catch (TransportException e) {
+        if (e.getCause() instanceof UnknownTopicOrPartitionException) {
+          return false;
+        }
+        if (e.verdict() != Verdict.REFUSED) {
+          throw e;
+        }
+      }
+      hasOffsets = true;
+    }
+    return true;
+  }
+
+  /** Empty for a commit of another program, or for an earlier topic of this name. */
+  private Optional<Growth> read(String topic, String metadata) {
+    Matcher fields = RECORD.matcher(metadata);
+    try {
+      return fields.matches() && fields.group(4).equals(id(topic))
+          ? Optional.of(
+              new Growth(
+                  Integer.parseInt(fields.group(1)),
+                  Integer.parseInt(fields.group(2)),
+                  Growth.State.valueOf(fields.group(3))))
+          : Optional.empty();
+    } catch (IllegalArgumentException garbled) {
+      return Optional.empty();
+    }
+  }
+
+  private String id(String topic) {
+    return provision.described(topic).topicId().toString();
+  }
+
+  @Override
+  public void check(String topic, Growth planned) {
+    String tried = tried(topic, planned);
+    requireTopicRights(topic, tried);
+    requireNoCompaction(topic, tried);
+    if (lanes(topic) < planned.to()) {
+      create(topic, planned, new CreatePartitionsOptions().validateOnly(true));
+    }
+    try {
+      // The group's permission is checked first, and nothing is stored for such a partition.
+      commit(new TopicPartition(topic, Integer.MAX_VALUE), planned);
+    } catch (TransportException e) {
+      if (!(e.getCause() instanceof UnknownTopicOrPartitionException)) {
+        throw e;
+      }
+    }
+  }
+
+  private void requireTopicRights(String topic, String tried) {
+    DescribeTopicsOptions withRights =
+        new DescribeTopicsOptions().includeAuthorizedOperations(true);
+    Map<String, TopicDescription> found =
+        KafkaAnswers.await(
+            admin.get().describeTopics(List.of(topic), withRights).allTopicNames(),
+            patience,
+            tried);
+    Set<AclOperation> granted = Objects.requireNonNull(found.get(topic)).authorizedOperations();
+    if (granted == null || granted.isEmpty()) {
+      return; // this broker does not report them
+    }
+    List<String> missing =
+        Stream.of(
+                AclOperation.ALTER,
+                AclOperation.DESCRIBE_CONFIGS,
+                AclOperation.READ,
+                AclOperation.WRITE)
+            .filter(needed -> !granted.contains(needed))
+            .map(AclOperation::name)
+            .toList();
+    if (!missing.isEmpty()) {
+      throw denied(tried, String.join(", ", missing) + " on topic " + topic, null);
+    }
+  }
+
+  private void requireNoCompaction(String topic, String tried) {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    Map<ConfigResource, Config> all =
+        KafkaAnswers.await(admin.get().describeConfigs(List.of(resource)).all(), patience, tried);
+    if (new KafkaSettings(all.get(resource))
+        .text("cleanup.policy")
+        .orElse("")
+        .contains("compact")) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          tried
+              + " is refused: it is compacted, and the old values of a key that moves would stay"
+              + " in its old partition for ever. Copy it to a new topic with more partitions.");
+    }
+  }
+
+  @Override
+  public void advance(String topic, Growth next) {
+    commit(new TopicPartition(topic, 0), next);
+    hasOffsets = true;
+    if (next.state() != Growth.State.PLANNED) {
+      return;
+    }
+    try {
+      create(topic, next, new CreatePartitionsOptions());
+    } catch (TransportException e) {
+      if (!(e.getCause() instanceof InvalidPartitionsException)) { // it has them already
+        throw e;
+      }
+    }
+    provision.awaitLeaders(
+        TopicSpec.of(topic).lanes(next.to()), System.nanoTime() + patience.toNanos());
+  }
+
+  private void create(String topic, Growth growth, CreatePartitionsOptions options) {
+    Map<String, NewPartitions> more = Map.of(topic, NewPartitions.increaseTo(growth.to()));
+    KafkaAnswers.await(
+        admin.get().createPartitions(more, options).all(), patience, tried(topic, growth));
+  }
+
+  private void commit(TopicPartition partition, Growth growth) {
+    String text =
+        "1;from=%s;to=%s;state=%s;topic=%s"
+            .formatted(growth.from(), growth.to(), growth.state(), id(partition.topic()));
+    String group = group(partition.topic());
+    String tried = tried(partition.topic(), growth);
+    try {
+      KafkaAnswers.await(
+          admin
+              .get()
+              .alterConsumerGroupOffsets(group, Map.of(partition, new OffsetAndMetadata(0, text)))
+              .partitionResult(partition),
+          patience,
+          tried);
+    } catch (TransportException e) {
+      if (e.getCause() instanceof GroupAuthorizationException) {
+        throw denied(tried, "Read on group " + group, e);
+      }
+      throw e;
+    }
+  }
+
+  private static String tried(String topic, Growth growth) {
+    return "Growing topic " + topic + " to " + growth.to() + " partitions on Kafka";
+  }
+
+  private static TransportException denied(String tried, String right, @Nullable Throwable cause) {
+    return new TransportException(
+        Verdict.REFUSED, tried + " is not permitted. Grant this user " + right + ".", cause);
+  }
+
+  @Override
+  public CompletableFuture<Receipt> send(Outgoing message) {
+    return transport.send(message);
+  }
+}

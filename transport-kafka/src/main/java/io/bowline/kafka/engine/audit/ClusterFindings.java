@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.audit;
+
+import io.bowline.audit.Fact;
+import io.bowline.audit.Finding;
+import io.bowline.audit.Finding.Check;
+import io.bowline.kafka.engine.connect.KafkaSettings;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.TopicDescription;
+
+/** Findings about settings of a cluster that affect all its topics. Pure. */
+final class ClusterFindings {
+  private static final String WHERE = "the cluster";
+  private static final String AUTO_CREATE = "auto.create.topics.enable";
+  private static final String ELIGIBLE = "eligible.leader.replicas.version";
+  private static final String TRANSACTION = "transaction.version";
+  private static final int SAFE_TRANSACTIONS = 2;
+
+  private final Fact<KafkaSettings> settings;
+  private final Fact<Map<String, Short>> features;
+
+  ClusterFindings(Fact<KafkaSettings> settings, Fact<Map<String, Short>> features) {
+    this.settings = settings;
+    this.features = features;
+  }
+
+  /** All findings, including those about the topic of committed offsets. */
+  List<Finding> all(Fact<TopicDescription> commits) {
+    return List.of(autoCreate(), commitsReplicated(commits), eligibleLeaders(), transactions());
+  }
+
+  private Finding autoCreate() {
+    Check check = Check.warning("auto-create-topics", WHERE);
+    return settings.judge(check, all -> all.judge(check, AUTO_CREATE, on -> autoCreate(check, on)));
+  }
+
+  private static Finding autoCreate(Check check, String on) {
+    String read = AUTO_CREATE + " " + on;
+    return Boolean.parseBoolean(on)
+        ? check.fail(
+            read,
+            "A mistyped name creates a topic without consumers, with default settings.",
+            "auto.create.topics.enable=false in each broker's server.properties")
+        : check.pass(read, "A send to a topic that does not exist is rejected.");
+  }
+
+  private static Finding commitsReplicated(Fact<TopicDescription> commits) {
+    Check check = Check.warning("commits-replicated", WHERE);
+    return commits.judge(
+        check,
+        one -> {
+          int replicas = TopicFindings.replicas(one);
+          String read = "%s has replication factor %d".formatted(one.name(), replicas);
+          return replicas >= TopicFindings.REPLICAS
+              ? check.pass(read, "Committed offsets survive the loss of a broker.")
+              : check.fail(
+                  read,
+                  "Committed offsets can be lost with a broker; then messages are delivered again.",
+                  "kafka-reassign-partitions.sh for this topic, and"
+                      + " offsets.topic.replication.factor=3");
+        });
+  }
+
+  /** KIP-966: replicas outside the in-sync set that may become leader are known. */
+  private Finding eligibleLeaders() {
+    return feature(
+        Check.notice("eligible-leader-replicas", WHERE),
+        ELIGIBLE,
+        1,
+        "The controller knows which replicas out of sync have all messages.",
+        "If the last replica in sync fails, the next leader may lack messages.");
+  }
+
+  private Finding transactions() {
+    return feature(
+        Check.notice("transaction-version", WHERE),
+        TRANSACTION,
+        SAFE_TRANSACTIONS,
+        "A delayed write cannot end up in a later transaction.",
+        "A delayed write can leave a transaction open. Bowline uses none, others may.");
+  }
+
+  /** Passes if a feature of the cluster has at least the wanted level. */
+  private Finding feature(Check check, String name, int wanted, String good, String bad) {
+    String upgrade = "kafka-features.sh --bootstrap-server … upgrade --feature " + name + "=";
+    return features.judge(
+        check,
+        levels -> {
+          int level = levels.getOrDefault(name, (short) 0);
+          String read = name + " " + level;
+          return level >= wanted ? check.pass(read, good) : check.fail(read, bad, upgrade + wanted);
+        });
+  }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import static io.bowline.kafka.engine.connect.ConnectionProperties.HANDLER;
+import static io.bowline.kafka.engine.connect.ConnectionProperties.JAAS;
+import static io.bowline.kafka.engine.connect.ConnectionProperties.MECHANISM;
+import static io.bowline.kafka.engine.connect.ConnectionProperties.PROTOCOL;
+
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.Credentials;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Converts the login of an address, fixed or supplied, to settings of Kafka's clients. The
+ * mechanism must be configured: trying one could reveal the password to the wrong server. Pure.
+ */
+final class AddressLogin {
+  private static final String MODULES = "org.apache.kafka.common.security.";
+  private static final Pattern OPTION =
+      Pattern.compile("(\\w+)\\s*=\\s*[\"']((?:[^\"'\\\\]|\\\\.)*)[\"']");
+
+  private AddressLogin() {}
+
+  /**
+   * The settings for the login in an address; empty without one. A login without TLS needs {@code
+   * security.protocol=SASL_PLAINTEXT}.
+   *
+   * @throws IllegalArgumentException with the reason, as a clause, if it conflicts with the user's
+   *     own properties
+   */
+  static Map<String, String> settings(BrokerAddress address, Map<String, String> properties) {
+    if (address.user().isEmpty() && address.password().isEmpty()) {
+      return Map.of();
+    }
+    if (address.user().orElse("").isEmpty() || address.password().isEmpty()) {
+      throw new IllegalArgumentException("a login in the address has a user and a password");
+    }
+    String options =
+        " username=\"%s\" password=\"%s\""
+            .formatted(escaped(address.user().orElse("")), escaped(address.password().orElse("")));
+    return withOptions(options, properties);
+  }
+
+  /**
+   * The settings for a login from a supplier, without user and password.
+   *
+   * @param first the supplier's present answer
+   * @throws IllegalArgumentException as {@link #settings(BrokerAddress, Map)}
+   */
+  static Map<String, String> supplied(Credentials first, Map<String, String> properties) {
+    if (first.token().isPresent()) {
+      throw new IllegalArgumentException(
+          "its credentials have a token, which PLAIN and SCRAM cannot send: supply only user and"
+              + " password, or configure OAUTHBEARER with Kafka's own properties");
+    }
+    if (properties.containsKey(HANDLER)) {
+      throw new IllegalArgumentException(
+          "it has a supplier of credentials and the property " + HANDLER + ": use one of them");
+    }
+    return withOptions("", properties);
+  }
+
+  private static Map<String, String> withOptions(String options, Map<String, String> properties) {
+    if (properties.containsKey(JAAS)) {
+      throw new IllegalArgumentException(
+          "it has a login and the property " + JAAS + ": use one of them");
+    }
+    Map<String, String> settings = new HashMap<>();
+    String protocol = properties.getOrDefault(PROTOCOL, "SASL_SSL");
+    if (!protocol.startsWith("SASL_")) {
+      throw new IllegalArgumentException(
+          "it has a login, which "
+              + PROTOCOL
+              + "="
+              + protocol
+              + " does not send: use SASL_SSL, or SASL_PLAINTEXT where the network is trusted");
+    }
+    settings.put(PROTOCOL, protocol);
+    String mechanism = properties.getOrDefault(MECHANISM, "");
+    settings.put(MECHANISM, mechanism);
+    settings.put(JAAS, MODULES + module(mechanism) + " required" + options + ";");
+    return settings;
+  }
+
+  private static String module(String mechanism) {
+    return switch (mechanism) {
+      case "PLAIN" -> "plain.PlainLoginModule";
+      case "SCRAM-SHA-256", "SCRAM-SHA-512" -> "scram.ScramLoginModule";
+      default ->
+          throw new IllegalArgumentException(
+              "it has a login, so the property "
+                  + MECHANISM
+                  + " must say which kind: SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN; for any other,"
+                  + " set "
+                  + JAAS
+                  + " and leave the login out");
+    };
+  }
+
+  private static String escaped(String text) {
+    return text.replace("\\", "\\\\").replace("\"", "\\\"");
+  }
+
+  /** The quoted options of a JAAS configuration except the user's name, as written and as meant. */
+  static List<String> secretsIn(String jaas) {
+    List<String> secrets = new ArrayList<>();
+    Matcher option = OPTION.matcher(jaas);
+    while (option.find()) {
+      if (!option.group(1).equals("username")) {
+        secrets.add(option.group(2));
+        secrets.add(option.group(2).replaceAll("\\\\(.)", "$1"));
+      }
+    }
+    return secrets;
+  }
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
+import org.apache.kafka.common.KafkaFuture;
+
+/**
+ * Combines look-ups of one kind into few requests. A look-up is sent at once if no request was sent
+ * recently. Otherwise it joins the next one. Nothing is cached, so an answer is never older than
+ * its look-up. The waiting keys are bounded by the callers, each of which waits for its answers
+ * before it asks again. Thread-safe.
+ *
+ * @param <K> what is looked up, such as a topic
+ * @param <V> the answer for one key
+ */
+public final class BatchedRequest<K, V> {
+  /** How soon a request may follow the previous one. */
+  public enum Pace {
+    /** As soon as that is answered, because a caller is blocked. */
+    PROMPT(1, Duration.ZERO, Duration.ofSeconds(1)),
+    /** After eight times its duration, which leaves a slow connection to other kinds of request. */
+    BACKGROUND(8, Duration.ZERO, Duration.ofSeconds(2)),
+    /** As {@link #BACKGROUND}, and at most twice a second, for checks that never end. */
+    PERIODIC(8, Duration.ofMillis(500), Duration.ofSeconds(2));
+
+    private final int factor;
+    private final Duration shortest;
+
+    /** Also without an answer: a request to a silent broker must not hold up the other keys. */
+    public final Duration longest;
+
+    Pace(int factor, Duration shortest, Duration longest) {
+      this.factor = factor;
+      this.shortest = shortest;
+      this.longest = longest;
+    }
+
+    private long interval(long tookNanos) {
+      return Math.min(longest.toNanos(), Math.max(shortest.toNanos(), factor * tookNanos));
+    }
+  }
+
+  private final Function<Set<K>, Function<K, KafkaFuture<V>>> request;
+  private final Pace pace;
+  private final LongSupplier clock;
+  private final ObjLongConsumer<Runnable> timer;
+  private Map<K, CompletableFuture<V>> waiting = new HashMap<>();
+
+  /** The number of the last request. */
+  private long sent;
+
+  /** The earliest time for the next request. */
+  private long dueAt;
+
+  /** Whether the timer is set for {@link #dueAt}. */
+  private boolean scheduled;
+
+  /**
+   * Uses this request.
+   *
+   * @param request asks for these keys without waiting; each answer arrives or fails by itself
+   * @param clock as {@link System#nanoTime}
+   * @param timer runs a task after so many nanoseconds
+   */
+  BatchedRequest(
+      Function<Set<K>, Function<K, KafkaFuture<V>>> request,
+      Pace pace,
+      LongSupplier clock,
+      ObjLongConsumer<Runnable> timer) {
+    this.request = request;
+    this.pace = pace;
+    this.clock = clock;
+    this.timer = timer;
+    this.dueAt = clock.getAsLong();
+  }
+
+  CompletableFuture<V> ask(K key) {
+    return askAll(List.of(key)).apply(key);
+  }
+
+  /** Returns the answer for each of these keys. Callers share answers, and must not change them. */
+  Function<K, CompletableFuture<V>> askAll(Collection<K> keys) {
+    Map<K, CompletableFuture<V>> answers = new HashMap<>();
+    synchronized (this) {
+      for (K key : keys) {
+        answers.put(key, waiting.computeIfAbsent(key, any -> new CompletableFuture<>()));
+      }
+    }
+    sendIfDue();
+    return key -> Objects.requireNonNull(answers.get(key));
+  }
+
+  private void sendIfDue() {
+    Map<K, CompletableFuture<V>> batch;
+    Runnable onAnswer;
+    synchronized (this) {
+      long now = clock.getAsLong();
+      if (waiting.isEmpty() || (dueAt - now > 0 && schedule(dueAt - now))) {
+        return;
+      }
+      batch = waiting;
+      waiting = new HashMap<>();
+      dueAt = now + pace.longest.toNanos();
+      scheduled = false;
+      long number = ++sent;
+      onAnswer = () -> answered(number, now);
+    }
+    send(batch, onAnswer);
+  }
+
+  /** Returns false after the transport was closed: the request is then sent, and fails. */
+  private boolean schedule(long nanos) {
+    try {
+      if (!scheduled) {
+        timer.accept(this::sendIfDue, nanos);
+        scheduled = true;
+      }
+      return true;
+    } catch (RejectedExecutionException closed) {
+      return false;
+    }
+  }
+
+  /** The first answer ends a request: the other keys may be waiting for a broker that is down. */
+  private void send(Map<K, CompletableFuture<V>> batch, Runnable onFirstAnswer) {
+    var unused =
+        CompletableFuture.anyOf(batch.values().toArray(CompletableFuture<?>[]::new))
+            .whenComplete((answer, failure) -> onFirstAnswer.run());
+    try {
+      Function<K, KafkaFuture<V>> answers = request.apply(batch.keySet());
+      batch.forEach((key, answer) -> forward(answers.apply(key), answer));
+    } catch (RuntimeException e) {
+      batch.values().forEach(answer -> answer.completeExceptionally(e));
+    }
+  }
+
+  private static <V> void forward(KafkaFuture<V> from, CompletableFuture<V> to) {
+    var unused =
+        from.whenComplete(
+            (answer, failure) -> {
+              if (failure == null) {
+                to.complete(answer);
+              } else {
+                to.completeExceptionally(KafkaAnswers.cause(failure));
+              }
+            });
+  }
+
+  private void answered(long number, long sentAt) {
+    synchronized (this) {
+      if (number == sent) {
+        dueAt = sentAt + pace.interval(clock.getAsLong() - sentAt);
+        scheduled = false;
+      }
+    }
+    sendIfDue();
+  }
+}

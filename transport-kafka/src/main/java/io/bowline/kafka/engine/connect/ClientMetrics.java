@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads from the producer's metrics what its callbacks do not report: whether it has retried
+ * anything, whether a login failed, and how full its buffer is. Thread-safe.
+ */
+public final class ClientMetrics {
+  private static final String GROUP = "producer-metrics";
+
+  private static final String TOPIC_GROUP = "producer-topic-metrics";
+  private static final String RETRIES = "record-retry-total";
+  private static final Set<String> FAILED_LOGINS =
+      Set.of("failed-authentication-total", "failed-reauthentication-total");
+
+  private final Producer<byte[], byte[]> producer;
+  private final @Nullable Metric retries;
+  private final @Nullable Metric available;
+  private final @Nullable Metric total;
+  private final Count ofAll = new Count();
+  private final Map<String, Count> ofTopics = new HashMap<>();
+  private boolean changedBefore;
+
+  /** A count of retries, and since when it may be outdated. */
+  private static final class Count {
+    private double steady;
+    private long steadySince;
+
+    boolean update(double seen, long now) {
+      boolean changed = seen != steady;
+      if (changed) {
+        steady = seen;
+        steadySince = now;
+      }
+      return changed;
+    }
+
+    boolean mayHaveGrownSince(double seen, long time) {
+      return seen != 0 && (seen != steady || steadySince - time > 0);
+    }
+  }
+
+  public ClientMetrics(Producer<byte[], byte[]> producer, long now) {
+    this.producer = producer;
+    Map<MetricName, ? extends Metric> all = producer.metrics();
+    retries = find(all, RETRIES);
+    available = find(all, "buffer-available-bytes");
+    total = find(all, "buffer-total-bytes");
+    update(now);
+  }
+
+  private static @Nullable Metric find(Map<MetricName, ? extends Metric> all, String name) {
+    for (Map.Entry<MetricName, ? extends Metric> metric : all.entrySet()) {
+      if (metric.getKey().group().equals(GROUP) && metric.getKey().name().equals(name)) {
+        return metric.getValue();
+      }
+    }
+    return null;
+  }
+
+  /** Updates the count; called at intervals with a time of {@link System#nanoTime}. */
+  public synchronized void update(long now) {
+    // The client counts for the topic just after it counts for all: read once more after a change.
+    boolean changed = ofAll.update(read(retries), now);
+    if (changed || changedBefore) {
+      retriesOfTopics().forEach((topic, seen) -> count(topic).update(seen, now));
+    }
+    changedBefore = changed;
+  }
+
+  /**
+   * Whether the client may have retried a batch of a topic since that time; true if unknown. The
+   * client counts a retry before it sends it.
+   */
+  public synchronized boolean mayHaveTriedAgainSince(String topic, long sentAt) {
+    if (!ofAll.mayHaveGrownSince(read(retries), sentAt)) {
+      return false;
+    }
+    double seen = read(retriesOf(topic));
+    return count(topic).mayHaveGrownSince(seen, sentAt);
+  }
+
+  private @Nullable Metric retriesOf(String topic) {
+    if (retries == null) {
+      return null;
+    }
+    Map<String, String> tags = new HashMap<>(retries.metricName().tags());
+    tags.put("topic", topic);
+    return producer.metrics().get(new MetricName(RETRIES, TOPIC_GROUP, "", tags));
+  }
+
+  private Map<String, Double> retriesOfTopics() {
+    Map<String, Double> counts = new HashMap<>();
+    producer
+        .metrics()
+        .forEach(
+            (name, metric) -> {
+              if (name.name().equals(RETRIES) && name.group().equals(TOPIC_GROUP)) {
+                counts.put(name.tags().getOrDefault("topic", ""), read(metric));
+              }
+            });
+    return counts;
+  }
+
+  private Count count(String topic) {
+    return ofTopics.computeIfAbsent(topic, first -> new Count());
+  }
+
+  /** Whether a login or TLS handshake of the client with these metrics has ever failed. */
+  public static boolean showFailedLogin(Map<MetricName, ? extends Metric> all) {
+    return all.entrySet().stream()
+        .anyMatch(one -> FAILED_LOGINS.contains(one.getKey().name()) && read(one.getValue()) > 0);
+  }
+
+  /** Whether a quarter of the buffer is free; true if unknown. */
+  public boolean hasRoom() {
+    double free = read(available);
+    double all = read(total);
+    return !(free < all / 4);
+  }
+
+  private static double read(@Nullable Metric metric) {
+    return metric != null && metric.metricValue() instanceof Double value ? value : Double.NaN;
+  }
+}

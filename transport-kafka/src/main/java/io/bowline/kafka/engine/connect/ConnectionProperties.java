@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import io.bowline.engine.TypedText;
+import io.bowline.transport.BrokerAddress;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/**
+ * The properties for hosts, TLS and login, as providers hand them out and people edit them. Errors
+ * are {@link IllegalArgumentException}s with the reason as a clause.
+ */
+final class ConnectionProperties {
+  static final String PROTOCOL = "security.protocol";
+  static final String MECHANISM = "sasl.mechanism";
+  static final String JAAS = "sasl.jaas.config";
+  static final String HANDLER = "sasl.client.callback.handler.class";
+  static final String MALFORMED_JAAS =
+      JAAS
+          + " is malformed; expected <login module> required username=\"…\" password=\"…\"; with"
+          + " straight quotes, and a backslash before a quote in a value";
+
+  private static final String SERVERS = "bootstrap.servers";
+  private static final List<String> WITH_PASSWORD =
+      List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512");
+
+  /** A plug-in may name its own mechanism in lower case. */
+  private static final String STANDARD_MECHANISMS =
+      "(?i)PLAIN|SCRAM-.*|GSSAPI|OAUTHBEARER|AWS_MSK_IAM";
+
+  /** Empty, or with its last semicolon, which a comment may follow. */
+  private static final Pattern ENDED = Pattern.compile("(?s)|.*;\\s*(?://[^\"']*|/\\*.*\\*/)?");
+
+  /** A text copied from a web page has no-break spaces, which count only within a value. */
+  private static final Pattern QUOTED_OR_BLANK =
+      Pattern.compile("(\"(?:[^\"\\\\]++|\\\\.)*+\"|'(?:[^'\\\\]++|\\\\.)*+')|\\h");
+
+  private ConnectionProperties() {}
+
+  /** Those among the user's properties as the client needs them, and always the servers. */
+  static Map<String, String> cleaned(BrokerAddress address, Map<String, String> user) {
+    Map<String, String> clean = TypedText.values(user);
+    clean.keySet().removeIf(name -> !name.matches("(security|sasl|ssl)\\..*"));
+    clean.computeIfPresent(PROTOCOL, (name, value) -> value.toUpperCase(Locale.ROOT));
+    clean.computeIfPresent(
+        MECHANISM,
+        (name, value) ->
+            value.matches(STANDARD_MECHANISMS) ? value.toUpperCase(Locale.ROOT) : value);
+    clean.computeIfPresent(JAAS, (name, value) -> jaas(value));
+    clean.put(SERVERS, String.join(",", servers(address, user.getOrDefault(SERVERS, ""))));
+    return clean;
+  }
+
+  private static String jaas(String typed) {
+    String text = QUOTED_OR_BLANK.matcher(typed).replaceAll(ConnectionProperties::plainBlank);
+    return ENDED.matcher(text).matches() ? text : text + ";";
+  }
+
+  private static String plainBlank(MatchResult found) {
+    return found.group(1) == null ? " " : "$1";
+  }
+
+  /** The hosts of the address and of the property. A shared host shows that it is one cluster. */
+  private static Set<String> servers(BrokerAddress address, String property) {
+    Set<String> servers = new LinkedHashSet<>(address.hosts(SafeSettings.DEFAULT_PORT));
+    if (property.isBlank()) {
+      return servers;
+    }
+    List<String> listed = listed(property);
+    List<String> named = servers.stream().map(host -> host.toLowerCase(Locale.ROOT)).toList();
+    if (Collections.disjoint(listed, named)) {
+      throw new IllegalArgumentException(
+          "property %s names other hosts, %s, so the properties may be those of another cluster. Write one of these hosts in the address, or remove the property"
+              .formatted(SERVERS, String.join(",", listed)));
+    }
+    servers.addAll(listed);
+    return servers;
+  }
+
+  /** Kafka's client allows, and ignores, a listener's name before each host. */
+  private static List<String> listed(String property) {
+    try {
+      String hosts =
+          TypedText.value(property).replaceAll("\\w+://|,$", "").toLowerCase(Locale.ROOT);
+      return BrokerAddress.parse("kafka://" + hosts).hosts(SafeSettings.DEFAULT_PORT);
+    } catch (IllegalArgumentException malformed) {
+      throw new IllegalArgumentException(
+          "property "
+              + SERVERS
+              + " is not a list such as host:9092,host:9092. Correct or remove it",
+          malformed);
+    }
+  }
+
+  /** Refuses a login that cannot work, and for which the client would only report a timeout. */
+  static void checkLogin(Map<String, String> clean) {
+    if (!clean.getOrDefault(PROTOCOL, "").startsWith("SASL_")) {
+      return;
+    }
+    String jaas = clean.getOrDefault(JAAS, "");
+    if (jaas.isEmpty()
+        && clean.containsKey("sasl.username")
+        && System.getProperty("java.security.auth.login.config") == null) {
+      throw new IllegalArgumentException(
+          "sasl.username is a property of librdkafka. Use your provider's properties for Java, with"
+              + " "
+              + JAAS);
+    }
+    if (jaas.matches("(?s)org\\.apache\\.kafka\\.\\S+\\.(Plain|Scram)LoginModule\\s.*")
+        && !WITH_PASSWORD.contains(clean.getOrDefault(MECHANISM, ""))
+        && !clean.containsKey(HANDLER)) {
+      throw new IllegalArgumentException(
+          "%s has a password, so the property %s must be one of %s"
+              .formatted(JAAS, MECHANISM, WITH_PASSWORD));
+    }
+  }
+}

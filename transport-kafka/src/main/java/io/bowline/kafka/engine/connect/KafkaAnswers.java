@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+
+/** Waits for answers of Kafka's admin client. */
+public final class KafkaAnswers {
+  private static final long ASK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private KafkaAnswers() {}
+
+  /**
+   * Waits for an answer.
+   *
+   * @param tried the operation and its target, for error messages
+   * @throws TransportException by the table of verdicts; UNKNOWN if the time is over or the thread
+   *     was interrupted, whose flag is set then
+   */
+  public static <T> T await(Future<T> answer, Duration atMost, String tried) {
+    try {
+      return answer.get(Math.max(0, atMost.toNanos()), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      Throwable cause = e.getCause();
+      throw KafkaVerdicts.exception(Moment.ASKED, tried, cause == null ? e : cause);
+    } catch (TimeoutException e) {
+      throw KafkaVerdicts.exception(Moment.ASKED, tried, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new TransportException(
+          Verdict.UNKNOWN, tried + " was cut short by an interrupt of this thread.", e);
+    }
+  }
+
+  /**
+   * Waits for an answer about a topic, and repeats the request while the topic is reported as
+   * missing: each request may go to another broker, and some learn about a new topic later than
+   * others.
+   */
+  public static <T> T onceKnown(Duration atMost, Supplier<T> question) {
+    return repeated(UnknownTopicOrPartitionException.class::isInstance, atMost, question);
+  }
+
+  /** Waits for an answer, and repeats the request while it fails for a cause that passes. */
+  public static <T> T repeated(Predicate<Throwable> passes, Duration atMost, Supplier<T> question) {
+    long end = System.nanoTime() + atMost.toNanos();
+    while (true) {
+      try {
+        return question.get();
+      } catch (TransportException e) {
+        Throwable cause = e.getCause();
+        if (cause == null || !passes.test(cause) || !waitABit(end)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /**
+   * Waits for the answer to a request that has its own timeout.
+   *
+   * @throws CompletionException with the failure; also if the thread was interrupted, whose flag is
+   *     set then
+   */
+  public static <T> T join(Future<T> answer) {
+    try {
+      return answer.get();
+    } catch (ExecutionException e) {
+      throw new CompletionException(e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CompletionException(e);
+    }
+  }
+
+  /** The cause of a failure that {@link KafkaFuture#whenComplete} was called with. */
+  public static Throwable cause(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return failure instanceof CompletionException && cause != null ? cause : failure;
+  }
+
+  /** Whether there is time for another request. */
+  public static boolean waitABit(long end) {
+    LockSupport.parkNanos(ASK_AGAIN_NANOS);
+    return System.nanoTime() < end && !Thread.currentThread().isInterrupted();
+  }
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import io.bowline.kafka.engine.connect.BatchedRequest.Pace;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeConfigsOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+
+/**
+ * The look-ups that every consumer makes, batched for all consumers of a transport. The admin
+ * client has one request in flight for each broker, so a broker that is 60 ms away answers only 16
+ * a second. No method waits. Thread-safe.
+ */
+public final class Lookups {
+  /** An offset that a partition's leader reports. */
+  public enum Offset {
+    /** The first that retention has left. */
+    OLDEST,
+    /** The one after the last message. */
+    END,
+    /** The end, or the start of the oldest open transaction. */
+    STABLE_END
+  }
+
+  private record OfGroup(String group, TopicPartition partition) {}
+
+  private final SharedAdmin admin;
+  private final int millis;
+  private final Pace pace;
+  private final BatchedRequest<String, String> clusterId;
+  private final BatchedRequest<String, TopicDescription> topics;
+  private final BatchedRequest<ConfigResource, Config> settings;
+  private final BatchedRequest<OfGroup, Optional<OffsetAndMetadata>> commits;
+  private final BatchedRequest<String, Map<TopicPartition, OffsetAndMetadata>> allCommits;
+  private final Map<Offset, BatchedRequest<TopicPartition, ListOffsetsResultInfo>> offsets =
+      new EnumMap<>(Offset.class);
+
+  /**
+   * Uses this client.
+   *
+   * @param timeout of a request, from when it is sent
+   */
+  public Lookups(SharedAdmin admin, Duration timeout, Pace pace) {
+    this.admin = admin;
+    this.millis = SafeSettings.millis(timeout);
+    this.pace = pace;
+    clusterId = batched(one -> any -> askForClusterId());
+    topics = batched(this::askForTopics);
+    settings = batched(this::askForSettings);
+    commits = batched(this::askForCommits);
+    allCommits = batched(this::askForAllCommits);
+    for (Offset which : Offset.values()) {
+      offsets.put(which, batched(partitions -> askForOffsets(which, partitions)));
+    }
+  }
+
+  private <K, V> BatchedRequest<K, V> batched(
+      Function<Set<K>, Function<K, KafkaFuture<V>>> request) {
+    return new BatchedRequest<>(
+        keys -> request.apply(keys).andThen(answer -> answer.thenApply(admin::noteAnswer)),
+        pace,
+        System::nanoTime,
+        admin::schedule);
+  }
+
+  public CompletableFuture<String> clusterId() {
+    return clusterId.ask("cluster");
+  }
+
+  private KafkaFuture<String> askForClusterId() {
+    return admin.get().describeCluster(new DescribeClusterOptions().timeoutMs(millis)).clusterId();
+  }
+
+  public CompletableFuture<TopicDescription> topic(String name) {
+    return topics.ask(name);
+  }
+
+  private Function<String, KafkaFuture<TopicDescription>> askForTopics(Set<String> names) {
+    DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs(millis);
+    return each(admin.get().describeTopics(names, options).topicNameValues());
+  }
+
+  /** Needs DESCRIBE_CONFIGS. */
+  public CompletableFuture<KafkaSettings> settings(String topic) {
+    return settings
+        .ask(new ConfigResource(ConfigResource.Type.TOPIC, topic))
+        .thenApply(KafkaSettings::new);
+  }
+
+  private Function<ConfigResource, KafkaFuture<Config>> askForSettings(Set<ConfigResource> owners) {
+    DescribeConfigsOptions options = new DescribeConfigsOptions().timeoutMs(millis);
+    return each(admin.get().describeConfigs(owners, options).values());
+  }
+
+  public Function<TopicPartition, CompletableFuture<ListOffsetsResultInfo>> offsets(
+      Offset which, Collection<TopicPartition> partitions) {
+    return Objects.requireNonNull(offsets.get(which)).askAll(partitions);
+  }
+
+  private Function<TopicPartition, KafkaFuture<ListOffsetsResultInfo>> askForOffsets(
+      Offset which, Set<TopicPartition> partitions) {
+    OffsetSpec spec = which == Offset.OLDEST ? OffsetSpec.earliest() : OffsetSpec.latest();
+    Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
+    partitions.forEach(partition -> wanted.put(partition, spec));
+    IsolationLevel isolation =
+        which == Offset.STABLE_END
+            ? IsolationLevel.READ_COMMITTED
+            : IsolationLevel.READ_UNCOMMITTED;
+    ListOffsetsOptions options = new ListOffsetsOptions(isolation).timeoutMs(millis);
+    return admin.get().listOffsets(wanted, options)::partitionResult;
+  }
+
+  /** The commits of a group. One that an open transaction is about to change fails. */
+  public Function<TopicPartition, CompletableFuture<Optional<OffsetAndMetadata>>> commits(
+      String group, Collection<TopicPartition> partitions) {
+    Function<TopicPartition, OfGroup> key = partition -> new OfGroup(group, partition);
+    return key.andThen(commits.askAll(partitions.stream().map(key).toList()));
+  }
+
+  private Function<OfGroup, KafkaFuture<Optional<OffsetAndMetadata>>> askForCommits(
+      Set<OfGroup> keys) {
+    Map<String, List<TopicPartition>> byGroup = new HashMap<>();
+    keys.forEach(
+        key -> byGroup.computeIfAbsent(key.group, any -> new ArrayList<>()).add(key.partition));
+    Map<String, ListConsumerGroupOffsetsSpec> wanted = new HashMap<>();
+    byGroup.forEach(
+        (group, some) ->
+            wanted.put(group, new ListConsumerGroupOffsetsSpec().topicPartitions(some)));
+    var options = new ListConsumerGroupOffsetsOptions().requireStable(true).timeoutMs(millis);
+    ListConsumerGroupOffsetsResult result = admin.get().listConsumerGroupOffsets(wanted, options);
+    return key ->
+        result
+            .partitionsToOffsetAndMetadata(key.group)
+            .thenApply(all -> commit(all, key.partition));
+  }
+
+  /** The client maps a partition without a commit to null, and omits one with an error. */
+  private static Optional<OffsetAndMetadata> commit(
+      Map<TopicPartition, OffsetAndMetadata> all, TopicPartition partition) {
+    if (!all.containsKey(partition)) {
+      throw new KafkaException("The coordinator returned an error for the commit of " + partition);
+    }
+    return Optional.ofNullable(all.get(partition));
+  }
+
+  /** The commits of a group for all topics. */
+  public CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> allCommits(String group) {
+    return allCommits.ask(group);
+  }
+
+  private Function<String, KafkaFuture<Map<TopicPartition, OffsetAndMetadata>>> askForAllCommits(
+      Set<String> groups) {
+    Map<String, ListConsumerGroupOffsetsSpec> wanted = new HashMap<>();
+    groups.forEach(group -> wanted.put(group, new ListConsumerGroupOffsetsSpec()));
+    var options = new ListConsumerGroupOffsetsOptions().timeoutMs(millis);
+    return admin.get().listConsumerGroupOffsets(wanted, options)::partitionsToOffsetAndMetadata;
+  }
+
+  private static <K, V> Function<K, V> each(Map<K, V> answers) {
+    return key -> Objects.requireNonNull(answers.get(key));
+  }
+}

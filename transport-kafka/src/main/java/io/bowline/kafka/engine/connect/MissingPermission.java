@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
+import java.util.List;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+
+/** Which permission to grant after a refusal: Kafka names the resource, but not the operation. */
+final class MissingPermission {
+  private static final String GRANT =
+      "Grant the user of this client the operation %s on %s: kafka-acls.sh --add --allow-principal"
+          + " User:… --operation %s %s";
+
+  private MissingPermission() {}
+
+  /** What to do; the usual advice if the exception is about something else. */
+  static String advice(Moment moment, Throwable seen, String usual) {
+    if (seen instanceof GroupAuthorizationException group && group.groupId() != null) {
+      return grant("Read", "group " + group.groupId(), "--group " + group.groupId());
+    }
+    if (seen instanceof TopicAuthorizationException topics
+        && !topics.unauthorizedTopics().isEmpty()) {
+      List<String> names = topics.unauthorizedTopics().stream().sorted().toList();
+      String topic = String.join(", ", names);
+      return grant(ofTopic(moment), "topic " + topic, "--topic " + String.join(" --topic ", names));
+    }
+    if (seen instanceof ClusterAuthorizationException && moment == Moment.ASKED) {
+      return grant("Create", "the cluster", "--cluster");
+    }
+    return usual;
+  }
+
+  private static String ofTopic(Moment moment) {
+    return switch (moment) {
+      case HANDING_OVER, FIRST_ANSWER, LATER_ANSWER -> "Write";
+      case ASKED -> "Describe";
+      case POLLED -> "Read";
+    };
+  }
+
+  private static String grant(String operation, String resource, String option) {
+    return GRANT.formatted(operation, resource, operation, option);
+  }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/** Kafka's own properties that would break a promise of Bowline, each with the reason. */
+final class RefusedProperties {
+  private static final int MAX_IN_FLIGHT = 5;
+  private static final String BYTES =
+      "Bowline writes and reads bytes, so that no message can fail to decode in a poll";
+
+  private static final Map<String, Rule> RULES =
+      Map.ofEntries(
+          only(
+              "acks",
+              Set.of("all", "-1"),
+              "a message is confirmed only once all in-sync replicas have it (acks=all)"),
+          only(
+              "enable.idempotence",
+              Set.of("true"),
+              "without it retries of the client store messages twice and out of order"),
+          rule(
+              "max.in.flight.requests.per.connection",
+              value -> isAtMost(value, MAX_IN_FLIGHT),
+              "the broker keeps the order of at most 5 requests in flight"),
+          never(
+              "delivery.timeout.ms", "Bowline ends sends itself: set its confirm timeout instead"),
+          never(
+              "max.block.ms",
+              "a send never waits for the broker, so Bowline keeps this at a second or less"),
+          rule(
+              "retries",
+              value -> !value.equals("0"),
+              "an idempotent producer must retry by itself; the confirm timeout limits it"),
+          never("transactional.id", "Bowline does not use Kafka's transactions"),
+          bytes("key.serializer", ByteArraySerializer.class),
+          bytes("value.serializer", ByteArraySerializer.class),
+          bytes("key.deserializer", ByteArrayDeserializer.class),
+          bytes("value.deserializer", ByteArrayDeserializer.class),
+          only(
+              "enable.auto.commit",
+              Set.of("false"),
+              "it acknowledges messages that were not processed"),
+          only(
+              "auto.offset.reset",
+              Set.of("none"),
+              "any reset skips or repeats messages silently; Bowline starts a new group with the"
+                  + " oldest message, unless its consumer has fromNewest() or from(time), and"
+                  + " reports lost positions"),
+          only(
+              "allow.auto.create.topics",
+              Set.of("false"),
+              "a topic created by accident has the broker's default durability; use"
+                  + " admin().ensure(…)"),
+          never("group.id", "name the group when you subscribe"),
+          never(
+              "group.instance.id",
+              "all subscriptions of a transport would share it and fence each other"),
+          only(
+              "check.crcs",
+              Set.of("true"),
+              "without it a damaged message is handed to your code as if it were sound"),
+          never("bootstrap.controllers", "Bowline talks to brokers, not to controllers"));
+
+  private record Rule(Predicate<String> allowed, String reason) {}
+
+  private RefusedProperties() {}
+
+  /** The reason why a setting is refused; empty if it is allowed. */
+  static Optional<String> reason(String name, String value) {
+    if (name.startsWith("partitioner.")) {
+      return Optional.of("Bowline names the partition of each message itself, from its key");
+    }
+    Rule rule = RULES.get(name);
+    if (rule == null || rule.allowed.test(value.trim().toLowerCase(Locale.ROOT))) {
+      return Optional.empty();
+    }
+    return Optional.of(rule.reason);
+  }
+
+  /** The names that have a rule. */
+  static Set<String> names() {
+    return RULES.keySet();
+  }
+
+  private static Map.Entry<String, Rule> never(String name, String reason) {
+    return rule(name, value -> false, reason);
+  }
+
+  private static Map.Entry<String, Rule> bytes(String name, Class<?> own) {
+    return rule(name, own.getName()::equalsIgnoreCase, BYTES);
+  }
+
+  private static Map.Entry<String, Rule> only(String name, Set<String> allowed, String reason) {
+    return rule(name, allowed::contains, reason);
+  }
+
+  private static Map.Entry<String, Rule> rule(String name, Predicate<String> allowed, String why) {
+    return Map.entry(name, new Rule(allowed, why));
+  }
+
+  private static boolean isAtMost(String value, int most) {
+    try {
+      return Integer.parseInt(value) <= most;
+    } catch (NumberFormatException notANumber) {
+      // The client's own error is clearer.
+      return true;
+    }
+  }
+}

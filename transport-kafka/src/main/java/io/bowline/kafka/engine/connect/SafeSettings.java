@@ -1,0 +1,367 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import io.bowline.engine.Causes;
+import io.bowline.engine.Durations;
+import io.bowline.kafka.engine.SuppliedLogin;
+import io.bowline.kafka.engine.TlsFiles;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.zip.Deflater;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The settings of the three clients: Bowline's own, and the user's unless they break a guarantee. A
+ * user's property is passed to those clients that know it; one that none knows is passed to all,
+ * since a plug-in may read it. Immutable; never prints a value.
+ */
+public final class SafeSettings {
+  /** The longest interval at which producers ask for the partitions of a topic. */
+  public static final Duration LONGEST_CHECK_INTERVAL = Duration.ofSeconds(30);
+
+  static final Duration SHORTEST_CHECK_INTERVAL = Duration.ofMillis(100);
+
+  public static final int DEFAULT_PORT = 9092;
+  private static final Logger LOG = LoggerFactory.getLogger(SafeSettings.class);
+
+  /** How long a send may block its caller, for room in the buffer or for the topic's partitions. */
+  private static final Duration MAX_BLOCK = Duration.ofMillis(100);
+
+  private static final String METADATA_AGE = "metadata.max.age.ms";
+  private static final Duration CONSUMER_METADATA_AGE = Duration.ofSeconds(5);
+
+  /** Short enough to reach another broker within the confirm timeout. */
+  private static final Duration MAX_REQUEST = Duration.ofSeconds(10);
+
+  private static final int MAX_POLL_RECORDS = 500;
+
+  /** Few, since a small response may be decompressed to records of many megabytes each. */
+  private static final int CURSOR_POLL_RECORDS = 8;
+
+  /** A lane that is resumed waits this long for a fetch of idle lanes that is in flight. */
+  private static final Duration FETCH_WAIT = Duration.ofMillis(50);
+
+  /** The client's default. */
+  private static final int MAX_REQUEST_SIZE = 1 << 20;
+
+  /** The largest copy before compression: below a broker's {@code socket.request.max.bytes}. */
+  public static final int LARGEST_COPY_BYTES = 64 << 20;
+
+  /** Room for what a copy has besides the body of its original. */
+  public static final int COPY_HEADROOM_BYTES = 64 << 10;
+
+  private final TransportConfig config;
+  private final Map<String, String> user;
+
+  /** Give each new connection the present certificates and credentials. */
+  private final Map<String, Object> plugIns = new HashMap<>();
+
+  private SafeSettings(TransportConfig config, Map<String, String> user) {
+    this.config = config;
+    this.user = user;
+    plugIns.putAll(TlsFiles.settings(user));
+    config.credentials().map(SuppliedLogin::settings).ifPresent(plugIns::putAll);
+  }
+
+  /**
+   * Checks the user's settings.
+   *
+   * @throws TransportException REFUSED for a property or a part of the address that would break a
+   *     guarantee; it says why
+   */
+  public static SafeSettings of(TransportConfig config) {
+    if (!config.address().path().isEmpty()) {
+      throw refused(config, "a kafka:// address has no path: remove what follows the hosts");
+    }
+    Map<String, String> user = new TreeMap<>(config.address().query());
+    user.putAll(config.properties());
+    refuseUnsafe(config, user);
+    try {
+      user.putAll(ConnectionProperties.cleaned(config.address(), user));
+      user.putAll(AddressLogin.settings(config.address(), user));
+      config
+          .credentials()
+          .ifPresent(login -> user.putAll(AddressLogin.supplied(login.get(), user)));
+      ConnectionProperties.checkLogin(user);
+    } catch (IllegalArgumentException e) {
+      throw refused(config, e.getMessage());
+    }
+    user.keySet().forEach(SafeSettings::warnIfUnknown);
+    return new SafeSettings(config, Map.copyOf(user));
+  }
+
+  /** All at once, since a file that was written for a plain client has several. */
+  private static void refuseUnsafe(TransportConfig config, Map<String, String> user) {
+    List<String> unsafe = new ArrayList<>();
+    user.forEach(
+        (name, value) ->
+            RefusedProperties.reason(name, value)
+                .ifPresent(
+                    why ->
+                        unsafe.add(
+                            "property "
+                                + name
+                                + (isSecret(name) ? "" : "=" + value)
+                                + ": "
+                                + why)));
+    if (!unsafe.isEmpty()) {
+      String remedy = unsafe.size() == 1 ? "the property" : "these properties";
+      throw refused(config, String.join("; ", unsafe) + ". Remove " + remedy);
+    }
+  }
+
+  private static void warnIfUnknown(String name) {
+    if (name.startsWith("schema.registry.") || name.startsWith("basic.auth.")) {
+      LOG.warn(
+          "The property {} configures a serializer, and has no effect on the connection", name);
+    } else if (!isKnown(name)) {
+      LOG.warn(
+          "Kafka's clients do not know the property {}. It is passed on, since a plug-in may read"
+              + " it. Check its spelling",
+          name);
+    }
+  }
+
+  /** Whether one of Kafka's clients knows a property. */
+  private static boolean isKnown(String name) {
+    return ProducerConfig.configNames().contains(name)
+        || ConsumerConfig.configNames().contains(name)
+        || AdminClientConfig.configNames().contains(name);
+  }
+
+  private static TransportException refused(TransportConfig config, @Nullable String why) {
+    return new TransportException(
+        Verdict.REFUSED, "Cannot open " + config.address() + ", " + why + ".");
+  }
+
+  public Map<String, Object> producer() {
+    Map<String, Object> settings = common(ProducerConfig.configNames());
+    Duration confirm = config.confirmTimeout();
+    Duration block = Durations.min(MAX_BLOCK, confirm.dividedBy(10));
+    Duration delivery = confirm.minus(block);
+    // A linger delays callers that wait for each receipt, and pipelined sends fill batches without
+    // it.
+    settings.putIfAbsent("linger.ms", 0);
+    Duration room = delivery.minus(span(settings, "linger.ms").orElse(Duration.ZERO));
+    if (room.toMillis() < 1) {
+      throw refused(
+          config,
+          "linger.ms leaves no time to send within the confirm timeout of %s. Lower it, or raise"
+                  .formatted(confirm)
+              + " the confirm timeout");
+    }
+    settings.putIfAbsent(
+        "request.timeout.ms", millis(Durations.min(MAX_REQUEST, delivery.dividedBy(2))));
+    if (span(settings, "request.timeout.ms").orElse(room).compareTo(room) > 0) {
+      // Otherwise a dead connection would outlast the sends that wait for it.
+      settings.put("request.timeout.ms", millis(room));
+    }
+    settings.put("acks", "all");
+    settings.put("enable.idempotence", true);
+    settings.put("max.block.ms", millis(block));
+    // KafkaSender has the deadlines: the client's would count the time behind earlier messages.
+    settings.put("delivery.timeout.ms", Integer.MAX_VALUE);
+    settings.put("key.serializer", ByteArraySerializer.class);
+    settings.put("value.serializer", ByteArraySerializer.class);
+    return settings;
+  }
+
+  /** Of a producer for large copies. The client compares its limits with the uncompressed size. */
+  public Map<String, Object> compressing(String codec) {
+    Map<String, Object> settings = producer();
+    int largest = Math.max(LARGEST_COPY_BYTES, largestRequest());
+    settings.put("compression.type", codec);
+    settings.put("compression.gzip.level", Deflater.BEST_COMPRESSION);
+    settings.put("max.request.size", largest);
+    settings.put("buffer.memory", largest);
+    settings.put("linger.ms", 0);
+    settings.computeIfPresent("client.id", (name, id) -> id + "-" + codec);
+    return settings;
+  }
+
+  /** In bytes. */
+  public int largestRequest() {
+    Object size = producer().getOrDefault("max.request.size", MAX_REQUEST_SIZE);
+    return Integer.parseInt(size.toString().trim());
+  }
+
+  /** The bounds grow with a larger {@code fetch.max.bytes}. */
+  public ReadAhead readAhead(int lanes) {
+    long bytes = ReadAhead.FETCH_BYTES;
+    try {
+      bytes = Math.max(bytes, Long.parseLong(user.getOrDefault("fetch.max.bytes", "0").trim()));
+    } catch (NumberFormatException e) {
+      LOG.debug("fetch.max.bytes is not a number, which the client reports");
+    }
+    return new ReadAhead(lanes, bytes);
+  }
+
+  /** For a topic with so many lanes. */
+  public Map<String, Object> consumer(SubscriptionSpec spec, int lanes) {
+    Map<String, Object> settings = common(ConsumerConfig.configNames());
+    settings.putIfAbsent("fetch.max.bytes", ReadAhead.FETCH_BYTES);
+    // The group's leader notices new partitions only then; the client's default is 5 min.
+    settings.putIfAbsent(METADATA_AGE, millis(CONSUMER_METADATA_AGE));
+    settings.putIfAbsent("max.partition.fetch.bytes", ReadAhead.partitionBytes(lanes));
+    if (!settings.containsKey("fetch.min.bytes")) { // otherwise the user wants fetches to wait
+      settings.putIfAbsent("fetch.max.wait.ms", millis(FETCH_WAIT));
+    }
+    // The system sizes it. With the client's 64 KiB the broker waits while records are handed out.
+    settings.putIfAbsent("receive.buffer.bytes", -1);
+    settings.putIfAbsent("max.poll.records", Math.min(MAX_POLL_RECORDS, spec.maxUnsettled()));
+    // For their sender, messages of an aborted transaction were never sent.
+    settings.putIfAbsent("isolation.level", "read_committed");
+    Object protocol = settings.getOrDefault("group.protocol", "classic");
+    if (!"consumer".equalsIgnoreCase(protocol.toString())) {
+      settings.putIfAbsent(
+          "partition.assignment.strategy", CooperativeStickyAssignor.class.getName());
+    }
+    settings.put("group.id", spec.group());
+    settings.put("enable.auto.commit", false);
+    settings.put("auto.offset.reset", "none");
+    settings.put("allow.auto.create.topics", false);
+    settings.put("key.deserializer", ByteArrayDeserializer.class);
+    settings.put("value.deserializer", ByteArrayDeserializer.class);
+    return settings;
+  }
+
+  /** How often a producer asks for the partitions of its topics. */
+  public Duration checkInterval() {
+    Duration longest = LONGEST_CHECK_INTERVAL;
+    Duration wanted = Durations.min(longest, span(admin(), METADATA_AGE).orElse(longest));
+    return wanted.compareTo(SHORTEST_CHECK_INTERVAL) < 0 ? SHORTEST_CHECK_INTERVAL : wanted;
+  }
+
+  /** For a consumer without a group. */
+  public Map<String, Object> cursor() {
+    Map<String, Object> settings =
+        consumer(new SubscriptionSpec("any", "none", CURSOR_POLL_RECORDS), 1);
+    settings.keySet().removeIf(name -> name.startsWith("group."));
+    return settings;
+  }
+
+  public Map<String, Object> admin() {
+    Map<String, Object> settings = common(AdminClientConfig.configNames());
+    Duration wait = config.connectTimeout();
+    settings.putIfAbsent("request.timeout.ms", millis(Durations.min(MAX_REQUEST, wait)));
+    // The client refuses a request timeout that exceeds that of the whole call.
+    Duration request = span(settings, "request.timeout.ms").orElse(wait);
+    Duration call = request.compareTo(wait) > 0 ? request : wait;
+    settings.putIfAbsent("default.api.timeout.ms", millis(call));
+    return settings;
+  }
+
+  /** For the checks of running consumers. Two clients with one id would collide in JMX. */
+  public Map<String, Object> backgroundAdmin() {
+    Map<String, Object> settings = admin();
+    settings.computeIfPresent("client.id", (name, id) -> id + "-checks");
+    return settings;
+  }
+
+  /** A setting in milliseconds; empty if it is not a number, which the client reports. */
+  private static Optional<Duration> span(Map<String, Object> settings, String name) {
+    try {
+      return Optional.ofNullable(settings.get(name))
+          .map(value -> Duration.ofMillis(Long.parseLong(value.toString().trim())));
+    } catch (NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+
+  private Map<String, Object> common(Set<String> known) {
+    Map<String, Object> settings = new HashMap<>(plugIns);
+    user.forEach(
+        (name, value) -> {
+          if (known.contains(name) || !isKnown(name)) {
+            settings.put(name, value);
+          }
+        });
+    return settings;
+  }
+
+  /** Why a client was not created. The outer exceptions only say that it was not. */
+  public String explained(RuntimeException failure) {
+    List<Throwable> causes = Causes.of(failure);
+    Set<String> said = new LinkedHashSet<>();
+    for (Throwable cause : causes.subList(Math.max(0, causes.size() - 2), causes.size())) {
+      String message = Objects.requireNonNullElse(cause.getMessage(), "");
+      boolean isPlain =
+          cause instanceof KafkaException || cause instanceof IllegalArgumentException;
+      if (!message.equals(String.valueOf(cause.getCause()))
+          && !message.startsWith("Failed to create new")) {
+        said.add(isPlain ? message : cause.getClass().getSimpleName() + " " + message);
+      }
+    }
+    String text = String.join(": ", said);
+    if (text.contains("'KafkaClient' entry")) {
+      text = "the login needs " + ConnectionProperties.JAAS + ", or a JAAS file. " + text;
+    }
+    // The parser quotes any word that it stumbles over, also a part of a password.
+    return text.contains("JAAS config") && user.containsKey(ConnectionProperties.JAAS)
+        ? ConnectionProperties.MALFORMED_JAAS
+        : withoutSecrets(text.isEmpty() ? failure.getMessage() : text);
+  }
+
+  /** The client's error about its settings, without values, which may be secret. */
+  String withoutSecrets(@Nullable String text) {
+    String safe = text == null ? "no reason given" : text;
+    for (Map.Entry<String, String> property : user.entrySet()) {
+      if (isSecret(property.getKey())) {
+        safe = without(property.getValue(), safe);
+        for (String quoted : AddressLogin.secretsIn(property.getValue())) {
+          safe = without(quoted, safe);
+        }
+      }
+    }
+    return without(config.address().password().orElse(""), safe);
+  }
+
+  private static String without(String secret, String text) {
+    return secret.isEmpty() ? text : text.replace(secret, "***");
+  }
+
+  /** The {@code security.protocol} in capitals. */
+  public String protocol() {
+    return user.getOrDefault(ConnectionProperties.PROTOCOL, "PLAINTEXT");
+  }
+
+  private static boolean isSecret(String name) {
+    String lower = name.toLowerCase(Locale.ROOT);
+    if (lower.matches("ssl\\.keystore\\.(location|type)")) {
+      return false;
+    }
+    return lower.contains("password")
+        || lower.endsWith("user.info")
+        || lower.contains("jaas")
+        || lower.contains("secret")
+        || lower.contains("key")
+        || lower.contains("token");
+  }
+
+  /** Kafka reads these as an int, and treats zero as invalid or as no wait at all. */
+  public static int millis(Duration duration) {
+    return (int) Math.max(1, Math.min(Integer.MAX_VALUE, duration.toMillis()));
+  }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import java.util.function.Consumer;
+import org.apache.kafka.common.errors.InterruptException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * With {@code group.protocol=consumer}, seeking and pausing wait for the client's thread. If an
+ * interrupt ended that, a lane would be read at a wrong position.
+ */
+public final class Uninterrupted {
+  private static final Logger LOG = LoggerFactory.getLogger(Uninterrupted.class);
+
+  private Uninterrupted() {}
+
+  /** Repeats a call of the client until no interrupt ends it, and leaves the flag set. */
+  public static void run(Runnable call) {
+    boolean interrupted = false;
+    try {
+      while (true) {
+        interrupted |= Thread.interrupted();
+        try {
+          call.run();
+          return;
+        } catch (InterruptException e) {
+          LOG.debug("Positioning a lane was interrupted, and is repeated");
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** Runs a step of closing with the flag cleared, so that the client does not skip it. */
+  public static void once(Runnable step, Consumer<RuntimeException> failed) {
+    boolean interrupted = Thread.interrupted();
+    try {
+      step.run();
+    } catch (RuntimeException e) {
+      failed.accept(e); // an InterruptException has set the flag itself
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.message;
+
+import io.bowline.message.RawMessage;
+import io.bowline.transport.Delivery;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+
+/** A delivered record. Key and headers are decoded by the first thread that reads them. */
+public final class KafkaDelivery implements Delivery {
+  private final ConsumerRecord<byte[], byte[]> record;
+
+  /** Copied from the record, which has left the processor's cache by the time it is settled. */
+  private final int lane;
+
+  private final long offset;
+  private final long generation;
+  private final int attempt;
+  private volatile @Nullable Map<String, String> headers;
+
+  /** Needs no lock: a string is never seen half-written, and all threads decode the same one. */
+  private @Nullable String key;
+
+  private int size = -1;
+
+  /** Written by the polling thread alone. */
+  private boolean settled;
+
+  public KafkaDelivery(ConsumerRecord<byte[], byte[]> record, long generation, int attempt) {
+    this.record = record;
+    this.lane = record.partition();
+    this.offset = record.offset();
+    this.generation = generation;
+    this.attempt = attempt;
+  }
+
+  @Override
+  public String topic() {
+    return record.topic();
+  }
+
+  @Override
+  public int lane() {
+    return lane;
+  }
+
+  @Override
+  public @Nullable String key() {
+    String known = key;
+    if (known == null) {
+      known = KafkaRecords.key(record);
+      key = known;
+    }
+    return known;
+  }
+
+  @Override
+  public Map<String, String> headers() {
+    Map<String, String> known = headers;
+    if (known == null) {
+      known = KafkaRecords.headers(record);
+      headers = known;
+    }
+    return known;
+  }
+
+  @Override
+  public byte[] body() {
+    return KafkaRecords.body(record);
+  }
+
+  @Override
+  public int size() {
+    return size >= 0 ? size : size(record);
+  }
+
+  /** Keeps its size, which is known already; called before it is handed out. */
+  public KafkaDelivery sized(int bytes) {
+    size = bytes;
+    return this;
+  }
+
+  /**
+   * The bytes of body, key and headers. Reading a header also makes the client copy it: until then,
+   * it keeps the whole response of the broker in memory.
+   */
+  public static int size(ConsumerRecord<byte[], byte[]> record) {
+    int size = length(record.key()) + length(record.value());
+    for (Header header : record.headers()) {
+      size += header.key().length() + length(header.value());
+    }
+    return size;
+  }
+
+  private static int length(byte @Nullable [] bytes) {
+    return bytes == null ? 0 : bytes.length;
+  }
+
+  @Override
+  public RawMessage raw() {
+    return KafkaRecords.raw(record);
+  }
+
+  @Override
+  public int attempt() {
+    return attempt;
+  }
+
+  /** The offset. */
+  @Override
+  public String position() {
+    return Long.toString(record.offset());
+  }
+
+  /** {@code topic/partition/offset}, since a Kafka record has no id. */
+  @Override
+  public String nativeId() {
+    return record.topic() + "/" + record.partition() + "/" + record.offset();
+  }
+
+  @Override
+  public OptionalLong logTimestamp() {
+    return OptionalLong.of(Math.max(0, record.timestamp()));
+  }
+
+  @Override
+  public String toString() {
+    return "KafkaDelivery[" + nativeId() + ", attempt=" + attempt + "]";
+  }
+
+  public long offset() {
+    return offset;
+  }
+
+  /** The assignment of the partition during which the record was handed out. */
+  public long generation() {
+    return generation;
+  }
+
+  /**
+   * Settles it.
+   *
+   * @return false if it was settled before
+   */
+  public boolean settle() {
+    boolean first = !settled;
+    settled = true;
+    return first;
+  }
+
+  /** A delivery of this record for one more attempt. */
+  public KafkaDelivery again() {
+    return new KafkaDelivery(record, generation, attempt + 1);
+  }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.message;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.message.RawMessage;
+import io.bowline.transport.Outgoing;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts messages to Kafka records and back: key and headers are UTF-8, the body is unchanged.
+ */
+public final class KafkaRecords {
+  private static final byte[] NOTHING = {};
+  private static final char REPLACEMENT = '\uFFFD';
+
+  private KafkaRecords() {}
+
+  /** Sets the partition explicitly to the lane, so that no partitioner decides. */
+  public static ProducerRecord<byte[], byte[]> record(Outgoing message) {
+    if (message.raw().isPresent()) {
+      return copy(message, message.raw().get());
+    }
+    String key = message.key();
+    ProducerRecord<byte[], byte[]> record =
+        new ProducerRecord<>(
+            message.topic(),
+            message.lane(),
+            key == null ? null : key.getBytes(UTF_8),
+            message.body());
+    Headers headers = record.headers();
+    message.eachHeader((name, value) -> headers.add(new RecordHeader(name, value)));
+    return record;
+  }
+
+  /** Headers passed to the constructor of a record would be copied again. */
+  private static void addTexts(Headers headers, Map<String, String> texts) {
+    for (Map.Entry<String, String> header : texts.entrySet()) {
+      headers.add(new RecordHeader(header.getKey(), header.getValue().getBytes(UTF_8)));
+    }
+  }
+
+  private static ProducerRecord<byte[], byte[]> copy(Outgoing message, RawMessage raw) {
+    ProducerRecord<byte[], byte[]> record =
+        new ProducerRecord<>(
+            message.topic(),
+            message.lane(),
+            raw.key().orElse(null),
+            raw.hasBody() ? message.body() : null);
+    for (RawMessage.Header header : raw.headers()) {
+      byte[] value = header.value().map(KafkaRecords::bytes).orElse(null);
+      record.headers().add(new RecordHeader(header.name(), value));
+    }
+    addTexts(record.headers(), raw.rest(message.headers()));
+    return record;
+  }
+
+  /** The values are bytes, unless the message was read from another kind of broker. */
+  private static byte[] bytes(Object value) {
+    return value instanceof byte[] ours ? ours : value.toString().getBytes(UTF_8);
+  }
+
+  static RawMessage raw(ConsumerRecord<byte[], byte[]> record) {
+    List<RawMessage.Header> headers = new ArrayList<>();
+    for (Header header : record.headers()) {
+      headers.add(new RawMessage.Header(header.key(), Optional.ofNullable(header.value())));
+    }
+    return new RawMessage(
+        Optional.ofNullable(record.key()), headers, record.value() != null, Map.of());
+  }
+
+  static @Nullable String key(ConsumerRecord<byte[], byte[]> record) {
+    byte[] key = record.key();
+    return key == null ? null : text(key);
+  }
+
+  /** Headers in their order, unmodifiable; of a repeated name the last value. */
+  public static Map<String, String> headers(ConsumerRecord<byte[], byte[]> record) {
+    Header[] all = record.headers().toArray();
+    if (all.length == 1) { // most messages have only the stamp
+      return Map.of(all[0].key(), value(all[0]));
+    }
+    Map<String, String> headers = new LinkedHashMap<>();
+    for (Header header : all) {
+      headers.put(header.key(), value(header));
+    }
+    return Collections.unmodifiableMap(headers);
+  }
+
+  private static String value(Header header) {
+    byte[] value = header.value();
+    return value == null ? "" : text(value);
+  }
+
+  /** The body; empty for a tombstone. */
+  static byte[] body(ConsumerRecord<byte[], byte[]> record) {
+    byte[] body = record.value();
+    return body == null ? NOTHING : body;
+  }
+
+  /**
+   * Decodes bytes as text, or as 0x and hex digits if they are not UTF-8: replacement characters
+   * could make different keys equal.
+   */
+  static String text(byte[] bytes) {
+    String text = new String(bytes, UTF_8);
+    boolean exact = text.indexOf(REPLACEMENT) < 0 || Arrays.equals(text.getBytes(UTF_8), bytes);
+    return exact ? text : "0x" + HexFormat.of().formatHex(bytes);
+  }
+}

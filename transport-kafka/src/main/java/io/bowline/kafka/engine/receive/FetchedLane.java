@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import io.bowline.kafka.engine.message.KafkaDelivery;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+
+/** The fetched records of one lane, and the position after them. Confined to the polling thread. */
+final class FetchedLane {
+  /** About what the objects of a record take. */
+  static final int OVERHEAD_BYTES = 250;
+
+  private record Sized(ConsumerRecord<byte[], byte[]> record, long bytes) {}
+
+  private final int lane;
+  private final Deque<Sized> records = new ArrayDeque<>();
+  private long bytes;
+  private OffsetAndMetadata position;
+  private boolean full;
+
+  FetchedLane(int lane, OffsetAndMetadata position) {
+    this.lane = lane;
+    this.position = position;
+  }
+
+  int lane() {
+    return lane;
+  }
+
+  /** The next offset to fetch, with the leader epoch of the record before it. */
+  OffsetAndMetadata position() {
+    return position;
+  }
+
+  void continuesAt(OffsetAndMetadata next) {
+    position = next;
+  }
+
+  /** Adds the records of one poll; the lane continues after them. */
+  void add(List<ConsumerRecord<byte[], byte[]>> fetched) {
+    for (ConsumerRecord<byte[], byte[]> record : fetched) {
+      long size = OVERHEAD_BYTES + (long) KafkaDelivery.size(record);
+      records.add(new Sized(record, size));
+      bytes += size;
+    }
+    continueAfterLast();
+  }
+
+  ConsumerRecord<byte[], byte[]> first() {
+    return records.element().record;
+  }
+
+  ConsumerRecord<byte[], byte[]> take() {
+    Sized first = records.remove();
+    bytes -= first.bytes;
+    return first.record;
+  }
+
+  /** The {@link KafkaDelivery#size()} of the record that is taken next. */
+  int sizeOfFirst() {
+    return (int) (records.element().bytes - OVERHEAD_BYTES);
+  }
+
+  int size() {
+    return records.size();
+  }
+
+  boolean isEmpty() {
+    return records.isEmpty();
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  /** Whether it has reached its share, and has not fallen to three quarters of it since. */
+  boolean isFull(long share) {
+    full = bytes >= share || (full && bytes > share - share / 4);
+    return full;
+  }
+
+  /**
+   * Drops the newest records that exceed these bytes, but never the oldest, and moves the position
+   * back to them.
+   *
+   * @return whether any was dropped
+   */
+  boolean trim(long most) {
+    long before = bytes;
+    while (bytes > most && records.size() > 1) {
+      bytes -= records.removeLast().bytes;
+    }
+    if (bytes == before) {
+      return false;
+    }
+    full = true;
+    continueAfterLast();
+    return true;
+  }
+
+  private void continueAfterLast() {
+    ConsumerRecord<byte[], byte[]> last = records.getLast().record;
+    Optional<Integer> leaderEpoch = last.leaderEpoch();
+    position = new OffsetAndMetadata(last.offset() + 1, leaderEpoch, "");
+  }
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import io.bowline.kafka.engine.connect.ReadAhead;
+import io.bowline.kafka.engine.message.KafkaDelivery;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.IntUnaryOperator;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+
+/**
+ * Records that the client has returned but that were not handed out, by lane, within the bounds of
+ * {@link ReadAhead}. If their lane moves, another member gets them. Confined to the polling thread.
+ */
+final class FetchedRecords {
+  private final HeldLanes held;
+  private final ReadAhead bounds;
+  private final Fences fences;
+
+  /** The lanes that have a position. */
+  private final Map<Integer, FetchedLane> lanes = new HashMap<>();
+
+  /** The lanes that have records, in the order of their turns. */
+  private final Deque<FetchedLane> turns = new ArrayDeque<>();
+
+  FetchedRecords(HeldLanes held, ReadAhead bounds, Fences fences) {
+    this.fences = fences;
+    this.held = held;
+    this.bounds = bounds;
+  }
+
+  /** Sets the position of a lane, after all added records. */
+  void continuesAt(int lane, OffsetAndMetadata position) {
+    FetchedLane fetched = lanes.computeIfAbsent(lane, number -> new FetchedLane(number, position));
+    fetched.continuesAt(position);
+    if (fetched.isEmpty()) {
+      held.nothingBefore(lane, position);
+    }
+  }
+
+  /** The next offset to fetch of a lane that has a position. */
+  OffsetAndMetadata position(int lane) {
+    return of(lane).position();
+  }
+
+  /**
+   * Adds records, at least one, to a lane that has a position.
+   *
+   * @return their bytes
+   */
+  long add(int lane, List<ConsumerRecord<byte[], byte[]>> records) {
+    FetchedLane fetched = of(lane);
+    if (fetched.isEmpty()) {
+      turns.add(fetched);
+    }
+    long before = fetched.bytes();
+    fetched.add(records);
+    return fetched.bytes() - before;
+  }
+
+  boolean has(int lane) {
+    FetchedLane fetched = lanes.get(lane);
+    return fetched != null && !fetched.isEmpty();
+  }
+
+  /** Whether nothing more should be fetched for a lane that has a position. */
+  boolean isFull(int lane) {
+    return of(lane).isFull(share());
+  }
+
+  /** How many records {@link #handOut} could find. */
+  long ready(IntUnaryOperator room) {
+    long ready = 0;
+    for (FetchedLane fetched : turns) {
+      int lane = fetched.lane();
+      long most =
+          fences.holds(lane) ? 0 : Math.min(room.applyAsInt(lane), held.untilSpanLimit(lane));
+      ready += Math.max(0, Math.min(most, fetched.size()));
+    }
+    return ready;
+  }
+
+  /** Hands out at most {@code max} records. A lane that had its turn comes last the next time. */
+  void handOut(int max, IntUnaryOperator room, List<? super KafkaDelivery> found) {
+    int left = max;
+    for (int i = turns.size(); i > 0 && left > 0; i--) {
+      FetchedLane fetched = turns.remove();
+      left -= handOut(fetched, Math.min(left, room.applyAsInt(fetched.lane())), found);
+      if (fetched.isEmpty()) {
+        held.nothingBefore(fetched.lane(), fetched.position());
+      } else {
+        turns.add(fetched);
+      }
+    }
+  }
+
+  private int handOut(FetchedLane fetched, int max, List<? super KafkaDelivery> found) {
+    long most = Math.min(max, held.untilSpanLimit(fetched.lane()));
+    int count = 0;
+    for (; count < most && !fetched.isEmpty() && fences.pass(fetched.first()); count++) {
+      int size = fetched.sizeOfFirst();
+      found.add(Objects.requireNonNull(held.handOut(fetched.take())).sized(size));
+    }
+    return count;
+  }
+
+  /**
+   * If the records exceed their bound, cuts the largest lanes back to an equal part of it.
+   *
+   * @param spared lanes that cannot be fetched again
+   * @return the lanes whose position has moved back
+   */
+  List<Integer> trim(Set<Integer> spared) {
+    long excess = -bounds.mostBytes();
+    for (FetchedLane fetched : turns) {
+      excess += fetched.bytes();
+    }
+    if (excess <= 0) {
+      return List.of();
+    }
+    List<FetchedLane> largestFirst = new ArrayList<>(turns);
+    largestFirst.sort(Comparator.comparingLong(FetchedLane::bytes).reversed());
+    long part = bounds.mostBytes() / turns.size();
+    List<Integer> trimmed = new ArrayList<>();
+    for (FetchedLane fetched : largestFirst) {
+      long before = fetched.bytes();
+      if (excess > 0 && !spared.contains(fetched.lane()) && fetched.trim(part)) {
+        excess -= before - fetched.bytes();
+        trimmed.add(fetched.lane());
+      }
+    }
+    return trimmed;
+  }
+
+  /** Drops the records and positions of these lanes. */
+  void drop(Set<Integer> gone) {
+    lanes.keySet().removeAll(gone);
+    fences.drop(gone);
+    turns.removeIf(fetched -> gone.contains(fetched.lane()));
+  }
+
+  private long share() {
+    return Math.max(1, bounds.sharedBytes() / Math.max(1, turns.size()));
+  }
+
+  private FetchedLane of(int lane) {
+    return Objects.requireNonNull(lanes.get(lane));
+  }
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import io.bowline.kafka.engine.connect.KafkaAnswers;
+import io.bowline.kafka.engine.connect.KafkaVerdicts;
+import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.errors.UnknownMemberIdException;
+
+/**
+ * Commits the start of a new group, for all partitions in one request. A partition without a commit
+ * is then one that was added later. For one call.
+ */
+public final class FirstCommits {
+  private static final Duration POLL = Duration.ofMillis(50);
+
+  private final Supplier<Admin> admin;
+  private final String topic;
+  private final String group;
+  private final Duration patience;
+  private final Supplier<Consumer<byte[], byte[]>> members;
+  private final String tried;
+
+  /**
+   * Uses this client.
+   *
+   * @param patience the longest wait for one answer, and for joining the group
+   * @param members opens a consumer of the group
+   */
+  public FirstCommits(
+      Supplier<Admin> admin,
+      SubscriptionSpec spec,
+      Duration patience,
+      Supplier<Consumer<byte[], byte[]>> members) {
+    this.admin = admin;
+    this.topic = spec.topic();
+    this.group = spec.group();
+    this.patience = patience;
+    this.members = members;
+    this.tried = "Storing the start of group " + group + " in topic " + topic + " on Kafka";
+  }
+
+  /** Returns false if the group has commits for the topic. */
+  public boolean store(int partitions, Optional<Instant> time) {
+    if (hasCommits()) {
+      return false; // an existing group needs no answer of each partition's leader
+    }
+    Map<TopicPartition, OffsetAndMetadata> start = offsets(partitions, OffsetSpec.latest());
+    time.ifPresent(
+        at -> start.putAll(offsets(partitions, OffsetSpec.forTimestamp(at.toEpochMilli()))));
+    // Asked after the offsets: these then precede the start of every other member, so overwriting
+    // its commits skips nothing.
+    if (hasCommits()) {
+      return false;
+    }
+    try {
+      KafkaAnswers.await(
+          admin.get().alterConsumerGroupOffsets(group, start).all(), patience, tried);
+      return true;
+    } catch (TransportException e) {
+      if (e.getCause() instanceof UnknownMemberIdException) {
+        return !hasCommits() && commitAsMember(start);
+      }
+      throw e;
+    }
+  }
+
+  private boolean hasCommits() {
+    return KafkaAnswers.await(
+            admin.get().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata(group),
+            patience,
+            tried)
+        .entrySet()
+        .stream()
+        .anyMatch(commit -> commit.getValue() != null && commit.getKey().topic().equals(topic));
+  }
+
+  /** Leaves out partitions without such an offset. Open transactions count as not yet written. */
+  private Map<TopicPartition, OffsetAndMetadata> offsets(int partitions, OffsetSpec which) {
+    Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
+    for (int lane = 0; lane < partitions; lane++) {
+      wanted.put(new TopicPartition(topic, lane), which);
+    }
+    ListOffsetsOptions options = new ListOffsetsOptions(IsolationLevel.READ_COMMITTED);
+    Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+    KafkaAnswers.onceKnown(
+            patience,
+            () ->
+                KafkaAnswers.await(admin.get().listOffsets(wanted, options).all(), patience, tried))
+        .forEach(
+            (partition, found) -> {
+              if (found.offset() >= 0) {
+                offsets.put(partition, new OffsetAndMetadata(found.offset()));
+              }
+            });
+    return offsets;
+  }
+
+  /** While a group has members, as of its other topics, only a member may commit. */
+  private boolean commitAsMember(Map<TopicPartition, OffsetAndMetadata> start) {
+    long end = System.nanoTime() + patience.toNanos();
+    try (Consumer<byte[], byte[]> member = members.get()) {
+      AtomicBoolean joined = new AtomicBoolean();
+      member.subscribe(List.of(topic), new ReadingNothing(member, joined));
+      while (System.nanoTime() - end < 0) {
+        member.poll(POLL);
+        if (joined.get()) {
+          if (hasCommits()) {
+            return false;
+          }
+          try {
+            member.commitSync(start, patience);
+            return true;
+          } catch (RebalanceInProgressException | CommitFailedException again) {
+            // The next poll joins again.
+          }
+        }
+      }
+    } catch (KafkaException e) {
+      throw KafkaVerdicts.exception(Moment.POLLED, tried, e);
+    }
+    throw new TransportException(
+        Verdict.UNKNOWN,
+        "%s failed: its other members did not finish a rebalance within %s. Start again, or raise the connect timeout"
+            .formatted(tried, patience));
+  }
+
+  private record ReadingNothing(Consumer<byte[], byte[]> member, AtomicBoolean joined)
+      implements ConsumerRebalanceListener {
+    @Override
+    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+      member.pause(partitions);
+      partitions.forEach(partition -> member.seek(partition, 0)); // a poll needs positions
+      joined.set(true);
+    }
+
+    @Override
+    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+      // Nothing was read.
+    }
+  }
+}

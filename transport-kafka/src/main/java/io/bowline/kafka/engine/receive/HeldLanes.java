@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import io.bowline.kafka.engine.message.KafkaDelivery;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The assigned lanes of a subscription and their progress. Attempts are remembered beyond an
+ * assignment, so that they do not decrease when a lane returns. Confined to the polling thread.
+ */
+final class HeldLanes {
+
+  private final String topic;
+  private final long maxSpan;
+  private final Map<Integer, PartitionProgress> held = new HashMap<>();
+  private final Map<Integer, Map<Long, Integer>> earlierAttempts = new HashMap<>();
+  private long assignments;
+  private String note = "";
+  private boolean commits = true;
+
+  /**
+   * @param maxSpan the most offsets of a lane between the oldest message that was not accepted and
+   *     the last one handed out: they are all redelivered after a crash. At the limit the lane is
+   *     not read further until that message is accepted
+   */
+  HeldLanes(String topic, long maxSpan) {
+    this.topic = topic;
+    this.maxSpan = maxSpan;
+  }
+
+  /** Begins a new assignment of each of these lanes. */
+  void assign(Set<Integer> lanes) {
+    lanes.forEach(lane -> held.put(lane, new PartitionProgress(++assignments)));
+  }
+
+  /**
+   * Reading of a lane starts at this offset.
+   *
+   * @param isCommitted false if it has yet to be committed
+   */
+  void startsAt(int lane, long offset, boolean isCommitted) {
+    Objects.requireNonNull(held.get(lane)).startsAt(offset, isCommitted);
+  }
+
+  /** Ends the assignment of these lanes; their deliveries can no longer be settled. */
+  void drop(Set<Integer> lanes) {
+    for (int lane : lanes) {
+      PartitionProgress ended = held.remove(lane);
+      if (ended != null) {
+        // Limited by the number of lanes and of unsettled deliveries.
+        Map<Long, Integer> attempts = new HashMap<>(earlierAttempts.getOrDefault(lane, Map.of()));
+        attempts.keySet().removeIf(offset -> offset < ended.reached());
+        attempts.putAll(ended.open());
+        earlierAttempts.put(lane, attempts);
+      }
+    }
+  }
+
+  /**
+   * Ends the assignment of these lanes, because their offsets belong to other messages from now on.
+   */
+  void forget(Set<Integer> lanes) {
+    drop(lanes);
+    lanes.forEach(earlierAttempts::remove);
+  }
+
+  /** Forgets all lanes, also those that were revoked earlier. */
+  void forgetAll() {
+    held.clear();
+    earlierAttempts.clear();
+  }
+
+  /** The assigned lanes. */
+  Set<Integer> lanes() {
+    return new HashSet<>(held.keySet());
+  }
+
+  /** Whether a lane is assigned. */
+  boolean holds(int lane) {
+    return held.containsKey(lane);
+  }
+
+  /** Hands out a fetched record; null if its lane was revoked. */
+  @Nullable KafkaDelivery handOut(ConsumerRecord<byte[], byte[]> record) {
+    PartitionProgress progress = held.get(record.partition());
+    if (progress == null) {
+      return null;
+    }
+    int attempt = 1 + takeEarlierAttempts(record);
+    progress.handedOut(record.offset(), attempt);
+    progress.readFrom(record.leaderEpoch());
+    return new KafkaDelivery(record, progress.generation(), attempt);
+  }
+
+  private int takeEarlierAttempts(ConsumerRecord<byte[], byte[]> record) {
+    Map<Long, Integer> earlier =
+        earlierAttempts.isEmpty() ? null : earlierAttempts.get(record.partition());
+    Integer attempts = earlier == null ? null : earlier.remove(record.offset());
+    if (earlier != null && earlier.isEmpty()) {
+      earlierAttempts.remove(record.partition());
+    }
+    return attempts == null ? 0 : attempts;
+  }
+
+  /** Hands out a released delivery for another attempt. */
+  KafkaDelivery handOutAgain(KafkaDelivery delivery) {
+    KafkaDelivery again = delivery.again();
+    PartitionProgress progress = held.get(delivery.lane());
+    if (progress != null) {
+      progress.handedOut(again.offset(), again.attempt());
+    }
+    return again;
+  }
+
+  /** Everything below this offset was handed out; the rest are gaps. */
+  void nothingBefore(int lane, OffsetAndMetadata next) {
+    PartitionProgress progress = held.get(lane);
+    if (progress != null) {
+      progress.nothingBefore(next.offset());
+      progress.readFrom(next.leaderEpoch());
+    }
+  }
+
+  /**
+   * Whether a delivery can be settled: it was handed out during the present assignment, and is not
+   * settled.
+   */
+  boolean isOurs(KafkaDelivery delivery) {
+    PartitionProgress progress = held.get(delivery.lane());
+    return progress != null && progress.isOpen(delivery.generation(), delivery.offset());
+  }
+
+  /** Marks a delivery as accepted; false if it can no longer be settled. */
+  boolean succeeded(KafkaDelivery delivery) {
+    PartitionProgress progress = held.get(delivery.lane());
+    return progress != null && progress.succeeded(delivery.generation(), delivery.offset());
+  }
+
+  /** Whether a lane has reached its span limit. */
+  boolean atSpanLimit(int lane) {
+    return untilSpanLimit(lane) <= 0;
+  }
+
+  /** How many more offsets of a lane may be handed out. */
+  long untilSpanLimit(int lane) {
+    PartitionProgress progress = held.get(lane);
+    return maxSpan - (progress == null ? 0 : progress.span());
+  }
+
+  /** Nothing is committed from now on, not even where a lane starts. */
+  void commitNothing() {
+    commits = false;
+  }
+
+  /** The offsets that have to be committed. */
+  Map<TopicPartition, OffsetAndMetadata> committable() {
+    if (!commits) {
+      return Map.of();
+    }
+    Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+    held.forEach(
+        (lane, progress) ->
+            progress
+                .committable()
+                .ifPresent(offset -> offsets.put(partition(lane), withEpoch(progress, offset))));
+    return offsets;
+  }
+
+  void committed(Map<TopicPartition, OffsetAndMetadata> offsets) {
+    offsets.forEach(
+        (partition, offset) -> {
+          PartitionProgress progress = held.get(partition.partition());
+          if (progress != null) {
+            progress.committed(offset.offset());
+          }
+        });
+  }
+
+  /** Sets the metadata of the commits from now on. */
+  void note(String metadata) {
+    note = metadata;
+  }
+
+  TopicPartition partition(int lane) {
+    return new TopicPartition(topic, lane);
+  }
+
+  /**
+   * Adds the leader epoch, so that the next owner notices if the log was truncated below the
+   * offset.
+   */
+  private OffsetAndMetadata withEpoch(PartitionProgress progress, long offset) {
+    return new OffsetAndMetadata(offset, progress.leaderEpoch(), note);
+  }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import io.bowline.gap.Gap.Cause;
+import io.bowline.transport.Loss;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Describes the losses that Kafka's offsets reveal. An incident is computed from what all members
+ * see alike, and includes the topic's id, because offsets and epochs start again with a topic.
+ */
+public final class KafkaLosses {
+  /** Incidents stay exact in JSON. */
+  private static final long INCIDENT_BITS = (1L << 52) - 1;
+
+  private KafkaLosses() {}
+
+  /** The log begins after the next offset to read. */
+  public static Loss retention(Uuid topic, int lane, long position, LaneLookup.Log log) {
+    return new Loss(
+        lane,
+        Cause.RETENTION,
+        incident(topic, Cause.RETENTION, position),
+        log.oldest() - position,
+        ("retention deleted offsets %d to %d before the group had processed them; the count"
+             + " includes any transaction markers and compacted records. Reading continues at %d."
+             + " Raise the topic's retention, or find out why the group fell behind")
+            .formatted(position, log.oldest() - 1, log.oldest()));
+  }
+
+  /** The next offset to read is not part of the log. Each truncation has its own leader epoch. */
+  public static Loss truncation(Uuid topic, int lane, long position, LaneLookup.Log log) {
+    long epoch = log.leaderEpoch().map(Integer::longValue).orElse(position);
+    return new Loss(
+        lane,
+        Cause.TRUNCATION,
+        incident(topic, Cause.TRUNCATION, epoch),
+        0,
+        ("the log was cut back below offset %d, the next one to read, by an unclean leader"
+             + " election, a restore or a new topic of the same name. It is not known whether it"
+             + " had unread messages. Reading continues at %d, the oldest offset, so messages may"
+             + " be redelivered. Check unclean.leader.election.enable, and have the senders resend")
+            .formatted(position, log.oldest()));
+  }
+
+  /**
+   * The group read another topic of this name. Even a member without a backlog cannot know what was
+   * written after its last fetch.
+   */
+  public static Loss deletion(Uuid topic, int lane, LaneLookup.Log log) {
+    return new Loss(
+        lane,
+        Cause.DELETION,
+        incident(topic, Cause.DELETION, 0),
+        0,
+        ("the topic was deleted and created again, and has the id %s now. It is not known whether"
+                + " the deleted one had unread messages. Reading continues at %d, the oldest"
+                + " offset. If the senders were still writing, have them resend")
+            .formatted(topic, log.oldest()));
+  }
+
+  private static long incident(Uuid topic, Cause cause, long number) {
+    long kind = cause == Cause.RETENTION ? 0 : cause == Cause.TRUNCATION ? 1 : 2;
+    return (topic.getLeastSignificantBits() ^ (kind << 50) ^ number) & INCIDENT_BITS;
+  }
+}

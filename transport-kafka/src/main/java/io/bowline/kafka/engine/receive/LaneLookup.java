@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+
+/**
+ * The answers that decide where a lane is read. Each arrives or fails by itself, in bounded time.
+ *
+ * @param commit of the group; empty if it has none
+ */
+public record LaneLookup(
+    CompletableFuture<TopicWatch.Seen> topic,
+    CompletableFuture<Optional<OffsetAndMetadata>> commit,
+    CompletableFuture<Log> log) {
+
+  /**
+   * A partition as its leader reports it.
+   *
+   * @param oldest the first offset that retention has left
+   * @param leaderEpoch the present one; empty if the broker has none
+   */
+  public record Log(long oldest, Optional<Integer> leaderEpoch) {}
+}

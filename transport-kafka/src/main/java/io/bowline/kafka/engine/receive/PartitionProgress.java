@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Computes the offset that may be committed for one partition, during one assignment: the lowest
+ * one that was handed out and not accepted, or else the read position. Records that were only
+ * fetched do not count. Pure; confined to the polling thread.
+ */
+final class PartitionProgress {
+  private static final long NONE = -1;
+
+  private final long generation;
+
+  private final OpenOffsets open = new OpenOffsets();
+
+  /**
+   * All records below this offset were handed out. Offsets have gaps, so the position is set rather
+   * than counted.
+   */
+  private long next = NONE;
+
+  private long committed = NONE;
+  private Optional<Integer> leaderEpoch = Optional.empty();
+
+  /**
+   * Begins an assignment.
+   *
+   * @param generation distinguishes the assignments of the partition: deliveries of an earlier one
+   *     cannot be settled any more
+   */
+  PartitionProgress(long generation) {
+    this.generation = generation;
+  }
+
+  long generation() {
+    return generation;
+  }
+
+  /**
+   * Reading starts at this offset.
+   *
+   * @param isCommitted false if it has yet to be committed
+   */
+  void startsAt(long offset, boolean isCommitted) {
+    next = offset;
+    committed = isCommitted ? offset : NONE;
+  }
+
+  /** A record was handed out for the {@code attempt}-th time. */
+  void handedOut(long offset, int attempt) {
+    if (next == NONE) {
+      // Reading started here, so there is nothing to commit below.
+      committed = offset;
+    }
+    open.put(offset, attempt);
+    next = Math.max(next, offset + 1);
+  }
+
+  /** There is no record between those handed out and this offset, for example after compaction. */
+  void nothingBefore(long offset) {
+    next = Math.max(next, offset);
+  }
+
+  /**
+   * A record was accepted.
+   *
+   * @return false, changing nothing, if it was handed out during another assignment or accepted
+   *     before
+   */
+  boolean succeeded(long generation, long offset) {
+    return generation == this.generation && open.remove(offset);
+  }
+
+  /** Whether a record was handed out during this assignment and is not settled. */
+  boolean isOpen(long generation, long offset) {
+    return generation == this.generation && open.contains(offset);
+  }
+
+  /** The offset to commit; empty if it is committed already. Never decreases. */
+  OptionalLong committable() {
+    long reached = reached();
+    return reached > committed ? OptionalLong.of(reached) : OptionalLong.empty();
+  }
+
+  void committed(long offset) {
+    committed = Math.max(committed, offset);
+  }
+
+  /** The number of offsets between the committable one and the last one handed out. */
+  long span() {
+    return next == NONE ? 0 : next - reached();
+  }
+
+  /** The leader epoch of the last record, if known. */
+  Optional<Integer> leaderEpoch() {
+    return leaderEpoch;
+  }
+
+  /** Sets the leader epoch; an unknown one changes nothing. */
+  void readFrom(Optional<Integer> leaderEpoch) {
+    if (leaderEpoch.isPresent()) {
+      this.leaderEpoch = leaderEpoch;
+    }
+  }
+
+  /** The offsets that are not settled, each with its last attempt. */
+  Map<Long, Integer> open() {
+    return open.all();
+  }
+
+  /** The lowest offset that was not accepted; negative if nothing was read. */
+  long reached() {
+    return open.isEmpty() ? next : open.first();
+  }
+}

@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import io.bowline.kafka.engine.connect.BatchedRequest.Pace;
+import io.bowline.kafka.engine.connect.KafkaAnswers;
+import io.bowline.kafka.engine.connect.KafkaSettings;
+import io.bowline.kafka.engine.connect.KafkaVerdicts;
+import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
+import io.bowline.kafka.engine.connect.Lookups;
+import io.bowline.kafka.engine.connect.Lookups.Offset;
+import io.bowline.kafka.engine.connect.SafeSettings;
+import io.bowline.kafka.engine.connect.SharedAdmin;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.clients.admin.DescribeProducersOptions;
+import org.apache.kafka.clients.admin.ProducerState;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The requests of a subscription to the admin client. Only {@link #checkAccess} waits. All but
+ * {@link #cleanupPolicy} need only the permissions of a consumer. Thread-safe.
+ */
+public final class ReadingRequests {
+  private static final Logger LOG = LoggerFactory.getLogger(ReadingRequests.class);
+
+  /** Short, so that a silent cluster is noticed. */
+  private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(2);
+
+  /** Long enough for a busy broker. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * What the subscriptions of a transport share.
+   *
+   * @param foreground the client for what a thread waits for
+   * @param background the client for all other look-ups
+   * @param watch for the periodic check of topics
+   * @param silence for the periodic check of silent lanes
+   * @param positions for what a lane waits for, while other lanes are read
+   * @param awaited for what the polling thread waits for
+   */
+  public record Shared(
+      SharedAdmin foreground,
+      SharedAdmin background,
+      Lookups watch,
+      Lookups silence,
+      Lookups positions,
+      Lookups awaited) {
+    public Shared(SharedAdmin foreground, SharedAdmin background) {
+      this(
+          foreground,
+          background,
+          new Lookups(background, WATCH_TIMEOUT, Pace.PERIODIC),
+          new Lookups(background, TIMEOUT, Pace.PERIODIC),
+          new Lookups(background, TIMEOUT, Pace.BACKGROUND),
+          new Lookups(foreground, TIMEOUT, Pace.PROMPT));
+    }
+  }
+
+  private final Shared shared;
+  private final String topic;
+  private final String group;
+
+  /** Asked ahead, for the first call of {@link #cleanupPolicy}. */
+  private final AtomicReference<@Nullable CompletableFuture<KafkaSettings>> firstSettings =
+      new AtomicReference<>();
+
+  public ReadingRequests(Shared shared, SubscriptionSpec spec) {
+    this.shared = shared;
+    this.topic = spec.topic();
+    this.group = spec.group();
+  }
+
+  /** Sends what the start of a subscription waits for; returns the look-up of a commit. */
+  public Future<?> begin() {
+    firstSettings.set(shared.awaited.settings(topic));
+    return shared.awaited.commits(group, List.of(partition(0))).apply(partition(0));
+  }
+
+  /**
+   * Waits for the look-up of a commit, to fail early.
+   *
+   * @throws TransportException REFUSED if the group may not be read
+   */
+  public void checkAccess(Future<?> commit) {
+    try {
+      KafkaAnswers.join(commit);
+    } catch (CompletionException e) {
+      String who = "topic " + topic + " group " + group;
+      Throwable cause = KafkaAnswers.cause(e);
+      if (KafkaVerdicts.endsSubscription(cause)) {
+        throw KafkaVerdicts.exception(Moment.POLLED, "Subscribing to " + who, cause);
+      }
+      LOG.debug("The committed offsets of {} are not known yet", who, e);
+    }
+  }
+
+  /** The topic, for a {@link TopicWatch}. A cluster that is slow but answers gets more time. */
+  public CompletableFuture<TopicWatch.Seen> topic() {
+    return topic(shared.watch)
+        .exceptionallyCompose(
+            failure ->
+                KafkaAnswers.cause(failure) instanceof TimeoutException
+                        && shared.background.answeredWithin(WATCH_TIMEOUT)
+                    ? topic(shared.silence)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private CompletableFuture<TopicWatch.Seen> topic(Lookups lookups) {
+    return lookups
+        .topic(topic)
+        .thenApply(found -> new TopicWatch.Seen(found.topicId(), found.partitions().size()));
+  }
+
+  /** The ends of lanes without their open transactions, for {@link SilentLanes}. */
+  public Map<Integer, CompletableFuture<Long>> ends(Set<Integer> lanes) {
+    CompletableFuture<Map<Integer, CompletableFuture<Long>>> asked =
+        shared.silence.topic(topic).thenApply(found -> ends(lanes, found));
+    Map<Integer, CompletableFuture<Long>> ends = new HashMap<>();
+    for (int lane : lanes) {
+      ends.put(lane, asked.thenCompose(all -> Objects.requireNonNull(all.get(lane))));
+    }
+    return ends;
+  }
+
+  /** A lane without a leader is left out of the request, which would wait for one. */
+  private Map<Integer, CompletableFuture<Long>> ends(Set<Integer> lanes, TopicDescription found) {
+    Map<Integer, Node> leaders = new HashMap<>();
+    List<TopicPartition> wanted = new ArrayList<>();
+    for (TopicPartitionInfo info : found.partitions()) {
+      if (lanes.contains(info.partition()) && info.leader() != null && !info.leader().isEmpty()) {
+        leaders.put(info.partition(), info.leader());
+        wanted.add(partition(info.partition()));
+      }
+    }
+    var offsets = shared.silence.offsets(Offset.STABLE_END, wanted);
+    Map<Integer, CompletableFuture<Long>> ends = new HashMap<>();
+    for (int lane : lanes) {
+      Node leader = leaders.get(lane);
+      ends.put(
+          lane,
+          leader == null
+              ? CompletableFuture.failedFuture(
+                  new KafkaException(
+                      "there is no leader. Start a broker that has an in-sync replica"))
+              : offsets
+                  .apply(partition(lane))
+                  .thenApply(end -> end.offset())
+                  .exceptionallyCompose(failure -> unanswered(leader, failure)));
+    }
+    return ends;
+  }
+
+  private static CompletableFuture<Long> unanswered(Node leader, Throwable failure) {
+    return CompletableFuture.failedFuture(
+        new KafkaException(
+            ("requests to the leader, broker %d at %s:%d, fail with %s. Check that broker, and that"
+                    + " this address can be reached from here")
+                .formatted(
+                    leader.id(),
+                    leader.host(),
+                    leader.port(),
+                    KafkaAnswers.cause(failure).getClass().getSimpleName())));
+  }
+
+  /**
+   * Looks up lanes. The consumer must not read the commits: it would adopt their leader epochs, and
+   * then ignore the metadata of a topic that was created again, whose epochs are lower.
+   */
+  public Map<Integer, LaneLookup> lanes(Set<Integer> lanes) {
+    List<TopicPartition> partitions = lanes.stream().map(this::partition).toList();
+    CompletableFuture<TopicWatch.Seen> seen = topic(shared.positions);
+    var commits = shared.positions.commits(group, partitions);
+    var first = shared.positions.offsets(Offset.OLDEST, partitions);
+    var last = shared.positions.offsets(Offset.END, partitions);
+    Map<Integer, LaneLookup> lookups = new HashMap<>();
+    for (TopicPartition partition : partitions) {
+      CompletableFuture<LaneLookup.Log> log =
+          first
+              .apply(partition)
+              .thenCombine(
+                  last.apply(partition),
+                  (oldest, end) -> new LaneLookup.Log(oldest.offset(), end.leaderEpoch()));
+      lookups.put(partition.partition(), new LaneLookup(seen, commits.apply(partition), log));
+    }
+    return lookups;
+  }
+
+  /** How far the group is in a lane, for {@link Fences}. */
+  public CompletableFuture<Fences.Progress> progress(int lane) {
+    TopicPartition partition = partition(lane);
+    List<TopicPartition> one = List.of(partition);
+    CompletableFuture<Long> committed =
+        shared
+            .positions
+            .commits(group, one)
+            .apply(partition)
+            .thenApply(commit -> commit.map(OffsetAndMetadata::offset).orElse(0L));
+    return shared
+        .positions
+        .offsets(Offset.OLDEST, one)
+        .apply(partition)
+        .thenCombine(committed, (oldest, commit) -> Math.max(oldest.offset(), commit))
+        .thenCombine(
+            shared.positions.offsets(Offset.END, one).apply(partition),
+            (finished, end) -> new Fences.Progress(finished, end.offset()));
+  }
+
+  /** The topic's {@code cleanup.policy}, if the broker reports it. Needs DESCRIBE_CONFIGS. */
+  public CompletableFuture<Optional<String>> cleanupPolicy() {
+    CompletableFuture<KafkaSettings> first = firstSettings.getAndSet(null);
+    return (first == null ? shared.awaited.settings(topic) : first)
+        .thenApply(all -> all.text("cleanup.policy"));
+  }
+
+  /** Whether the leader of a lane remembers a producer that wrote a transaction to it. */
+  public CompletableFuture<Boolean> hasTransactions(int lane) {
+    TopicPartition partition = partition(lane);
+    DescribeProducersOptions options =
+        new DescribeProducersOptions().timeoutMs(SafeSettings.millis(TIMEOUT));
+    return plain(
+            shared
+                .foreground
+                .get()
+                .describeProducers(List.of(partition), options)
+                .partitionResult(partition))
+        .thenApply(all -> all.activeProducers().stream().anyMatch(ReadingRequests::transacts));
+  }
+
+  private static boolean transacts(ProducerState producer) {
+    return producer.coordinatorEpoch().isPresent()
+        || producer.currentTransactionStartOffset().isPresent();
+  }
+
+  private TopicPartition partition(int lane) {
+    return new TopicPartition(topic, lane);
+  }
+
+  private static <T> CompletableFuture<T> plain(KafkaFuture<T> answer) {
+    return answer.toCompletionStage().toCompletableFuture();
+  }
+}

@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.kafka.engine.connect.KafkaAnswers;
+import io.bowline.kafka.engine.connect.KafkaVerdicts;
+import io.bowline.transport.Loss;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides where a lane is read when it is assigned, and when the broker rejects its position. The
+ * client never decides that, so nothing is skipped silently. A lane waits until its look-up has
+ * succeeded; other lanes are read meanwhile. Confined to the polling thread.
+ */
+public final class StartPositions {
+  private static final Logger LOG = LoggerFactory.getLogger(StartPositions.class);
+
+  /** A lane that waits longer for answers is logged. */
+  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** How a position relates to what the group has read. */
+  enum Kind {
+    /** The group's commit. */
+    COMMITTED,
+    /** The oldest message, since the group has no commit for this log. */
+    FIRST,
+    /** The oldest message, which is after those that were fetched. */
+    AHEAD,
+    /** The oldest message; those that were fetched are no longer in the log. */
+    BACK
+  }
+
+  /** Where a lane continues, and what the group misses by that. */
+  record Start(int lane, OffsetAndMetadata position, Kind kind, @Nullable Loss loss) {}
+
+  private static final class Waiting {
+    final OptionalLong rejected;
+    final long since;
+    long askAt;
+    @Nullable LaneLookup lookup;
+
+    /** The look-ups in a row by which the commit belongs to another log. */
+    int contradictions;
+
+    /** Why the look-ups fail, and what to do. */
+    @Nullable String failure;
+
+    Waiting(OptionalLong rejected, long now) {
+      this.rejected = rejected;
+      since = now;
+      askAt = now;
+    }
+
+    void askAgain(long now) {
+      lookup = null;
+      askAt = now + TopicWatch.DOUBT_NANOS;
+    }
+  }
+
+  private final Function<Set<Integer>, Map<Integer, LaneLookup>> lookups;
+  private final TopicWatch watch;
+  private final String who;
+  private final Map<Integer, Waiting> waiting = new HashMap<>();
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /**
+   * Uses these look-ups.
+   *
+   * @param who topic and group, for the log
+   */
+  StartPositions(
+      Function<Set<Integer>, Map<Integer, LaneLookup>> lookups, TopicWatch watch, String who) {
+    this.lookups = lookups;
+    this.watch = watch;
+    this.who = who;
+  }
+
+  void assigned(int lane, long now) {
+    waiting.put(lane, new Waiting(OptionalLong.empty(), now));
+  }
+
+  /** The log of a lane does not have the next offset to read. */
+  void rejected(int lane, long position, long now) {
+    waiting.putIfAbsent(lane, new Waiting(OptionalLong.of(position), now));
+  }
+
+  /** These lanes were revoked. */
+  void drop(Set<Integer> lanes) {
+    waiting.keySet().removeAll(lanes);
+  }
+
+  /** Whether a lane has no position, so that it must not be read. */
+  boolean waits(int lane) {
+    return !waiting.isEmpty() && waiting.containsKey(lane);
+  }
+
+  /** The lanes that have no position, as a view. */
+  Set<Integer> waiting() {
+    return waiting.keySet();
+  }
+
+  /** Why lanes have no position, if their look-ups fail. */
+  Map<Integer, String> failures() {
+    Map<Integer, String> reasons = new HashMap<>();
+    waiting.forEach(
+        (lane, state) -> {
+          if (state.failure != null) {
+            reasons.put(lane, state.failure);
+          }
+        });
+    return reasons;
+  }
+
+  /** Whether any lane has no position. */
+  boolean anyWaits() {
+    return !waiting.isEmpty();
+  }
+
+  /**
+   * Sends the look-ups that are due, and returns the lanes that have a position now. Does not wait.
+   *
+   * @param hasRecords whether a lane has fetched records: it skips ahead only after them, so that
+   *     the loss is reported where it occurs
+   * @throws RuntimeException if the subscription can never work again
+   */
+  List<Start> decide(long now, IntPredicate hasRecords) {
+    if (waiting.isEmpty()) {
+      return List.of();
+    }
+    ask(now);
+    List<Start> starts = new ArrayList<>();
+    waiting.forEach(
+        (lane, state) -> {
+          try {
+            Start start = decide(lane, state, now).orElse(null);
+            if (start != null) {
+              state.failure = null;
+              if (start.kind() != Kind.AHEAD || !hasRecords.test(lane)) {
+                starts.add(start);
+              }
+            }
+          } catch (CompletionException e) {
+            failed(lane, state, e, now);
+          }
+        });
+    starts.forEach(start -> waiting.remove(start.lane()));
+    logNewLanes(starts);
+    return starts;
+  }
+
+  private Optional<Start> decide(int lane, Waiting state, long now) {
+    LaneLookup lookup = state.lookup;
+    if (lookup == null || !lookup.topic().isDone()) {
+      return Optional.empty();
+    }
+    if (!watch.agreesWith(lookup.topic().join())) {
+      state.contradictions = 0;
+      state.askAgain(now);
+      return Optional.empty();
+    }
+    if (state.rejected.isEmpty()) {
+      return lookup.commit().isDone() ? byCommit(lane, state, lookup, now) : Optional.empty();
+    }
+    return Optional.ofNullable(lookup.log().getNow(null))
+        .map(log -> afterRejection(lane, state.rejected.getAsLong(), log));
+  }
+
+  private void ask(long now) {
+    Set<Integer> due = new HashSet<>();
+    waiting.forEach(
+        (lane, state) -> {
+          if (state.lookup == null && now - state.askAt >= 0) {
+            due.add(lane);
+          }
+        });
+    if (!due.isEmpty()) {
+      lookups
+          .apply(due)
+          .forEach((lane, lookup) -> Objects.requireNonNull(waiting.get(lane)).lookup = lookup);
+    }
+  }
+
+  private Optional<Start> byCommit(int lane, Waiting state, LaneLookup lookup, long now) {
+    OffsetAndMetadata commit = lookup.commit().join().orElse(null);
+    if (commit != null && watch.isOfThis(commit)) {
+      return Optional.of(new Start(lane, commit, Kind.COMMITTED, null));
+    }
+    LaneLookup.Log log = lookup.log().getNow(null);
+    if (log == null) {
+      return Optional.empty();
+    }
+    if (commit != null && !watch.isOfAnother(commit) && !isAhead(commit, log.leaderEpoch())) {
+      return Optional.of(new Start(lane, commit, Kind.COMMITTED, null));
+    }
+    if (commit != null && ++state.contradictions < TopicWatch.PROOF) {
+      state.askAgain(now); // the broker that answered may lag behind the commit
+      return Optional.empty();
+    }
+    // Kafka deletes the commits of a topic with it.
+    boolean deleted = commit != null || watch.sawDeletionOf(lane);
+    Loss loss = deleted ? KafkaLosses.deletion(watch.id(), lane, log) : null;
+    return Optional.of(oldest(lane, log, Kind.FIRST, loss));
+  }
+
+  /** The leader epoch of a partition never decreases, so such a commit is for another one. */
+  public static boolean isAhead(OffsetAndMetadata commit, Optional<Integer> leaderEpoch) {
+    return commit.leaderEpoch().orElse(0) > leaderEpoch.orElse(Integer.MAX_VALUE);
+  }
+
+  /**
+   * Uses the oldest message, not the offset at which the client sees the logs diverge: it compares
+   * leader epochs, which start again with a recreated topic, and earlier messages may never have
+   * been read.
+   */
+  private Start afterRejection(int lane, long position, LaneLookup.Log log) {
+    return position < log.oldest()
+        ? oldest(lane, log, Kind.AHEAD, KafkaLosses.retention(watch.id(), lane, position, log))
+        : oldest(lane, log, Kind.BACK, KafkaLosses.truncation(watch.id(), lane, position, log));
+  }
+
+  private static Start oldest(int lane, LaneLookup.Log log, Kind kind, @Nullable Loss loss) {
+    return new Start(lane, new OffsetAndMetadata(log.oldest()), kind, loss);
+  }
+
+  private void failed(int lane, Waiting state, CompletionException failure, long now) {
+    rethrowIfFinal(failure);
+    state.askAgain(now);
+    state.failure =
+        "the look-up of the position fails: %s. Check the lane's leader and the group's coordinator"
+            .formatted(KafkaAnswers.cause(failure).toString().replaceFirst("\\.$", ""));
+    if (now - state.since >= QUIET_NANOS && warnings.allows("lookup")) {
+      LOG.warn(
+          "{} lane {} is not read, because the look-up of its position fails; it is retried. If"
+              + " this lasts, check the topic, the lane's leader and the group's coordinator: {}",
+          who,
+          lane,
+          KafkaAnswers.cause(failure).toString());
+    }
+  }
+
+  private static void rethrowIfFinal(CompletionException failure) {
+    if (failure.getCause() instanceof RuntimeException cause
+        && KafkaVerdicts.endsSubscription(cause)) {
+      throw cause;
+    }
+  }
+
+  private void logNewLanes(List<Start> starts) {
+    Set<Integer> lanes = new TreeSet<>();
+    for (Start start : starts) {
+      if (start.kind() == Kind.FIRST && start.loss() == null) {
+        lanes.add(start.lane());
+      }
+    }
+    if (!lanes.isEmpty()) {
+      LOG.info(
+          "{} has no committed offsets for lanes {}, and starts with their oldest messages. Unless"
+              + " the group or these lanes are new, check the name of the group, and whether it had"
+              + " no member for offsets.retention.minutes",
+          who,
+          lanes);
+    }
+  }
+}

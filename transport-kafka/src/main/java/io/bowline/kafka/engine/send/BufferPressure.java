@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.send;
+
+import io.bowline.transport.BrokerEvents;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Tracks whether the client's buffer is full. While it is, only one send at intervals waits for
+ * room, and the others fail at once. Thread-safe.
+ */
+final class BufferPressure {
+  static final String CAUSE = "buffer";
+
+  /** How long after a send found no room the next one may wait for it. */
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final BrokerEvents events;
+  private final LongSupplier clock;
+  private volatile boolean full;
+  private volatile long lastTried;
+
+  BufferPressure(BrokerEvents events, LongSupplier clock) {
+    this.clock = clock;
+    this.events = events;
+  }
+
+  /** Whether a send should fail at once; if not, and the buffer is full, the next ones do. */
+  boolean rejects(long now) {
+    if (!full) {
+      return false;
+    }
+    if (now - lastTried < CHECK_INTERVAL_NANOS) {
+      return true;
+    }
+    lastTried = now;
+    return false;
+  }
+
+  /** A send found no room in time. */
+  synchronized void found() {
+    lastTried = clock.getAsLong();
+    if (!full) {
+      full = true;
+      events.blocked(
+          CAUSE,
+          "the Kafka client's buffer is full (buffer.memory): messages arrive faster than the"
+              + " broker stores them");
+    }
+  }
+
+  boolean full() {
+    return full;
+  }
+
+  /** There is room again. */
+  void over() {
+    if (full) {
+      ended();
+    }
+  }
+
+  private synchronized void ended() {
+    if (full) {
+      full = false;
+      events.unblocked(CAUSE);
+    }
+  }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.send;
+
+import io.bowline.transport.BrokerEvents;
+
+/** Tracks whether messages reach the broker. Thread-safe. */
+final class ConnectionState {
+  private static final String CONNECTION = "publishing";
+
+  private final BrokerEvents events;
+  private boolean lost;
+
+  ConnectionState(BrokerEvents events) {
+    this.events = events;
+  }
+
+  synchronized void lost(String why) {
+    if (!lost) {
+      lost = true;
+      events.lost(CONNECTION, why);
+    }
+  }
+
+  /** A message was stored. */
+  synchronized void stored() {
+    if (lost) {
+      lost = false;
+      events.restored(CONNECTION);
+    }
+  }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.send;
+
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The receipts of a lane that arrived after their sends had ended as UNKNOWN. They answer the
+ * retries, which would be duplicates. At most what was in the client's buffer. Not thread-safe.
+ */
+final class LateReceipts {
+  private record Stored(Outgoing message, Receipt receipt) {}
+
+  private final Map<String, Stored> byId = new HashMap<>();
+  private long lastAdded;
+
+  void add(Outgoing message, Receipt receipt, long now) {
+    byId.put(message.messageId(), new Stored(message, receipt));
+    lastAdded = now;
+  }
+
+  /** Removes and returns the receipt of this very message: others may have the same id. */
+  @Nullable Receipt take(Outgoing retry) {
+    Stored stored = byId.get(retry.messageId());
+    if (stored == null || !areSame(stored.message, retry)) {
+      return null;
+    }
+    byId.remove(retry.messageId());
+    return stored.receipt;
+  }
+
+  private static boolean areSame(Outgoing a, Outgoing b) {
+    return Objects.equals(a.key(), b.key())
+        && a.headers().equals(b.headers())
+        && Arrays.equals(a.body(), b.body())
+        && a.raw().equals(b.raw());
+  }
+
+  /** Forgets all if the last one arrived before this time. */
+  void expire(long moment) {
+    if (!byId.isEmpty() && lastAdded - moment <= 0) {
+      byId.clear();
+    }
+  }
+
+  boolean isEmpty() {
+    return byId.isEmpty();
+  }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.send;
+
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sends of a lane that the client has, in their order. Thread-safe. Sends are added without a
+ * lock, and leave from the front after their end.
+ */
+final class SendQueue {
+  /** Ended sends are removed in groups of so many, which share the cost of the lock. */
+  private static final int SWEEP_EVERY = 32;
+
+  private final ReentrantLock sweeping = new ReentrantLock();
+  private final AtomicReference<KafkaSend> tail;
+
+  /** The front: a send that has ended, followed by those in flight. */
+  private KafkaSend head;
+
+  /** An estimate: concurrent threads may lose an update. */
+  private int endedSinceSweep;
+
+  SendQueue(KafkaSend ended) {
+    head = ended;
+    tail = new AtomicReference<>(ended);
+  }
+
+  void add(KafkaSend send) {
+    tail.getAndSet(send).next = send;
+  }
+
+  /** Whether another send was added after this one. */
+  boolean isFollowed(KafkaSend send) {
+    return tail.get() != send;
+  }
+
+  /** Counts a send that has ended, and at intervals removes ended sends from the front. */
+  void ended() {
+    if (++endedSinceSweep >= SWEEP_EVERY && sweeping.tryLock()) {
+      try {
+        endedSinceSweep = 0;
+        advance();
+      } finally {
+        sweeping.unlock();
+      }
+    }
+  }
+
+  /** The first send that has not ended. */
+  @Nullable KafkaSend oldest() {
+    sweeping.lock();
+    try {
+      return advance();
+    } finally {
+      sweeping.unlock();
+    }
+  }
+
+  private @Nullable KafkaSend advance() {
+    KafkaSend front = head;
+    KafkaSend next = front.next;
+    while (next != null && next.isDone()) {
+      front.next = null; // an old future must not keep all later sends reachable
+      front = next;
+      next = front.next;
+    }
+    head = front;
+    return next;
+  }
+}

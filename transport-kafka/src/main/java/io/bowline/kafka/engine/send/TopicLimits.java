@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.send;
+
+import io.bowline.transport.Outgoing;
+
+/**
+ * What a topic has accepted, and so which messages it may refuse. Learned from the answers, because
+ * a sender may lack the permission to read the topic's settings. Thread-safe: a lost update only
+ * sends one more message alone.
+ */
+final class TopicLimits {
+  /** A body of so many bytes is assumed to fit in every topic. */
+  private static final int SMALL_BYTES = 4 << 10;
+
+  /** A larger copy may exceed the limit by its headers, whatever bodies were stored. */
+  private static final int LARGE_COPY_BYTES = 256 << 10;
+
+  private volatile int largestStored = SMALL_BYTES;
+  private volatile boolean storedWithoutKey;
+
+  /** Whether the message may exceed {@code max.message.bytes}, or lack the key of compaction. */
+  boolean mayRefuse(Outgoing message) {
+    int size = message.body().length;
+    return size > largestStored
+        || (size > LARGE_COPY_BYTES && message.raw().isPresent())
+        || (message.key() == null && !storedWithoutKey);
+  }
+
+  void stored(Outgoing message) {
+    if (message.body().length > largestStored) {
+      largestStored = message.body().length;
+    }
+    if (message.key() == null && !storedWithoutKey) {
+      storedWithoutKey = true;
+    }
+  }
+
+  /** The broker refused a message for its own fault. If that was unexpected, the topic changed. */
+  void refused(Outgoing message) {
+    if (!mayRefuse(message)) {
+      largestStored = SMALL_BYTES;
+      storedWithoutKey = false;
+    }
+  }
+}

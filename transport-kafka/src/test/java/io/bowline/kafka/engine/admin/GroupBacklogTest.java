@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.admin;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.junit.jupiter.api.Test;
+
+/** What is unread of a partition, whatever the group committed. */
+class GroupBacklogTest {
+
+  private static OffsetAndMetadata at(long offset) {
+    return new OffsetAndMetadata(offset);
+  }
+
+  @Test
+  void theBacklogIsTheMessagesAfterTheCommit() {
+    assertEquals(60, GroupBacklog.unread(at(40), 10, 100));
+    assertEquals(0, GroupBacklog.unread(at(100), 10, 100));
+  }
+
+  @Test
+  void withoutACommitTheBacklogIsAllRetainedMessages() {
+    assertEquals(90, GroupBacklog.unread(null, 10, 100));
+    assertEquals(0, GroupBacklog.unread(null, 100, 100));
+  }
+
+  @Test
+  void messagesDeletedByRetentionAreNotCounted() {
+    assertEquals(90, GroupBacklog.unread(at(3), 10, 100));
+  }
+
+  @Test
+  void aLogThatEndsBeforeTheCommitIsReadFromItsBeginning() {
+    assertEquals(90, GroupBacklog.unread(at(101), 10, 100));
+  }
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.connect;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.kafka.engine.connect.BatchedRequest.Pace;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.internals.KafkaFutureImpl;
+import org.junit.jupiter.api.Test;
+
+/** Look-ups on a virtual clock. The answer for a key is the number of the request that had it. */
+final class BatchedRequestTest {
+  private record Task(long at, Runnable work) {}
+
+  private final PriorityQueue<Task> tasks = new PriorityQueue<>(Comparator.comparingLong(Task::at));
+  private final List<Set<String>> requests = new ArrayList<>();
+  private long roundTrip = millis(60);
+  private long now;
+  private boolean closed;
+
+  private static long millis(long millis) {
+    return TimeUnit.MILLISECONDS.toNanos(millis);
+  }
+
+  private BatchedRequest<String, Integer> batched(Pace pace) {
+    return new BatchedRequest<>(this::request, pace, () -> now, this::schedule);
+  }
+
+  private void schedule(Runnable work, long nanos) {
+    if (closed) {
+      throw new RejectedExecutionException();
+    }
+    tasks.add(new Task(now + nanos, work));
+  }
+
+  private Function<String, KafkaFuture<Integer>> request(Set<String> keys) {
+    requests.add(Set.copyOf(keys));
+    int number = requests.size();
+    return key -> {
+      KafkaFutureImpl<Integer> answer = new KafkaFutureImpl<>();
+      if (key.equals("denied")) {
+        schedule(() -> answer.completeExceptionally(new KafkaException(key)), roundTrip);
+      } else if (!key.equals("silent")) {
+        schedule(() -> answer.complete(number), roundTrip);
+      }
+      return answer;
+    };
+  }
+
+  private void pass(long nanos) {
+    long end = now + nanos;
+    while (!tasks.isEmpty() && tasks.element().at <= end) {
+      Task next = tasks.remove();
+      now = next.at;
+      next.work.run();
+    }
+    now = end;
+  }
+
+  /** The requests for so many consumers that each ask once, evenly spread over 5 s. */
+  private int requestsFor(int consumers, Pace pace) {
+    requests.clear();
+    BatchedRequest<String, Integer> topics = batched(pace);
+    List<CompletableFuture<Integer>> answers = new ArrayList<>();
+    for (int i = 0; i < consumers; i++) {
+      answers.add(topics.ask("topic-" + i));
+      pass(millis(5_000) / consumers);
+    }
+    pass(pace.longest.toNanos());
+    assertTrue(answers.stream().allMatch(CompletableFuture::isDone));
+    return requests.size();
+  }
+
+  @Test
+  void periodicRequestsDoNotMultiplyWithConsumers() {
+    assertEquals(11, requestsFor(50, Pace.PERIODIC));
+    assertEquals(11, requestsFor(5_000, Pace.PERIODIC));
+    roundTrip = millis(1);
+    assertEquals(11, requestsFor(5_000, Pace.PERIODIC));
+  }
+
+  @Test
+  void backgroundRequestsUseAnEighthOfTheConnection() {
+    roundTrip = millis(25);
+    assertEquals(26, requestsFor(5_000, Pace.BACKGROUND));
+  }
+
+  @Test
+  void anAnswerIsNeverFromARequestThatWasSentBeforeItsLookUp() {
+    BatchedRequest<String, Integer> topics = batched(Pace.PROMPT);
+    var answers = List.of(topics.ask("a"), topics.ask("a"), topics.ask("a"), topics.ask("b"));
+    pass(2 * roundTrip);
+    assertEquals(List.of(1, 2, 2, 2), answers.stream().map(one -> one.getNow(0)).toList());
+    assertEquals(List.of(Set.of("a"), Set.of("a", "b")), requests);
+  }
+
+  @Test
+  void keysThatFailOrHangDoNotAffectOthers() {
+    BatchedRequest<String, Integer> topics = batched(Pace.PROMPT);
+    var answers = topics.askAll(List.of("silent", "denied", "a"));
+    CompletableFuture<Integer> next = topics.ask("b");
+    pass(2 * roundTrip);
+    assertTrue(answers.apply("denied").isCompletedExceptionally());
+    assertEquals(1, answers.apply("a").getNow(0));
+    assertEquals(2, next.getNow(0));
+  }
+
+  @Test
+  void aRequestWithoutAnyAnswerDelaysTheNextByOneSecond() {
+    BatchedRequest<String, Integer> topics = batched(Pace.PROMPT);
+    var answers = List.of(topics.ask("silent"), topics.ask("a"));
+    pass(millis(1_000) + roundTrip);
+    assertEquals(List.of(0, 2), answers.stream().map(one -> one.getNow(0)).toList());
+  }
+
+  @Test
+  void aLookUpAfterCloseFails() {
+    BatchedRequest<String, Integer> topics = batched(Pace.PERIODIC);
+    assertFalse(topics.ask("a").isDone());
+    closed = true;
+    assertTrue(topics.ask("b").isCompletedExceptionally());
+  }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.transport.BrokerEvents;
+import io.bowline.transport.ConsumingConnection;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.junit.jupiter.api.Test;
+
+/** What a subscription reports, on a virtual clock. */
+final class ReadFailuresTest {
+  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+  private static final Uuid TOPIC = Uuid.randomUuid();
+
+  private final TopicWatch watch =
+      new TopicWatch(
+          "cluster", TOPIC, CompletableFuture::new, new ConsumingConnection(BrokerEvents.NONE));
+  private final ScriptedLookups broker = new ScriptedLookups(TOPIC);
+  private final StartPositions positions = new StartPositions(broker, watch, "t of g");
+  private final FailedPolls polls = new FailedPolls("t");
+  private final ReadFailures failures =
+      new ReadFailures(watch, positions, polls, new SilentLanes(lanes -> Map.of()), "t of g");
+
+  private String at(long now) {
+    return failures.describe(Map.of(0, 0L), now).orElse("");
+  }
+
+  @Test
+  void brokersThatDoNotAnswerAreReportedUnlessRecordsArrive() {
+    failures.advanced(0, 0);
+    watch.answered(null, new TimeoutException());
+    assertEquals("", at(SECOND));
+    assertTrue(at(5 * SECOND).startsWith("no broker of the cluster answers"));
+    watch.answered(new TopicWatch.Seen(TOPIC, 1), null);
+    assertEquals("", at(6 * SECOND));
+  }
+
+  @Test
+  void aDeletedTopicIsReported() {
+    watch.answered(null, new UnknownTopicOrPartitionException());
+    assertTrue(at(0).startsWith("the topic does not exist"));
+  }
+
+  @Test
+  void aMemberThatCannotJoinIsReportedUntilItHas() {
+    failures.joining(0);
+    assertEquals("", at(ReadFailures.JOINING_NANOS - 1));
+    assertTrue(at(ReadFailures.JOINING_NANOS).contains("has not joined"));
+    failures.joined();
+    assertEquals("", at(ReadFailures.JOINING_NANOS));
+  }
+
+  @Test
+  void lanesWithoutAPositionAreReportedTogetherUntilTheyHaveOne() {
+    broker.failure = new TimeoutException("no coordinator");
+    positions.assigned(1, 0);
+    positions.assigned(2, 0);
+    positions.decide(0, lane -> false);
+    assertTrue(at(0).matches("lanes 1, 2: the look-up of the position fails.*no coordinator.*"));
+    broker.failure = null;
+    positions.decide(SECOND, lane -> false);
+    assertEquals("", at(SECOND));
+  }
+
+  @Test
+  void pollsThatKeepFailingAreReportedAndASingleOneIsNot() {
+    polls.failed(new KafkaException("odd"), 0);
+    assertEquals("", at(0));
+    polls.failed(new KafkaException("odd"), SECOND);
+    assertTrue(at(SECOND).contains("odd"));
+    assertEquals("", at(3 * SECOND));
+  }
+
+  @Test
+  void aFailedLaneRestsLongerEachTimeAndIsReportedUntilItNoLongerFails() {
+    KafkaException seen = new KafkaException("Error when fetching offset 4 for partition t-0");
+    assertEquals(OptionalInt.of(0), polls.laneOf(seen, lane -> true));
+    polls.failed(0, 4, seen, 0);
+    assertFalse(polls.rests(1, 0));
+    assertFalse(polls.rests(0, SECOND));
+    polls.failed(0, 4, seen, SECOND);
+    assertTrue(polls.rests(0, 2 * SECOND));
+    assertTrue(at(3 * SECOND).startsWith("lane 0: reading from offset 4 fails"));
+    assertEquals("", at(3 * SECOND + FailedPolls.OVER_NANOS));
+  }
+
+  @Test
+  void anErrorIsTheCauseOfTheNextExceptionThatNamesALane() {
+    polls.failed(new UnsatisfiedLinkError("no snappyjava"), 0);
+    polls.failed(0, 4, new KafkaException("Exception when fetching the next record from t-0."), 0);
+    assertTrue(at(0).matches("lane 0: .*no snappyjava.*java.io.tmpdir.*"), at(0));
+  }
+
+  @Test
+  void theLaneOfAnErrorIsFoundByReadingEachAlone() {
+    Error seen = new UnsatisfiedLinkError("no snappyjava");
+    assertEquals(OptionalInt.empty(), polls.laneOf(seen, lane -> true));
+    polls.search(List.of(0, 1, 2), 0);
+    long now = FailedPolls.FIRST_TURN_NANOS;
+    assertEquals(OptionalInt.of(1), polls.laneOf(seen, lane -> !polls.rests(lane, now)));
+    polls.failed(1, 0, seen, now);
+    assertFalse(polls.rests(2, now), "the search continues");
+    assertFalse(polls.rests(0, 2 * now), "the search is over");
+    assertEquals(OptionalInt.of(1), polls.laneOf(seen, lane -> true));
+    polls.search(List.of(1, 2), 2 * now);
+    assertTrue(polls.rests(1, 2 * now), "a known failure would end each search");
+  }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.bowline.kafka.engine.receive.StartPositions.Kind;
+import io.bowline.kafka.engine.receive.StartPositions.Start;
+import io.bowline.transport.BrokerEvents;
+import io.bowline.transport.ConsumingConnection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.junit.jupiter.api.Test;
+
+/** Answers of brokers that lag. */
+final class StartPositionsTest {
+  private static final Uuid OLD = new Uuid(1, 0x1234_5678_9abcL);
+  private static final Uuid NEW = new Uuid(2, 0x4321_8765_cba9L);
+
+  private final TopicWatch watch =
+      new TopicWatch(
+          "cluster", OLD, CompletableFuture::new, new ConsumingConnection(BrokerEvents.NONE));
+  private final ScriptedLookups broker = new ScriptedLookups(OLD);
+  private final StartPositions positions = new StartPositions(broker, watch, "t of g");
+  private long now;
+
+  private List<Start> next() {
+    now += TopicWatch.DOUBT_NANOS;
+    return positions.decide(now, lane -> false);
+  }
+
+  private void createAgain() {
+    broker.topic = NEW;
+    for (int i = 0; i < TopicWatch.PROOF; i++) {
+      watch.answered(new TopicWatch.Seen(NEW, 2), null);
+    }
+  }
+
+  @Test
+  void aMemberThatHasNotNoticedTheNewTopicDoesNotDiscardItsCommits() {
+    OffsetAndMetadata commit = new OffsetAndMetadata(7, watch.commit(NEW));
+    broker.commit = commit;
+    positions.assigned(0, now);
+    assertEquals(List.of(), next(), "a broker that lags");
+    broker.topic = NEW;
+    for (int i = 0; i < 2 * TopicWatch.PROOF; i++) {
+      assertEquals(List.of(), next());
+    }
+    createAgain();
+    assertEquals(List.of(new Start(0, commit, Kind.COMMITTED, null)), next());
+  }
+
+  @Test
+  void oneAnswerOfAFormerLeaderDoesNotDiscardACommit() {
+    OffsetAndMetadata commit = new OffsetAndMetadata(7, Optional.of(5), "");
+    broker.commit = commit;
+    broker.leaderEpoch = 4;
+    positions.assigned(0, now);
+    assertEquals(List.of(), next());
+    broker.leaderEpoch = 5;
+    assertEquals(List.of(new Start(0, commit, Kind.COMMITTED, null)), next());
+  }
+
+  @Test
+  void theSameOffsetsOfAnotherTopicAreAnotherIncident() {
+    broker.oldest = 5;
+    long before = incidentAt(0);
+    createAgain();
+    assertNotEquals(before, incidentAt(0));
+  }
+
+  @Test
+  void aTruncationIsOneIncidentAtAnyPositionAndTheNextIsAnother() {
+    long first = incidentAt(7);
+    assertEquals(first, incidentAt(9));
+    broker.leaderEpoch++;
+    assertNotEquals(first, incidentAt(7));
+  }
+
+  private long incidentAt(long position) {
+    positions.rejected(0, position, now);
+    return Objects.requireNonNull(next().get(0).loss()).incident();
+  }
+
+  @Test
+  void aGroupThatMayNotBeReadEndsTheWaiting() {
+    broker.failure = GroupAuthorizationException.forGroupId("g");
+    positions.assigned(0, now);
+    assertThrows(GroupAuthorizationException.class, this::next);
+  }
+}

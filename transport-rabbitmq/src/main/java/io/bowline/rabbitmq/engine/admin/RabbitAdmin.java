@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.admin;
+
+import com.rabbitmq.client.BuiltinExchangeType;
+import io.bowline.audit.Fact;
+import io.bowline.audit.TopicAudit;
+import io.bowline.rabbitmq.engine.audit.RabbitAudit;
+import io.bowline.rabbitmq.engine.connect.Channels;
+import io.bowline.rabbitmq.engine.names.QueueMapping;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.rabbitmq.engine.topology.GroupQueues;
+import io.bowline.rabbitmq.engine.topology.NamedQueue;
+import io.bowline.rabbitmq.engine.topology.QueueFacts;
+import io.bowline.rabbitmq.engine.topology.RabbitTopics;
+import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.Backlog.Quality;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Growth;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.Provisioning.Mode;
+import io.bowline.transport.Provisioning.Part;
+import io.bowline.transport.Provisioning.Part.State;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+
+/**
+ * Creates topics and counts their backlog. The first step of creating a topic is a claim: an
+ * exchange that can only be declared with one number of lanes, so that of two clients with
+ * different numbers one is refused. Then come the markers of the lanes and finally the exchange for
+ * messages, so that a client which finds it finds all lanes. Thread-safe.
+ */
+public final class RabbitAdmin implements BrokerAdmin {
+  private final RabbitTopics topics;
+  private final GroupQueues groups;
+  private final RabbitAudit audit;
+  private final QueueMapping mapping;
+
+  public RabbitAdmin(
+      RabbitTopics topics, GroupQueues groups, RabbitAudit audit, QueueMapping mapping) {
+    this.mapping = mapping;
+    this.topics = topics;
+    this.groups = groups;
+    this.audit = audit;
+  }
+
+  @Override
+  public Provisioning provide(TopicSpec spec, Mode mode) {
+    RabbitNames.checkNew(spec.topic());
+    RabbitNames.check(spec.topic(), "");
+    spec.groups().forEach(group -> RabbitNames.check(spec.topic(), group));
+    topics.forget(spec.topic());
+    Provisioned topic =
+        topics.ask("ensure topic " + spec.topic(), channels -> provided(channels, spec, mode));
+    List<Part> parts = new ArrayList<>(topic.parts());
+    if (topic.kind().lanes() == spec.lanes()) {
+      for (String group : spec.groups()) {
+        parts.addAll(provided(spec.topic(), group, topic, mode));
+      }
+    }
+    return new Provisioning(spec.topic(), topic.kind().lanes(), parts);
+  }
+
+  @Override
+  public Growth planGrowth(String topic, int lanes) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "Topic %s cannot grow on RabbitMQ: a group without the new queues would lose messages."
+                .formatted(topic)
+            + " Raise concurrency, add members up to the number of lanes, or use batches. For more"
+            + " lanes, create a new topic, and switch the consumers after the old one is drained");
+  }
+
+  private List<Part> provided(String topic, String group, Provisioned of, Mode mode) {
+    Optional<NamedQueue> named = mapping.ofGroup(topic, group).map(NamedQueue::new);
+    return named.isPresent()
+        ? List.of(topics.ask("look for the queue of group " + group, named.get()::require))
+        : groups.provide(topic, group, of.kind(), mode, of.isNew()).parts();
+  }
+
+  /** A topic, existing or not, and what has to be done. */
+  private record Provisioned(Topic kind, List<Part> parts) {
+    boolean isNew() {
+      return parts.get(0).state() == State.MADE;
+    }
+  }
+
+  private Provisioned provided(Channels channels, TopicSpec spec, Mode mode) {
+    Optional<NamedQueue> named = mapping.ofTopic(spec.topic()).map(NamedQueue::new);
+    if (named.isPresent()) {
+      return new Provisioned(new Topic(1, false), List.of(named.get().require(channels)));
+    }
+    boolean there = topics.exists(channels, spec.topic());
+    if (mode == Mode.MAKE) {
+      make(channels, spec);
+    }
+    Topic kind =
+        there || mode == Mode.MAKE
+            ? topics.read(channels, spec.topic())
+            : new Topic(spec.lanes(), true);
+    String what = "topic " + spec.topic();
+    String wanted = "%d lanes".formatted(spec.lanes());
+    Part part =
+        there
+            ? Part.compared(what, wanted, "%d lanes".formatted(kind.lanes()))
+            : Part.absent(mode, what, wanted);
+    return new Provisioned(kind, List.of(part));
+  }
+
+  @Override
+  public List<String> topics() {
+    return listed("The topics", audit.topics());
+  }
+
+  /** A foreign queue that is bound to the topic counts as a group. */
+  @Override
+  public List<String> groups(String topic) {
+    return listed("The groups of topic " + topic, audit.queues(topic)).stream()
+        .map(QueueFacts::name)
+        .map(queue -> mapping.groupOf(topic, queue).orElse(RabbitNames.groupOf(topic, queue)))
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  private static <T> List<T> listed(String what, Fact<List<T>> found) {
+    return found
+        .value()
+        .orElseThrow(
+            () ->
+                new TransportException(
+                    Verdict.REFUSED,
+                    "%s cannot be listed: %s. To enable it: %s"
+                        .formatted(what, found.why(), found.remedy())));
+  }
+
+  /** Whether a queue of the group has a consumer. */
+  @Override
+  public boolean holdsUncounted(String topic, String group) {
+    List<String> queues = queues(topic, group);
+    return topics.ask(
+        "count the consumers of topic " + topic + " in group " + group,
+        channels -> {
+          AtomicLong consumers = new AtomicLong();
+          for (int lane = 0; lane < queues.size() && consumers.get() == 0; lane++) {
+            String queue = queues.get(lane);
+            channels.exists(
+                "count the consumers of queue " + queue,
+                channel -> consumers.set(channel.consumerCount(queue)));
+          }
+          return consumers.get() > 0;
+        });
+  }
+
+  /**
+   * Counts the ready messages in the queues of a group, without those that members hold. A queue
+   * without a leader counts as empty, so the backlog is at least this.
+   */
+  @Override
+  public Backlog backlog(String topic, String group) {
+    List<String> queues = queues(topic, group);
+    Map<Integer, Long> ready =
+        topics.ask(
+            "count what is left of topic " + topic + " for group " + group,
+            channels -> {
+              Map<Integer, Long> counted = new HashMap<>();
+              for (int lane = 0; lane < queues.size(); lane++) {
+                counted.put(lane, ready(channels, queues.get(lane)));
+              }
+              return counted;
+            });
+    return Backlog.ofLanes(topic, group, ready, Quality.AT_LEAST);
+  }
+
+  /** The queues of a group, by lane. */
+  private List<String> queues(String topic, String group) {
+    Optional<String> named = mapping.ofGroup(topic, group);
+    if (named.isPresent()) {
+      topics.ask("look for the queue of group " + group, new NamedQueue(named.get())::require);
+      return List.of(named.get());
+    }
+    RabbitNames.check(topic, group);
+    return IntStream.range(0, topics.find(topic).lanes())
+        .mapToObj(lane -> RabbitNames.queue(topic, group, lane))
+        .toList();
+  }
+
+  @Override
+  public TopicAudit audit(String topic) {
+    return audit.of(topic);
+  }
+
+  private static long ready(Channels channels, String queue) {
+    AtomicLong messages = new AtomicLong();
+    String what = "count the messages of queue " + queue;
+    if (!channels.exists(what, channel -> messages.set(channel.messageCount(queue)))) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Queue '%s' does not exist, so no messages are stored for its group. Check the group's name."
+                  .formatted(queue)
+              + " The queue is created with the topic, by TopicSpec.groups, or by the first"
+              + " member");
+    }
+    return messages.get();
+  }
+
+  private void make(Channels channels, TopicSpec spec) {
+    String topic = spec.topic();
+    if (topics.exists(channels, topic) && !topics.exists(channels, RabbitNames.claim(topic))) {
+      // Not created by Bowline: add nothing to it.
+      return;
+    }
+    if (!claim(channels, spec)) {
+      return;
+    }
+    for (int lane = spec.lanes() - 1; lane >= 0; lane--) {
+      internal(channels, RabbitNames.marker(topic, lane), Map.of());
+    }
+    channels.run(
+        "declare exchange " + topic,
+        channel -> channel.exchangeDeclare(topic, BuiltinExchangeType.DIRECT, true));
+  }
+
+  /** Whether the topic may be created: not if it exists with another number of lanes. */
+  private boolean claim(Channels channels, TopicSpec spec) {
+    String last = RabbitNames.marker(spec.topic(), spec.lanes() - 1);
+    try {
+      // The only argument that the broker compares when an exchange is declared again.
+      internal(channels, RabbitNames.claim(spec.topic()), Map.of("alternate-exchange", last));
+      return true;
+    } catch (TransportException e) {
+      boolean other =
+          e.verdict() == Verdict.REFUSED
+              && topics.exists(channels, spec.topic())
+              && topics.read(channels, spec.topic()).lanes() != spec.lanes();
+      if (!other) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private static void internal(Channels channels, String name, Map<String, Object> arguments) {
+    channels.run(
+        "declare exchange " + name,
+        channel ->
+            channel.exchangeDeclare(
+                name, BuiltinExchangeType.FANOUT, true, false, true, arguments));
+  }
+}

@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Creating and inspecting topics and groups. */
+@NullMarked
+package io.bowline.rabbitmq.engine.admin;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.audit;
+
+import io.bowline.audit.Fact;
+import io.bowline.audit.Finding;
+import io.bowline.audit.Finding.Check;
+import io.bowline.rabbitmq.engine.audit.KnownBug.Version;
+import io.bowline.rabbitmq.engine.topology.QueueFacts;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Findings about a cluster's nodes, version and settings. Pure. */
+final class ClusterFindings {
+  /** The default time after which a consumer is reported as stuck. */
+  private static final Duration SHORT_TIMEOUT = Duration.ofMinutes(5);
+
+  /**
+   * From this version on clusters use Raft for their metadata, and have no other partition
+   * handling.
+   */
+  private static final Version RAFT_ONLY = new Version(4, 3, 0);
+
+  private static final String CLUSTER = "the cluster";
+  private static final String TIMEOUT = "consumer-timeout";
+
+  private final String where;
+  private final Fact<List<QueueFacts>> queues;
+  private final Fact<List<NodeFacts>> nodes;
+  private final Fact<String> version;
+
+  ClusterFindings(
+      String topic,
+      Fact<List<QueueFacts>> queues,
+      Fact<List<NodeFacts>> nodes,
+      Fact<String> version) {
+    this.where = "topic " + topic;
+    this.queues = queues;
+    this.nodes = nodes;
+    this.version = version;
+  }
+
+  List<Finding> all(Fact<Optional<String>> alternate) {
+    return List.of(
+        membersOnline(),
+        consumerTimeout(),
+        alternate(alternate),
+        alarms(),
+        knownBugs(),
+        partitions());
+  }
+
+  private Finding membersOnline() {
+    Check check = Check.warning("members-online", where);
+    return nodes.judge(check, all -> queues.judge(check, some -> online(check, all, some)));
+  }
+
+  private static Finding online(Check check, List<NodeFacts> nodes, List<QueueFacts> queues) {
+    Set<String> there =
+        nodes.stream().filter(NodeFacts::running).map(NodeFacts::name).collect(Collectors.toSet());
+    List<QueueFacts> lacking =
+        queues.stream().filter(queue -> !there.containsAll(queue.members())).toList();
+    if (lacking.isEmpty()) {
+      return check.pass("all members are online", "Each queue has all its copies.");
+    }
+    Set<String> away =
+        lacking.stream()
+            .flatMap(queue -> queue.members().stream())
+            .filter(node -> !there.contains(node))
+            .collect(Collectors.toSet());
+    boolean stopped = lacking.stream().anyMatch(queue -> !hasMajority(queue, there));
+    return check.fail(
+        "members offline on %s, of %s"
+            .formatted(
+                away.stream().sorted().collect(Collectors.joining(", ")),
+                QueueFindings.names(lacking)),
+        stopped
+            ? "A queue without a majority of its members confirms and delivers nothing."
+            : "If another node fails, a queue may lose its majority and stop.",
+        "start that node, with its disk; rabbitmq-queues quorum_status <queue> shows each member");
+  }
+
+  private static boolean hasMajority(QueueFacts queue, Set<String> there) {
+    long online = queue.members().stream().filter(there::contains).count();
+    return 2 * online > queue.members().size();
+  }
+
+  /** The timeout of a queue is reported by the API, that of a node is not. */
+  private Finding consumerTimeout() {
+    Check check = Check.warning(TIMEOUT, where);
+    return queues.judge(
+        check,
+        all -> {
+          List<QueueFacts> hasty =
+              all.stream().filter(queue -> timeout(queue) < SHORT_TIMEOUT.toMillis()).toList();
+          if (!hasty.isEmpty()) {
+            return check.fail(
+                TIMEOUT + " below 5 min: " + QueueFindings.names(hasty),
+                "A message that is processed or waits for a retry for longer is delivered again.",
+                TIMEOUT + "=1800000 (ms) in the policy; if it is an argument, declare a new queue");
+          }
+          return all.stream().anyMatch(queue -> queue.setting(TIMEOUT).isEmpty())
+              ? Check.notice(TIMEOUT, where)
+                  .unverifiable(
+                      "no API reports the node's consumer_timeout",
+                      "check that it is at least 30 min: rabbitmqctl environment; or, from 3.12"
+                          + " on, set it for these queues by the policy "
+                          + TIMEOUT)
+              : check.pass("5 min or more", "A message can be processed for at least 5 min.");
+        });
+  }
+
+  private static long timeout(QueueFacts queue) {
+    return queue.setting(TIMEOUT).orElse("") instanceof Number millis
+        ? millis.longValue()
+        : Long.MAX_VALUE;
+  }
+
+  private Finding alternate(Fact<Optional<String>> alternate) {
+    Check check = Check.warning("alternate-exchange", where);
+    return alternate.judge(
+        check,
+        one ->
+            one.map(
+                    name ->
+                        check.fail(
+                            "alternate exchange " + name,
+                            "Messages for which no group has a queue go there: they are confirmed,"
+                                + " but no group receives them.",
+                            "remove it from the policy; if it is an argument, declare a new"
+                                + " exchange"))
+                .orElseGet(
+                    () ->
+                        check.pass(
+                            "no alternate exchange",
+                            "A message without a queue is returned to the sender.")));
+  }
+
+  private Finding alarms() {
+    Check check = Check.warning("alarms", CLUSTER);
+    return nodes.judge(
+        check,
+        all -> {
+          List<String> alarmed =
+              all.stream().filter(NodeFacts::alarmed).map(NodeFacts::name).toList();
+          return alarmed.isEmpty()
+              ? check.pass("no memory or disk alarm", "Publishers are not blocked.")
+              : check.fail(
+                  "memory or disk alarm on " + String.join(", ", alarmed),
+                  "Publishers are blocked in the whole cluster until it clears.",
+                  "free memory or disk space there, or drain the queues");
+        });
+  }
+
+  private Finding knownBugs() {
+    Check check = Check.warning("version", CLUSTER);
+    return version.judge(
+        check,
+        text ->
+            Version.parse(text)
+                .map(number -> knownBugs(check, number))
+                .orElseGet(() -> check.unverifiable("version " + text, "look up its known bugs")));
+  }
+
+  private static Finding knownBugs(Check check, Version version) {
+    String read = "RabbitMQ " + version;
+    List<KnownBug> bugs = KnownBug.of(version);
+    return bugs.stream()
+        .map(KnownBug::fixed)
+        .max(Comparator.naturalOrder())
+        .map(
+            fixed ->
+                check.fail(
+                    read,
+                    bugs.stream().map(KnownBug::what).collect(Collectors.joining(" ")),
+                    "RabbitMQ " + fixed + " or later"))
+        .orElseGet(() -> check.pass(read, "No bug is known that loses confirmed messages."));
+  }
+
+  /** No API reports this setting. */
+  private Finding partitions() {
+    Check check = Check.notice("partition-handling", CLUSTER);
+    return nodes.judge(check, all -> version.judge(check, text -> partitions(check, all, text)));
+  }
+
+  private static Finding partitions(Check check, List<NodeFacts> nodes, String version) {
+    if (nodes.size() == 1) {
+      return check.pass("one node", "There can be no network partition.");
+    }
+    boolean raft = Version.parse(version).filter(one -> one.compareTo(RAFT_ONLY) >= 0).isPresent();
+    return raft
+        ? check.pass("RabbitMQ " + version, "A minority of nodes cannot change queues.")
+        : check.unverifiable(
+            "no API reports cluster_partition_handling",
+            "check that it is pause_minority: rabbitmqctl environment");
+  }
+}

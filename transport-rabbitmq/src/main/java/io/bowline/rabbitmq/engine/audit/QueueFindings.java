@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.audit;
+
+import io.bowline.audit.Durability;
+import io.bowline.audit.Fact;
+import io.bowline.audit.Fault;
+import io.bowline.audit.Finding;
+import io.bowline.audit.Finding.Check;
+import io.bowline.audit.TopicAudit;
+import io.bowline.rabbitmq.engine.topology.GroupQueues;
+import io.bowline.rabbitmq.engine.topology.QueueFacts;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Findings about the queues of a topic. Pure. */
+final class QueueFindings {
+  private static final int REPLICAS = 3;
+  private static final int MOST_NAMED = 3;
+  private static final String ANEW = "an argument cannot be changed, so declare a new queue with ";
+
+  private static final String COST_OF_REJECTING =
+      "while one group's queue is full, producers pause its lane for all groups, and each probe"
+          + " reaches the other groups again";
+
+  private final String where;
+  private final int lanes;
+  private final Fact<List<QueueFacts>> queues;
+
+  QueueFindings(String topic, int lanes, Fact<List<QueueFacts>> queues) {
+    this.where = "topic " + topic;
+    this.lanes = lanes;
+    this.queues = queues;
+  }
+
+  /** The durability of its weakest queue: a quorum queue confirms what a majority has on disk. */
+  static Durability durability(List<QueueFacts> queues) {
+    if (queues.isEmpty()) {
+      return Durability.UNVERIFIED;
+    }
+    if (!queues.stream().allMatch(QueueFacts::isQuorum)) {
+      return Durability.LOCAL;
+    }
+    boolean replicated = queues.stream().allMatch(queue -> queue.members().size() > 1);
+    return replicated ? Durability.REPLICATED_SYNC : Durability.LOCAL_SYNC;
+  }
+
+  /** How long an unread message is kept. */
+  static Duration kept(List<QueueFacts> queues) {
+    return queues.stream()
+        .flatMap(queue -> queue.setting("message-ttl").stream())
+        .filter(Number.class::isInstance)
+        .map(millis -> Duration.ofMillis(((Number) millis).longValue()))
+        .min(Comparator.naturalOrder())
+        .orElse(TopicAudit.FOR_EVER);
+  }
+
+  List<Finding> all() {
+    return List.of(
+        readBySomebody(),
+        type(),
+        durable(),
+        members(),
+        overflow(),
+        expiry("message-ttl", "Messages that are not read in that time are deleted."),
+        expiry("expires", "A queue that is not used for that time is deleted with its messages."),
+        deliveryLimit(),
+        delayedRetry(),
+        deadLetters());
+  }
+
+  private Finding readBySomebody() {
+    Check check = Check.warning("groups", where);
+    return queues.judge(
+        check,
+        all -> {
+          String read = all.size() + " queues for " + lanes + " lanes";
+          return all.size() >= lanes
+              ? check.pass(read, "Every message is stored for a group.")
+              : check.fail(
+                  read,
+                  "Messages without a queue are stored for no group.",
+                  "create the groups before sending: TopicSpec.groups and ensure");
+        });
+  }
+
+  private Finding none(Check check, String good, Fault<QueueFacts> fault) {
+    return fault.judge(check, queues, QueueFindings::names, good);
+  }
+
+  static String names(List<QueueFacts> queues) {
+    String first =
+        queues.stream().limit(MOST_NAMED).map(QueueFacts::name).collect(Collectors.joining(", "));
+    int more = queues.size() - MOST_NAMED;
+    return more > 0 ? first + " and " + more + " more" : first;
+  }
+
+  private Finding type() {
+    return none(
+        Check.critical("queue-type", where),
+        "A quorum queue confirms what a majority of its members has on disk.",
+        new Fault<>(
+            queue -> !queue.isQuorum(),
+            "not a quorum queue",
+            "It has one copy, which is lost with its node or after a power failure.",
+            ANEW + "x-queue-type=quorum"));
+  }
+
+  private Finding durable() {
+    return none(
+        Check.critical("durable", where),
+        "The queue survives a restart.",
+        new Fault<>(
+            queue -> !queue.durable(),
+            "not durable",
+            "A restart of its node deletes it with its messages.",
+            ANEW + "durable"));
+  }
+
+  private Finding members() {
+    return none(
+        Check.critical("members", where),
+        "Messages survive the loss of one member.",
+        new Fault<>(
+            queue -> queue.members().size() < REPLICAS,
+            "fewer than " + REPLICAS + " members",
+            "With one member there is one copy; with two, both must be up.",
+            "rabbitmq-queues grow <node> all, in a cluster of three nodes"));
+  }
+
+  private static boolean dropsHead(QueueFacts queue) {
+    boolean bounded =
+        queue.setting("max-length").isPresent() || queue.setting("max-length-bytes").isPresent();
+    Object overflow = queue.setting("overflow").orElse("drop-head");
+    return bounded && !overflow.toString().startsWith("reject-publish");
+  }
+
+  private Finding overflow() {
+    return none(
+        Check.critical("overflow", where),
+        "New messages do not displace older ones. The cost of a max-length with reject-publish: "
+            + COST_OF_REJECTING
+            + ".",
+        new Fault<>(
+            QueueFindings::dropsHead,
+            "max-length with overflow drop-head",
+            "When it is full, the oldest messages are dropped, read or not.",
+            "remove max-length, or set overflow=reject-publish in the policy: "
+                + COST_OF_REJECTING));
+  }
+
+  private Finding expiry(String setting, String meaning) {
+    return none(
+        Check.critical(setting, where),
+        "Messages do not expire.",
+        new Fault<>(
+            queue -> queue.setting(setting).isPresent(),
+            setting + " is set",
+            meaning,
+            "remove it from the policy; if it is an argument, declare a new queue"));
+  }
+
+  /** RabbitMQ 4 has a default limit of 20, which no API reports. */
+  private static boolean dropsAfterReturns(QueueFacts queue) {
+    Object limit = queue.setting("delivery-limit").orElse(queue.isQuorum() ? 20L : -1L);
+    long returns = limit instanceof Number number ? number.longValue() : -1;
+    boolean limited = returns >= 0 && returns < GroupQueues.DELIVERY_LIMIT;
+    return limited && queue.setting("dead-letter-exchange").isEmpty();
+  }
+
+  private Finding deliveryLimit() {
+    return none(
+        Check.critical("delivery-limit", where),
+        "A message that is redelivered often is not dropped.",
+        new Fault<>(
+            QueueFindings::dropsAfterReturns,
+            "a delivery limit (20 by default from RabbitMQ 4.0 on) and no dead-letter exchange",
+            "A message redelivered that often, as consumers crashed, is dropped.",
+            "a high delivery-limit with Bowline's dead letters, or a dead-letter-exchange"));
+  }
+
+  /** From RabbitMQ 4.3 on. */
+  private static boolean delaysReturns(QueueFacts queue) {
+    Object type = queue.setting("delayed-retry-type").orElse("disabled");
+    return type.equals("all") || type.equals("failed");
+  }
+
+  private Finding delayedRetry() {
+    return none(
+        Check.warning("delayed-retry", where),
+        "A redelivered message keeps its place in the queue.",
+        new Fault<>(
+            QueueFindings::delaysReturns,
+            "delayed-retry-type is all or failed",
+            "A message that a closed or crashed consumer returns waits, and later messages of its"
+                + " key overtake it.",
+            "delayed-retry-type=disabled in a policy for these queues"));
+  }
+
+  private static boolean losesDeadLetters(QueueFacts queue) {
+    boolean deadLetters = queue.setting("dead-letter-exchange").isPresent();
+    Object strategy = queue.setting("dead-letter-strategy").orElse("at-most-once");
+    return deadLetters && !strategy.equals("at-least-once");
+  }
+
+  private Finding deadLetters() {
+    return none(
+        Check.warning("dead-letter-strategy", where),
+        "A message that RabbitMQ dead-letters is kept until its next queue has it.",
+        new Fault<>(
+            QueueFindings::losesDeadLetters,
+            "a dead-letter exchange with the strategy at-most-once",
+            "A message that RabbitMQ dead-letters is lost if the next queue does not accept it.",
+            "dead-letter-strategy=at-least-once with overflow=reject-publish, or only Bowline's"
+                + " dead letters"));
+  }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.audit;
+
+import io.bowline.audit.Durability;
+import io.bowline.audit.Fact;
+import io.bowline.audit.Finding;
+import io.bowline.audit.TopicAudit;
+import io.bowline.rabbitmq.engine.connect.RabbitSettings;
+import io.bowline.rabbitmq.engine.connect.RabbitTls;
+import io.bowline.rabbitmq.engine.topology.QueueFacts;
+import io.bowline.rabbitmq.engine.topology.RabbitTopics;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Audits the queues of a topic by the management API, since AMQP reports neither the type nor the
+ * policies of a queue. Thread-safe.
+ */
+public final class RabbitAudit {
+  private static final List<String> NEEDED =
+      List.of("com.rabbitmq.http.client.Client", "com.fasterxml.jackson.databind.ObjectMapper");
+
+  private final RabbitTopics topics;
+  private final RabbitSettings settings;
+  private final RabbitTls tls;
+
+  public RabbitAudit(RabbitTopics topics, RabbitSettings settings) {
+    this.topics = topics;
+    this.settings = settings;
+    this.tls = RabbitTls.forManagement(settings);
+  }
+
+  /** Audits one topic; REFUSED if it does not exist. */
+  public TopicAudit of(String topic) {
+    int lanes = topics.findAnew(topic).lanes();
+    Fact<ManagementApi> api = api();
+    Fact<List<QueueFacts>> queues = api.then(one -> one.queues(topic));
+    // Not method references: they would link ManagementApi, which needs the optional client.
+    ClusterFindings cluster =
+        new ClusterFindings(
+            topic, queues, api.then(one -> one.nodes()), api.then(one -> one.version()));
+    List<Finding> findings = new ArrayList<>(new QueueFindings(topic, lanes, queues).all());
+    findings.addAll(cluster.all(api.then(one -> one.alternate(topic))));
+    Durability durability =
+        queues.value().map(QueueFindings::durability).orElse(Durability.UNVERIFIED);
+    return new TopicAudit(
+        topic, durability, queues.then(all -> Fact.of(QueueFindings.kept(all))), findings);
+  }
+
+  /** The queues to which a topic routes. */
+  public Fact<List<QueueFacts>> queues(String topic) {
+    return api().then(one -> one.queues(topic));
+  }
+
+  /** The existing topics. */
+  public Fact<List<String>> topics() {
+    return api().then(one -> one.topics());
+  }
+
+  private Fact<ManagementApi> api() {
+    Optional<String> address = settings.management();
+    if (address.isEmpty()) {
+      return Fact.unknown(
+          "AMQP does not report it",
+          "add the management API to the address: ?management=http://host:15672");
+    }
+    try {
+      for (String needed : NEEDED) {
+        Class.forName(needed, false, RabbitAudit.class.getClassLoader());
+      }
+    } catch (ClassNotFoundException | NoClassDefFoundError absent) {
+      return Fact.unknown(
+          "com.rabbitmq:http-client or Jackson 2 is not on the class path",
+          "add com.rabbitmq:http-client and com.fasterxml.jackson.core:jackson-databind");
+    }
+    return Fact.of(ManagementApi.at(address.get(), settings, tls));
+  }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.connect;
+
+import io.bowline.engine.Threads;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Runs steps that mostly wait for the broker at the same time, so that round trips do not add up.
+ */
+public final class AtOnce {
+  private static final int MOST_THREADS = 8;
+
+  private AtOnce() {}
+
+  /**
+   * Returns when no step runs any more. After a failure no further step begins, and the first
+   * failure is thrown. An interrupt is passed on to the steps.
+   */
+  public static <T> void each(List<T> all, Consumer<T> step) {
+    if (all.size() <= 1) {
+      all.forEach(step);
+      return;
+    }
+    Queue<T> left = new ConcurrentLinkedQueue<>(all);
+    AtomicReference<Throwable> failure = new AtomicReference<>();
+    Runnable work =
+        () -> {
+          try {
+            for (T next = left.poll(); next != null; next = left.poll()) {
+              step.accept(next);
+            }
+          } catch (RuntimeException | Error e) {
+            left.clear();
+            failure.compareAndSet(null, e);
+          }
+        };
+    join(
+        Stream.generate(() -> Threads.start("bowline-rabbitmq-request", work))
+            .limit(Math.min(MOST_THREADS, all.size()))
+            .toList());
+    if (failure.get() instanceof RuntimeException thrown) {
+      throw thrown;
+    }
+    if (failure.get() instanceof Error thrown) {
+      throw thrown;
+    }
+  }
+
+  private static void join(List<Thread> threads) {
+    boolean interrupted = false;
+    for (Thread thread : threads) {
+      while (thread.isAlive()) {
+        try {
+          thread.join();
+        } catch (InterruptedException e) {
+          interrupted = true;
+          threads.forEach(Thread::interrupt);
+        }
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

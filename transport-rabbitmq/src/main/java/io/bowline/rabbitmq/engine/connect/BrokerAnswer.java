@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.connect;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Method;
+import com.rabbitmq.client.ShutdownSignalException;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reason of a client's exception: the broker's reply, or else the client's own message.
+ *
+ * @param code the reply code, if the broker closed a channel or connection
+ * @param text for people; neither RabbitMQ nor the client puts secrets in
+ */
+record BrokerAnswer(OptionalInt code, String text) {
+  /** The longest chain of causes that is followed, since it may be circular. */
+  private static final int DEEPEST = 8;
+
+  static BrokerAnswer in(@Nullable Throwable seen) {
+    Throwable at = seen;
+    for (int depth = 0; at != null && depth < DEEPEST; depth++) {
+      if (at instanceof ShutdownSignalException signal) {
+        Method reason = signal.getReason();
+        if (reason instanceof AMQP.Channel.Close close) {
+          return answer(close.getReplyCode(), close.getReplyText());
+        }
+        if (reason instanceof AMQP.Connection.Close close) {
+          return answer(close.getReplyCode(), close.getReplyText());
+        }
+      }
+      at = at.getCause();
+    }
+    return new BrokerAnswer(OptionalInt.empty(), words(seen, 0));
+  }
+
+  private static BrokerAnswer answer(int code, String text) {
+    return new BrokerAnswer(OptionalInt.of(code), code + " " + text);
+  }
+
+  private static String words(@Nullable Throwable seen, int depth) {
+    if (seen == null) {
+      return "nothing yet";
+    }
+    if (seen instanceof NoHostException none) {
+      return String.valueOf(none.getMessage());
+    }
+    Throwable cause = seen.getCause();
+    String why = cause == null || depth == DEEPEST ? "" : " (" + words(cause, depth + 1) + ")";
+    String text = seen.getMessage() == null ? "" : ": " + seen.getMessage();
+    return seen.getClass().getSimpleName() + text + why;
+  }
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.connect;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.AlreadyClosedException;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.Threads;
+import io.bowline.transport.TransportException;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends requests and declarations one after another. The broker closes the channel after a refusal,
+ * and the next request opens another one. Used by one thread at a time.
+ */
+public final class Channels implements AutoCloseable {
+
+  /** A request on a channel. */
+  public interface Question {
+    void ask(Channel channel) throws IOException;
+  }
+
+  private final Connection connection;
+  private @Nullable Channel channel;
+
+  Channels(Connection connection) {
+    this.connection = connection;
+  }
+
+  boolean isOpen() {
+    return channel != null && channel.isOpen();
+  }
+
+  /** The most channels of a connection; that of AMQP if the broker sets no limit. */
+  public static int most(Connection connection) {
+    return connection.getChannelMax() == 0 ? 65_535 : connection.getChannelMax();
+  }
+
+  /** Opens a channel. The client returns null if all channel numbers are in use. */
+  public static Channel open(Connection connection) throws IOException {
+    Channel channel = connection.createChannel();
+    if (channel == null) {
+      throw new IOException(
+          "all "
+              + connection.getChannelMax()
+              + " channels of the connection are in use; raise the broker's channel_max");
+    }
+    return channel;
+  }
+
+  /** Whether something exists; the broker's reply code 404 means that it does not. */
+  public boolean exists(String what, Question question) {
+    try {
+      attempt(question);
+      return true;
+    } catch (IOException | ShutdownSignalException e) {
+      if (RabbitVerdicts.code(e).orElse(0) == AMQP.NOT_FOUND) {
+        return false;
+      }
+      throw RabbitVerdicts.asking(what, e);
+    }
+  }
+
+  /** Whether a queue does not exist. A queue on a stopped node exists. */
+  public boolean isDeleted(String queue) {
+    try {
+      attempt(channel -> channel.queueDeclarePassive(queue));
+      return false;
+    } catch (IOException | ShutdownSignalException e) {
+      if (RabbitVerdicts.code(e).orElse(0) != AMQP.NOT_FOUND) {
+        throw RabbitVerdicts.asking("look for queue " + queue, e);
+      }
+      return RabbitVerdicts.describe(e).contains("no queue '");
+    }
+  }
+
+  /**
+   * Sends a request.
+   *
+   * @throws TransportException with the broker's answer if it refuses
+   */
+  public void run(String what, Question question) {
+    try {
+      attempt(question);
+    } catch (IOException | ShutdownSignalException e) {
+      throw RabbitVerdicts.asking(what, e);
+    }
+  }
+
+  /** Sends a request; a refusal is an exception of the client with a reply code. */
+  public void attempt(Question question) throws IOException {
+    if (channel == null || !channel.isOpen()) {
+      channel = open(connection);
+    }
+    question.ask(channel);
+  }
+
+  @Override
+  public void close() {
+    if (channel != null) {
+      abort(channel);
+    }
+  }
+
+  /** Closes a channel in any state. */
+  public static void abort(Channel channel) {
+    try {
+      channel.abort();
+    } catch (IOException | AlreadyClosedException e) {
+      // It is closed already.
+    }
+  }
+
+  /** Closes a channel without waiting for the broker's answer. */
+  public static void abortInBackground(Channel channel) {
+    Threads.start("bowline-rabbitmq-close", () -> abort(channel));
+  }
+}

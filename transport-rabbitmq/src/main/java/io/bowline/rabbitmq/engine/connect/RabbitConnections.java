@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.connect;
+
+import com.rabbitmq.client.Address;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.DefaultSaslConfig;
+import com.rabbitmq.client.ListAddressResolver;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.Threads;
+import io.bowline.rabbitmq.engine.connect.ConnectFailures.TlsPortException;
+import io.bowline.transport.BrokerEvents;
+import io.bowline.transport.Credentials;
+import io.bowline.transport.TransportException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLSocket;
+
+/**
+ * Separate connections for publishing and consuming, because an alarm blocks those that publish,
+ * and would block acknowledgements on the same socket. Each new one gets the present login and
+ * certificates. Thread-safe.
+ */
+public final class RabbitConnections {
+  /**
+   * In bytes, so that an acknowledgement does not block if the peer vanishes. The publishing
+   * connection lets the system fit its buffer to the link, since progress inside it cannot be seen.
+   */
+  private static final int SEND_BUFFER = 4 << 20;
+
+  private static final String PUBLISHING = "publishing";
+
+  /** The most that RabbitMQ can be configured to deliver. */
+  private static final int LARGEST_DELIVERY = 512 << 20;
+
+  private final RabbitSettings settings;
+  private final ConnectionFactory factory;
+  private final SupervisedConnection publishing;
+  private final ConsumingConnections consuming;
+  private final ChannelBudget budget;
+  private final RabbitTls tls;
+
+  public RabbitConnections(RabbitSettings settings) {
+    this.settings = settings;
+    this.factory = factory(settings);
+    this.tls = RabbitTls.forAmqp(settings);
+    this.budget = new ChannelBudget(settings.consumingChannels(), settings.publishingChannels());
+    this.publishing = new SupervisedConnection(this, PUBLISHING);
+    this.consuming = new ConsumingConnections(this, budget);
+  }
+
+  public SupervisedConnection publishing() {
+    return publishing;
+  }
+
+  public ChannelBudget budget() {
+    return budget;
+  }
+
+  public ConsumingConnections consuming() {
+    return consuming;
+  }
+
+  /** The hosts and the virtual host, for messages. */
+  String target() {
+    return settings.hostNames() + " virtual host " + settings.vhost();
+  }
+
+  /** Receives the states of the connections. */
+  BrokerEvents events() {
+    return settings.events();
+  }
+
+  /**
+   * Tries each host once.
+   *
+   * @param writes combines the writes of the publishing thread, where possible
+   * @throws NoHostException if all failed
+   * @throws TransportException if there is no login, or the certificates were never readable
+   */
+  OpenConnection connect(String role, WriteBatch writes) throws IOException {
+    List<Address> hosts = new ArrayList<>(settings.hosts());
+    if (!settings.listedOrder()) {
+      Collections.shuffle(hosts);
+    }
+    Map<String, Exception> seen = new LinkedHashMap<>();
+    Credentials present = settings.login();
+    for (Address host : hosts) {
+      RenewedLogin login = new RenewedLogin(present, settings::login);
+      try {
+        OpenConnection opened = connect(host, role, writes, login);
+        opened.connection().addShutdownListener(reason -> login.close());
+        return opened;
+      } catch (IOException | TimeoutException | ShutdownSignalException e) {
+        login.close();
+        seen.put(host.toString(), withReason(host, e));
+      }
+    }
+    throw new NoHostException(seen);
+  }
+
+  private OpenConnection connect(Address host, String role, WriteBatch writes, RenewedLogin login)
+      throws IOException, TimeoutException {
+    AtomicReference<Socket> socket = new AtomicReference<>();
+    ConnectionFactory own = factory.clone();
+    login.applyTo(own);
+    if (settings.tls()) {
+      own.useSslProtocol(tls.current());
+    } else {
+      own.setSocketFactory(writes.sockets());
+    }
+    own.setSocketConfigurator(
+        fresh -> {
+          socket.set(fresh);
+          configure(fresh, role);
+        });
+    String name = settings.connectionName() + " " + role;
+    ExecutorService callbacks = onTheReadingThread();
+    // With TLS the name is needed for the certificate; otherwise all its addresses are tried.
+    Connection opened =
+        settings.tls()
+            ? own.newConnection(callbacks, new ListAddressResolver(List.of(host)), name)
+            : own.newConnection(callbacks, List.of(host), name);
+    return new OpenConnection(opened, socket.get(), host.toString());
+  }
+
+  /**
+   * Runs the callbacks of consumers, none of which waits for the broker. With a pool, the client
+   * would queue up to 1,000 messages of any size for each channel.
+   */
+  private static ExecutorService onTheReadingThread() {
+    return new ThreadPoolExecutor(0, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>()) {
+      @Override
+      public void execute(Runnable callback) {
+        callback.run();
+      }
+    };
+  }
+
+  private void configure(Socket socket, String role) throws SocketException {
+    socket.setTcpNoDelay(true);
+    if (!role.equals(PUBLISHING)) {
+      socket.setSendBufferSize(SEND_BUFFER);
+    }
+    if (socket instanceof SSLSocket secured && settings.verifyHostname()) {
+      RabbitTls.verifyHost(secured);
+    }
+  }
+
+  /** Replaces the error of a TLS port, whose answer to AMQP is unreadable. */
+  private Exception withReason(Address host, Exception seen) {
+    boolean unexplained =
+        !settings.tls()
+            && ConnectFailures.row(seen) == VerdictRule.UNREACHABLE
+            && !(seen instanceof ConnectException || seen instanceof UnknownHostException);
+    return unexplained && RabbitTls.isUsedAt(host, factory.getConnectionTimeout())
+        ? new TlsPortException(seen)
+        : seen;
+  }
+
+  public void close() {
+    List<SupervisedConnection> all = new ArrayList<>(consuming.end());
+    all.add(publishing);
+    AtOnce.each(all, SupervisedConnection::close);
+  }
+
+  /**
+   * Closes a connection, waiting at most as long as connecting may take. Uses a separate thread,
+   * because the client locks every channel, and a thread may be blocked in a write while it holds
+   * one of the locks.
+   */
+  void letGo(OpenConnection open) {
+    Duration patience = settings.connectTimeout();
+    int millis = (int) patience.toMillis();
+    Thread closing = Threads.start("bowline-rabbitmq-close", () -> open.connection().abort(millis));
+    if (!Threads.join(closing, patience)) {
+      open.cut();
+    }
+  }
+
+  private static ConnectionFactory factory(RabbitSettings settings) {
+    ConnectionFactory factory = new ConnectionFactory();
+
+    factory.setVirtualHost(settings.vhost());
+    factory.setAutomaticRecoveryEnabled(false);
+    factory.setTopologyRecoveryEnabled(false);
+    factory.setRequestedHeartbeat(settings.heartbeatSeconds());
+    factory.setChannelRpcTimeout((int) settings.rpcTimeout().toMillis());
+    factory.setMaxInboundMessageBodySize(LARGEST_DELIVERY);
+    // Each host gets a part of the time, so that all are tried before the caller's limit.
+    int share = (int) settings.connectTimeout().toMillis() / settings.hosts().size();
+    factory.setConnectionTimeout(Math.max(500, share));
+    factory.setHandshakeTimeout(Math.max(500, share));
+    factory.setExceptionHandler(new LoggingExceptions());
+    factory.setThreadFactory(daemons());
+    factory.setClientProperties(clientProperties());
+
+    if (settings.external()) {
+      factory.setSaslConfig(DefaultSaslConfig.EXTERNAL);
+    }
+    return factory;
+  }
+
+  private static Map<String, Object> clientProperties() {
+    Map<String, Object> properties = new HashMap<>(new ConnectionFactory().getClientProperties());
+    properties.put("product", "Bowline");
+    return properties;
+  }
+
+  private static ThreadFactory daemons() {
+    AtomicInteger count = new AtomicInteger();
+    return work -> Threads.daemon("bowline-rabbitmq-client-" + count.incrementAndGet(), work);
+  }
+}

@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.connect;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.UserText;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the {@link VerdictRule} for the result of a publish, and writes the error message. */
+public final class RabbitVerdicts {
+  /** "message size 20971520 is larger than configured max size 16777216". */
+  private static final Pattern TOO_LARGE =
+      Pattern.compile("message size (\\d+) is larger than (?:configured )?max size (\\d+)");
+
+  private RabbitVerdicts() {}
+
+  /** The broker returned the message. */
+  public static TransportException returned(Outgoing message, int code, String text) {
+    if (code != AMQP.NO_ROUTE) {
+      String seen = "was returned: " + code + " " + text;
+      return failed(VerdictRule.RETURNED, message, seen, "look it up");
+    }
+    return failed(
+        VerdictRule.UNROUTABLE,
+        message,
+        "was returned as unroutable (312 " + text + ")",
+        "no group has a queue for this lane: ensure the topic with its groups, or start a consumer,"
+            + " before the first send. If the queues of an existing exchange are bound by routing"
+            + " keys, set one with Message.tag");
+  }
+
+  /** The broker returned a message from an exchange that routes by tags. */
+  public static TransportException unboundTag(Outgoing message) {
+    String tag = message.tag();
+    return failed(
+        VerdictRule.UNBOUND_TAG,
+        message,
+        tag == null
+            ? "was returned as unroutable: it has no tag, and the exchange routes by tags"
+            : "was returned as unroutable: no queue is bound for its tag '%s'"
+                .formatted(UserText.escaped(tag)),
+        "check the tag, bind a queue for it, or give the exchange an alternate exchange");
+  }
+
+  /** A queue refused it. */
+  public static TransportException nacked(Outgoing message) {
+    return failed(
+        VerdictRule.NACKED,
+        message,
+        "was refused by a queue (basic.nack)",
+        "the queue of one group is full (overflow=reject-publish) or failing: start or scale up its"
+            + " consumers, or raise max-length. Until then the lane waits for that group, and the"
+            + " other groups may receive this message again at each attempt");
+  }
+
+  /** The channel, or the connection below it, ended before the answer. */
+  public static TransportException cut(Outgoing message, ShutdownSignalException reason) {
+    VerdictRule row = end(reason);
+    if (row == VerdictRule.CHANNEL_CLOSED && provesTooLarge(message, reason)) {
+      return failed(
+          VerdictRule.TOO_LARGE,
+          message,
+          "is larger than RabbitMQ takes: " + describe(reason),
+          "raise max_message_size there, or send a reference instead");
+    }
+    return failed(
+        row,
+        message,
+        "was in flight when its channel to RabbitMQ ended: " + describe(reason),
+        "it may be stored; resend it under the same id");
+  }
+
+  /** The end of a channel. */
+  static VerdictRule end(ShutdownSignalException reason) {
+    if (reason.isInitiatedByApplication()) {
+      return writing(reason.getCause());
+    }
+    if (reason.getReason() instanceof AMQP.Channel.Close) {
+      return VerdictRule.CHANNEL_CLOSED;
+    }
+    return reason.getReason() instanceof AMQP.Connection.Close
+        ? VerdictRule.CONNECTION_CLOSED
+        : VerdictRule.CONNECTION_LOST;
+  }
+
+  private static VerdictRule writing(@Nullable Throwable why) {
+    if (why instanceof StuckWriteException) {
+      return VerdictRule.WRITE_STUCK;
+    }
+    return why == null || why instanceof ClosedHereException
+        ? VerdictRule.ENDED_BY_US
+        : VerdictRule.WRITE_FAILED;
+  }
+
+  /** The broker closed the channel over this exchange, and this was its last message. */
+  public static TransportException forbidden(Outgoing message, ShutdownSignalException reason) {
+    return failed(
+        VerdictRule.EXCHANGE_REFUSED,
+        message,
+        "was refused: " + describe(reason),
+        "grant write permission on the exchange, or create the topic first");
+  }
+
+  /** The message waited behind a failed one; {@code trouble} is the reason why sends wait. */
+  public static TransportException behind(Outgoing message, String trouble) {
+    return failed(
+        VerdictRule.BEHIND,
+        message,
+        "was not written when an earlier one of its lane failed" + trouble,
+        "resend it after that one");
+  }
+
+  /** Its body is over a known limit. */
+  public static TransportException tooLarge(Outgoing message, int largest) {
+    return failed(
+        VerdictRule.NOT_ALLOWED,
+        message,
+        "has " + message.body().length + " bytes, and the largest body is " + largest,
+        "raise max.message.bytes and RabbitMQ's max_message_size, or send a reference instead");
+  }
+
+  /** The client cannot encode it. */
+  public static TransportException unwritable(Outgoing message, IllegalArgumentException why) {
+    return failed(
+        VerdictRule.UNWRITABLE,
+        message,
+        "cannot be written: " + why.getMessage(),
+        "move what is long from the headers into the body");
+  }
+
+  /** Published, but the broker did not answer. */
+  public static TransportException late(Outgoing message, Duration waited, String trouble) {
+    return failed(
+        VerdictRule.LATE,
+        message,
+        "was published, but neither it nor an earlier message was confirmed for "
+            + waited
+            + trouble,
+        "it may be stored; a quorum queue without a majority answers like that");
+  }
+
+  /** Still in the queue of the publisher, the only thread that writes. */
+  public static TransportException neverPublished(
+      Outgoing message, Duration waited, Trouble whileWaiting) {
+    return failed(
+        whileWaiting.blocked() ? VerdictRule.BLOCKED : VerdictRule.UNPUBLISHED,
+        message,
+        "could not be published within " + waited + whileWaiting.text(),
+        "check that RabbitMQ can be reached, has no alarm, and that the queues of the lane have a"
+            + " majority");
+  }
+
+  /**
+   * Why sends wait.
+   *
+   * @param blocked whether the broker has blocked publishers
+   * @param text appended to an error message; empty if nothing is wrong
+   */
+  public record Trouble(boolean blocked, String text) {}
+
+  /** Too many sends are in flight. */
+  public static TransportException full(Outgoing message, String bound) {
+    return failed(
+        VerdictRule.FULL,
+        message,
+        "found the send queue full (" + bound + ")",
+        "send slower, or raise max.outstanding.messages or max.outstanding.bytes");
+  }
+
+  /** A request or declaration failed. */
+  public static TransportException asking(String what, Throwable seen) {
+    int code = code(seen).orElse(0);
+    boolean refused =
+        code == AMQP.NOT_FOUND
+            || code == AMQP.ACCESS_REFUSED
+            || code == AMQP.PRECONDITION_FAILED
+            || code == AMQP.RESOURCE_LOCKED;
+    return new TransportException(
+        refused ? Verdict.REFUSED : Verdict.UNKNOWN,
+        "RabbitMQ was asked to "
+            + what
+            + " and answered: "
+            + describe(seen)
+            + (code == AMQP.ACCESS_REFUSED ? "; grant it by rabbitmqctl set_permissions" : ""),
+        seen);
+  }
+
+  /** Whether the broker refused a request for lack of a permission. */
+  public static boolean isForbidden(Throwable seen) {
+    return code(seen).orElse(0) == AMQP.ACCESS_REFUSED;
+  }
+
+  /** The reply code of the broker, if it sent one. */
+  public static OptionalInt code(@Nullable Throwable seen) {
+    return BrokerAnswer.in(seen).code();
+  }
+
+  /** The reply text of the broker, or the client's message. */
+  public static String describe(@Nullable Throwable seen) {
+    return BrokerAnswer.in(seen).text();
+  }
+
+  /** The broker's limit for a body, if it closed the channel over a larger one. */
+  public static OptionalInt largestTaken(ShutdownSignalException reason) {
+    Matcher found = TOO_LARGE.matcher(describe(reason));
+    return code(reason).orElse(0) == AMQP.PRECONDITION_FAILED && found.find()
+        ? OptionalInt.of((int) Math.min(Integer.MAX_VALUE, Long.parseLong(found.group(2))))
+        : OptionalInt.empty();
+  }
+
+  /** Whether the broker closed the channel over this exchange: missing, or not allowed. */
+  public static boolean names(ShutdownSignalException reason, String exchange) {
+    int code = code(reason).orElse(0);
+    String shown = exchange.equals(RabbitNames.DEFAULT_EXCHANGE) ? "amq.default" : exchange;
+    return (code == AMQP.NOT_FOUND || code == AMQP.ACCESS_REFUSED)
+        && describe(reason).contains("exchange '" + shown + "'");
+  }
+
+  private static boolean provesTooLarge(Outgoing message, ShutdownSignalException reason) {
+    OptionalInt taken = largestTaken(reason);
+    return taken.isPresent() && message.body().length > taken.getAsInt();
+  }
+
+  /** The failure of a send, with the verdict of a rule. */
+  public static TransportException failed(
+      VerdictRule row, Outgoing message, String seen, String advice) {
+    String text =
+        "Message "
+            + UserText.escaped(message.messageId())
+            + " to "
+            + message.topic()
+            + ", lane "
+            + message.lane()
+            + ", "
+            + seen
+            + "; "
+            + advice;
+    if (row == VerdictRule.UNBOUND_TAG) {
+      return TransportException.unroutable(text);
+    }
+    return row.isOfMessage()
+        ? TransportException.ofMessage(text, null)
+        : new TransportException(row.verdict(), text);
+  }
+
+  /** This side ended the channel. */
+  public static final class ClosedHereException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    public ClosedHereException(String why) {
+      super(why);
+    }
+  }
+
+  /** This side cut the connection because a write did not end. */
+  public static final class StuckWriteException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    public StuckWriteException(String why) {
+      super(why);
+    }
+  }
+}

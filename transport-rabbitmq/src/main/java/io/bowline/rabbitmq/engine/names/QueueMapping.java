@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.names;
+
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The existing queues that an address names: {@code queue.TOPIC=QUEUE} for sending, and {@code
+ * queue.TOPIC/GROUP=QUEUE} for consuming. Each group must be named, since a second one, such as
+ * that of a tool, would take the messages of the first. Immutable.
+ */
+public final class QueueMapping {
+  public static final String PREFIX = "queue.";
+
+  /** By the property's name after its prefix. */
+  private final Map<String, String> queues = new HashMap<>();
+
+  /**
+   * Reads the properties with the prefix.
+   *
+   * @throws TransportException REFUSED if one lacks a name
+   */
+  public QueueMapping(Map<String, String> properties) {
+    properties.forEach(
+        (name, queue) -> {
+          if (name.startsWith(PREFIX)) {
+            queues.put(checked(name, queue), queue);
+          }
+        });
+  }
+
+  private static String checked(String property, String queue) {
+    String place = property.substring(PREFIX.length());
+    if (place.isBlank() || place.endsWith("/") || queue.isBlank() || !RabbitNames.fits(queue)) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          ("Cannot open a RabbitMQ address: write '%s' as queue.TOPIC=QUEUE or"
+                  + " queue.TOPIC/GROUP=QUEUE, with a queue name of 1 to %d bytes")
+              .formatted(property, RabbitNames.MAX_BYTES));
+    }
+    return place;
+  }
+
+  /** The queue that receives what is sent to a topic; empty if the topic is an exchange. */
+  public Optional<String> ofTopic(String topic) {
+    return Optional.ofNullable(queues.get(topic));
+  }
+
+  /**
+   * The queue that a group consumes; empty if it has queues of its own.
+   *
+   * @throws TransportException REFUSED if it can have none, because the topic is a queue
+   */
+  public Optional<String> ofGroup(String topic, String group) {
+    String queue = queues.get(topic + "/" + group);
+    if (queue == null && queues.containsKey(topic)) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          ("Topic '%s' is the queue '%s', which serves only one group. If that is '%s', add"
+                  + " queue.%1$s/%3$s=%2$s to the address")
+              .formatted(topic, queues.get(topic), group));
+    }
+    return Optional.ofNullable(queue);
+  }
+
+  /** The queue of the property with this name after its prefix, or null. */
+  public @Nullable String at(String place) {
+    return queues.get(place);
+  }
+
+  /** The properties that may be meant for this group: those with its name, or its topic's. */
+  public List<String> resembling(String topic, String group) {
+    return queues.keySet().stream()
+        .filter(place -> place.startsWith(topic + "/") || place.endsWith("/" + group))
+        .map(place -> PREFIX + place)
+        .sorted()
+        .toList();
+  }
+
+  /** The group that consumes a queue for a topic; empty if none is named. */
+  public Optional<String> groupOf(String topic, String queue) {
+    String start = topic + "/";
+    return queues.entrySet().stream()
+        .filter(one -> one.getKey().startsWith(start) && one.getValue().equals(queue))
+        .map(one -> one.getKey().substring(start.length()))
+        .findAny();
+  }
+
+  /** Whether a queue is named for a topic, or for one of its groups. */
+  public boolean belongs(String topic, String queue) {
+    return queue.equals(queues.get(topic)) || groupOf(topic, queue).isPresent();
+  }
+}

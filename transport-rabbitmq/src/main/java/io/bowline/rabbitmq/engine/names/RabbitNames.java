@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.names;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** The names of exchanges and queues; see {@code docs/operation/rabbitmq.md}. */
+public final class RabbitNames {
+  public static final String DEFAULT_EXCHANGE = "";
+
+  /** The length limit of names and routing keys in AMQP, in bytes. */
+  public static final int MAX_BYTES = 255;
+
+  private static final Pattern RESERVED = Pattern.compile(".*\\.(lanes|lane-\\d+)", Pattern.DOTALL);
+
+  /** The routing keys of all possible lanes. */
+  private static final String[] ROUTING_KEYS =
+      IntStream.range(0, TopicSpec.MAX_LANES).mapToObj(Integer::toString).toArray(String[]::new);
+
+  private RabbitNames() {}
+
+  /**
+   * The queue of one lane of a group. Dots and percent signs in the group are escaped; otherwise
+   * group {@code b.c} of topic {@code a} and group {@code c} of topic {@code a.b} would share a
+   * queue.
+   */
+  public static String queue(String topic, String group, int lane) {
+    return prefix(topic, group) + lane;
+  }
+
+  /** The group that a queue of a topic belongs to; the queue's name if Bowline did not name it. */
+  public static String groupOf(String topic, String queue) {
+    Matcher ours = Pattern.compile(Pattern.quote(topic) + "\\.([^.]+)\\.\\d+").matcher(queue);
+    return ours.matches() ? ours.group(1).replace("%2E", ".").replace("%25", "%") : queue;
+  }
+
+  /** The queue whose consumers are the members of the group. */
+  public static String members(String topic, String group) {
+    return prefix(topic, group) + "members";
+  }
+
+  /**
+   * The exchange that marks the queue of a group as bound by tags only. Its suffix must be none
+   * that users choose, and no longer than that of {@link #members}.
+   */
+  public static String filtered(String topic, String group) {
+    return prefix(topic, group) + "bl-tags";
+  }
+
+  /**
+   * The exchange that marks the queues of a replay as younger than their dead-letter topic. Its
+   * suffix has the same limits as that of {@link #filtered}.
+   */
+  public static String late(String topic, String group) {
+    return prefix(topic, group) + "bl-late";
+  }
+
+  /** A routing key for one queue, with more words than the patterns of other queues have. */
+  public static String replayKey(String queue) {
+    return "bowline.replay.for.one.queue." + UUID.nameUUIDFromBytes(queue.getBytes(UTF_8));
+  }
+
+  private static String prefix(String topic, String group) {
+    return topic + "." + group.replace("%", "%25").replace(".", "%2E") + ".";
+  }
+
+  /** The exchange that marks a lane of the topic as existing. */
+  public static String marker(String topic, int lane) {
+    return topic + ".lane-" + lane;
+  }
+
+  /** The exchange that can be declared with one number of lanes only. */
+  public static String claim(String topic) {
+    return topic + ".lanes";
+  }
+
+  public static String routingKey(int lane) {
+    return lane >= 0 && lane < ROUTING_KEYS.length ? ROUTING_KEYS[lane] : Integer.toString(lane);
+  }
+
+  /**
+   * Checks that all names made from a topic and a group can exist.
+   *
+   * @throws TransportException REFUSED
+   */
+  public static void check(String topic, String group) {
+    if (topic.startsWith("amq.") && !group.isEmpty()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Exchange '%s' is RabbitMQ's own, and no queue may be named after it: declare an exchange of your own, bind it to '%s' (exchange.bind), and consume that one"
+              .formatted(topic, topic));
+    }
+    int longest = Math.max(bytes(claim(topic)), bytes(members(topic, group)));
+    if (longest > MAX_BYTES || bytes(marker(topic, 1000)) > MAX_BYTES) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Topic '%s' with group '%s' makes names of more than %d bytes, which AMQP cannot carry;"
+                  .formatted(topic, group, MAX_BYTES)
+              + " choose shorter ones");
+    }
+  }
+
+  /**
+   * Checks that a topic may be created.
+   *
+   * @throws TransportException REFUSED if its name is one that Bowline uses for parts of another
+   *     topic
+   */
+  public static void checkNew(String topic) {
+    if (RESERVED.matcher(topic).matches()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Topic '%s': names ending in .lanes or .lane-<number> mark the lanes of other topics;"
+                  .formatted(topic)
+              + " choose another");
+    }
+  }
+
+  /** Whether a name is short enough for AMQP. A character has at most three bytes in UTF-8. */
+  public static boolean fits(String text) {
+    return text.length() <= MAX_BYTES / 3 || bytes(text) <= MAX_BYTES;
+  }
+
+  public static int bytes(String text) {
+    return text.getBytes(UTF_8).length;
+  }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.receive;
+
+import io.bowline.audit.Fact;
+import io.bowline.engine.Threads;
+import io.bowline.gap.Gap;
+import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
+import io.bowline.rabbitmq.engine.topology.QueueFacts;
+import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the messages that a queue drops at its delivery limit when a channel of this member
+ * returns them. The broker does not report that. It is known from a {@link ReturnCheck}, or from
+ * their delivery counts and the limit: that of the management API if it answers, otherwise that of
+ * the declaration. Confined to the polling thread.
+ */
+final class DeliveryLimits {
+  private static final Logger log = LoggerFactory.getLogger(DeliveryLimits.class);
+
+  /** More returns than this do not wait for the management API. */
+  private static final int MOST_PENDING = 4_096;
+
+  private final ConsumeTarget target;
+  private final Supplier<Fact<List<QueueFacts>>> facts;
+  private final LaneListener listener;
+  private final Deque<Returned> pending = new ArrayDeque<>();
+  private CompletableFuture<List<QueueFacts>> answer = CompletableFuture.completedFuture(List.of());
+  private long lastIncident;
+
+  /**
+   * The unsettled messages of a lane at the end of its channel.
+   *
+   * @param byReturns their number for each count of earlier returns
+   * @param limit the delivery limit without policies; negative for none
+   */
+  record Returned(int lane, Map<Integer, Integer> byReturns, long limit) {
+    long messages() {
+      return byReturns.values().stream().mapToLong(Integer::longValue).sum();
+    }
+
+    /** How many this limit drops: none if a higher count proves that it does not apply. */
+    long droppedBy(long limit) {
+      boolean applies = limit >= 0 && byReturns.keySet().stream().allMatch(count -> count <= limit);
+      return applies && limit <= Integer.MAX_VALUE ? byReturns.getOrDefault((int) limit, 0) : 0;
+    }
+  }
+
+  DeliveryLimits(
+      ConsumeTarget target, Supplier<Fact<List<QueueFacts>>> facts, LaneListener listener) {
+    this.target = target;
+    this.facts = facts;
+    this.listener = listener;
+  }
+
+  /**
+   * A channel has ended.
+   *
+   * @param missing by lane, how many messages a {@link ReturnCheck} found missing
+   */
+  void returned(List<Returned> lanes, Map<Integer, Long> missing) {
+    for (Returned lane : lanes) {
+      long counted = Math.min(lane.messages(), missing.getOrDefault(lane.lane, 0L));
+      if (counted > 0) {
+        report(lane.lane, counted, "they are missing in the queue");
+      } else if (lane.byReturns.keySet().stream().anyMatch(count -> count > 0)
+          && pending.size() < MOST_PENDING) {
+        ask();
+        pending.add(lane);
+      } else {
+        judge(lane, List.of());
+      }
+    }
+  }
+
+  /** In the background, since the API may be as unreachable as the broker. */
+  private void ask() {
+    if (pending.isEmpty()) {
+      answer =
+          CompletableFuture.supplyAsync(
+                  () -> facts.get().value().orElse(List.of()),
+                  task -> Threads.start("bowline-rabbitmq-limits", task))
+              .exceptionally(this::unanswered);
+    }
+  }
+
+  private List<QueueFacts> unanswered(Throwable failure) {
+    log.debug("The delivery limits of topic {} cannot be read", target.topic(), failure);
+    return List.of();
+  }
+
+  /** Reports what is known by now. */
+  void report() {
+    if (!pending.isEmpty() && answer.isDone()) {
+      reportAll();
+    }
+  }
+
+  /** Reports the rest; waits for the management API, within its timeouts. */
+  void reportAll() {
+    while (!pending.isEmpty()) {
+      judge(pending.remove(), answer.join());
+    }
+  }
+
+  /** The limit of a queue that the management API shows, otherwise the declared one. */
+  static long limit(String queue, List<QueueFacts> queues, long declared) {
+    return queues.stream()
+        .filter(one -> one.name().equals(queue) && one.isQuorum())
+        .flatMap(one -> one.setting("delivery-limit").stream())
+        .filter(Number.class::isInstance)
+        .map(number -> ((Number) number).longValue())
+        .findAny()
+        .orElse(declared);
+  }
+
+  private void judge(Returned lane, List<QueueFacts> queues) {
+    long limit = limit(target.queue(lane.lane), queues, lane.limit);
+    long dropped = lane.droppedBy(limit);
+    if (dropped > 0) {
+      String unless = queues.isEmpty() ? ", unless a policy changes it" : "";
+      report(lane.lane, dropped, "the limit is " + limit + unless);
+    }
+  }
+
+  private void report(int lane, long messages, String evidence) {
+    lastIncident = Math.max(lastIncident + 1, System.currentTimeMillis());
+    String detail =
+        ("%d unfinished messages were returned to queue %s once more than its delivery limit allows"
+                + " (%s). Take them from its dead-letter exchange if it has one, or send them"
+                + " again, and raise the limit")
+            .formatted(messages, target.queue(lane), evidence);
+    listener.missed(new Loss(lane, Gap.Cause.DELIVERY_LIMIT, lastIncident, messages, detail));
+  }
+}

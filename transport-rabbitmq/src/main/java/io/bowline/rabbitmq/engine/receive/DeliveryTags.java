@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.receive;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The delivery tags of one channel. One acknowledgement can cover all tags up to a given one, so
+ * accepted tags are acknowledged together, as far as the lowest unsettled tag. Confined to one
+ * thread; limited by the prefetch.
+ */
+final class DeliveryTags {
+  /** In ascending order, since tags increase on a channel. */
+  private final Set<Long> unsettled = new LinkedHashSet<>();
+
+  private final List<Long> accepted = new ArrayList<>();
+
+  /** Sends acknowledgements. */
+  interface Acks {
+    void ack(long tag, boolean multiple) throws IOException;
+  }
+
+  /** Adds a tag, which is higher than all earlier ones. */
+  void handedOut(long tag) {
+    unsettled.add(tag);
+  }
+
+  /** Marks a tag as accepted; false if it was settled before, or is unknown. */
+  boolean accept(long tag) {
+    boolean ours = unsettled.remove(tag);
+    if (ours) {
+      accepted.add(tag);
+    }
+    return ours;
+  }
+
+  /** Whether every tag was accepted. */
+  boolean areSettled() {
+    return unsettled.isEmpty();
+  }
+
+  /** Acknowledges all accepted tags. */
+  void flush(Acks acks) throws IOException {
+    if (accepted.isEmpty()) {
+      return;
+    }
+    long lowest = unsettled.isEmpty() ? Long.MAX_VALUE : unsettled.iterator().next();
+    long upTo = accepted.stream().filter(tag -> tag < lowest).mapToLong(tag -> tag).max().orElse(0);
+    if (upTo > 0) {
+      acks.ack(upTo, true);
+    }
+    for (long tag : accepted) {
+      if (tag > lowest) {
+        acks.ack(tag, false);
+      }
+    }
+    accepted.clear();
+  }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.receive;
+
+import io.bowline.audit.Fact;
+import io.bowline.rabbitmq.engine.audit.KnownBug.Version;
+import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
+import io.bowline.rabbitmq.engine.topology.GroupQueues;
+import io.bowline.rabbitmq.engine.topology.QueueFacts;
+import io.bowline.rabbitmq.engine.topology.QueueKind;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Whether a member may fetch dead letters only to return them, which counts against the delivery
+ * limit of their queue. Immutable.
+ *
+ * @param refusal why it may not, or null
+ * @param warning why that is not known, or null
+ */
+record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
+  private static final Logger log = LoggerFactory.getLogger(DryRunCheck.class);
+
+  static final DryRunCheck PASSED = new DryRunCheck(null, null);
+
+  /** Checks the queues of a replay's group, and no others; waits for the management API. */
+  static DryRunCheck of(
+      ConsumeTarget target, Version server, Supplier<Fact<List<QueueFacts>>> management) {
+    if (!target.group().endsWith(TopicSpec.replayGroup(""))) {
+      return PASSED;
+    }
+    Fact<List<QueueFacts>> facts = ask(management);
+    List<QueueFacts> queues = facts.value().orElse(List.of());
+    String warning = null;
+    for (int lane = 0; lane < target.lanes(); lane++) {
+      QueueKind kind = target.queues().get(lane);
+      String queue = target.queue(lane);
+      boolean shown = queues.stream().anyMatch(one -> one.name().equals(queue));
+      long limit = DeliveryLimits.limit(queue, queues, kind.limit(server));
+      if (limit >= 0 && limit < GroupQueues.DELIVERY_LIMIT) {
+        return new DryRunCheck(refusal(queue, limit, shown), null);
+      }
+      if (warning == null && kind.counts() && !shown) {
+        warning = warning(queue, facts);
+      }
+    }
+    return new DryRunCheck(null, warning);
+  }
+
+  private static Fact<List<QueueFacts>> ask(Supplier<Fact<List<QueueFacts>>> management) {
+    try {
+      return management.get();
+    } catch (RuntimeException unreadable) {
+      log.debug("The delivery limits cannot be read", unreadable);
+      return Fact.unknown("the management API cannot be read", "check property management");
+    }
+  }
+
+  private static String refusal(String queue, long limit, boolean shown) {
+    return ("Queue %s has a delivery limit of %d, so its dead letters were not fetched: each look"
+            + " at them counts as a delivery, and the broker drops them at the limit. Raise the"
+            + " limit of that queue to %d, or replay them without a dry run%s")
+        .formatted(
+            queue,
+            limit,
+            GroupQueues.DELIVERY_LIMIT,
+            shown ? "" : ". Bowline sees a policy only with ?management= in the address");
+  }
+
+  private static String warning(String queue, Fact<List<QueueFacts>> facts) {
+    return ("Each look at dead letters counts as a delivery: if a policy sets a delivery-limit for"
+            + " their queues, the broker drops them at that limit. The policy of queue %s was not"
+            + " checked: %s")
+        .formatted(
+            queue,
+            facts.value().isPresent()
+                ? "the management API does not show that queue"
+                : facts.why() + "; " + facts.remedy());
+  }
+
+  boolean refuses() {
+    return refusal != null;
+  }
+
+  /** Throws the refusal, or logs the warning. */
+  void enforce() {
+    if (refusal != null) {
+      throw new TransportException(Verdict.REFUSED, refusal);
+    }
+    if (warning != null) {
+      log.warn("{}", warning);
+    }
+  }
+}

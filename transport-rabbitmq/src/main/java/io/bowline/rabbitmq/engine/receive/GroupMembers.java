@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.receive;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.AlreadyClosedException;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import io.bowline.rabbitmq.engine.connect.Channels;
+import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
+import io.bowline.rabbitmq.engine.connect.Signal;
+import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the members of a group. A queue with a single active consumer does not report how many
+ * others wait. So each member also consumes a queue that never contains a message, and the number
+ * of its consumers is the number of members, including recently crashed ones. Confined to the
+ * polling thread; its updates never wait for an answer.
+ */
+final class GroupMembers {
+  private static final long PAUSE = Duration.ofSeconds(1).toNanos();
+  private static final int MOST_TRIES = 4;
+
+  private final String queue;
+  private final QueueProbe probe;
+  private final ConsumeBackoff backoff = new ConsumeBackoff();
+  private @Nullable Channel channel;
+  private @Nullable CompletableFuture<Integer> answer;
+  private @Nullable String failure;
+  private long askedAt;
+
+  GroupMembers(String queue, SupervisedConnection consuming, Signal signal) {
+    this.queue = queue;
+    this.probe = new QueueProbe(consuming, List.of(queue), signal::ring);
+  }
+
+  /**
+   * Whether a member that has joined this queue is the only one; waits for the answer. Each member
+   * joins before it waits for a lane.
+   */
+  static boolean isAlone(Channel asking, String queue) throws IOException {
+    long members = 0;
+    // A quorum queue that answers late is reported without consumers.
+    for (int tries = 0; members == 0 && tries < MOST_TRIES; tries++) {
+      members = asking.consumerCount(queue);
+    }
+    return members == 1;
+  }
+
+  /** Whether it has not joined, and may do so now. */
+  boolean isWaiting() {
+    Channel last = channel;
+    return (last == null || !last.isOpen()) && backoff.isOver() && probe.isOver();
+  }
+
+  /** Why the last attempt to join was refused; null if it was not. */
+  @Nullable String failure() {
+    return failure;
+  }
+
+  /** Joins, unless it has. */
+  void join(Connection connection) throws IOException {
+    if (!isWaiting()) {
+      return;
+    }
+    failure = null;
+    Channel joining = null;
+    try {
+      joining = Channels.open(connection);
+      joining.basicConsume(queue, true, (consumer, message) -> {}, consumer -> {});
+    } catch (IOException | RuntimeException e) {
+      if (joining != null) {
+        Channels.abort(joining);
+      }
+      if (probe.failed(e)) {
+        return;
+      }
+      failure = RabbitVerdicts.describe(e);
+      backoff.failed();
+      throw e;
+    }
+    backoff.succeeded();
+    answer = null;
+    channel = joining;
+  }
+
+  /**
+   * The number of members if a new answer has arrived, else 0; repeats the request at intervals.
+   */
+  int update() {
+    CompletableFuture<Integer> waiting = answer;
+    if (waiting != null && waiting.isDone()) {
+      answer = null;
+      return waiting.exceptionally(failure -> 0).join();
+    }
+    Channel current = channel;
+    long now = System.nanoTime();
+    if (waiting == null && current != null && now - askedAt > PAUSE) {
+      askedAt = now;
+      answer = ask(current);
+    }
+    return 0;
+  }
+
+  private @Nullable CompletableFuture<Integer> ask(Channel current) {
+    try {
+      return current
+          .asyncCompletableRpc(new AMQP.Queue.Declare.Builder().queue(queue).passive().build())
+          .thenApply(
+              command ->
+                  command.getMethod() instanceof AMQP.Queue.DeclareOk counted
+                      ? counted.getConsumerCount()
+                      : 0);
+    } catch (IOException | AlreadyClosedException e) {
+      // The connection has ended, which the lanes' channels notice too.
+      return null;
+    }
+  }
+
+  void leave() {
+    probe.close();
+    Channel last = channel;
+    channel = null;
+    if (last != null) {
+      Channels.abortInBackground(last);
+    }
+  }
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.receive;
+
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.rabbitmq.engine.connect.AtOnce;
+import io.bowline.rabbitmq.engine.connect.RabbitSettings;
+import io.bowline.rabbitmq.engine.connect.Signal;
+import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
+import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/** All lanes of a subscription, distributed over channels. Confined to the polling thread. */
+final class LaneShares {
+
+  /** The most lanes that a message lists. */
+  private static final int MOST_NAMED = 16;
+
+  private final List<LaneShare> shares = new ArrayList<>();
+  private final int allLanes;
+  private final Function<List<Integer>, LaneShare> newShare;
+
+  /** The channel that is adapted first: the one after the last that had time. */
+  private int turn;
+
+  LaneShares(
+      ConsumeTarget target,
+      SupervisedConnection consuming,
+      Signal signal,
+      PrefetchLimit limit,
+      DeliveryLimits deliveryLimits) {
+    this.allLanes = target.lanes();
+    this.newShare = lanes -> new LaneShare(target, lanes, consuming, signal, limit, deliveryLimits);
+  }
+
+  /** Distributes the lanes over this many channels, while none is open. */
+  void spread(int count) {
+    shares.clear();
+    for (int share = 0; share < count; share++) {
+      shares.add(
+          newShare.apply(
+              IntStream.iterate(share, lane -> lane < allLanes, lane -> lane + count)
+                  .boxed()
+                  .toList()));
+    }
+  }
+
+  List<LaneShare> all() {
+    return shares;
+  }
+
+  LaneShare of(int lane) {
+    return shares.get(lane % shares.size());
+  }
+
+  /** Whether some channels are closed and may be opened now. */
+  boolean areWaiting() {
+    return shares.stream().anyMatch(LaneShare::isWaiting);
+  }
+
+  /**
+   * Opens closed channels. A failure of one does not affect the others.
+   *
+   * @throws IOException with the first failure as its cause
+   */
+  void open(Connection connection) throws IOException {
+    AtomicReference<Exception> first = new AtomicReference<>();
+    AtOnce.each(
+        shares.stream().filter(LaneShare::isWaiting).toList(),
+        share -> {
+          try {
+            if (connection.isOpen()) {
+              share.open(connection);
+            }
+          } catch (IOException | ShutdownSignalException e) {
+            first.compareAndSet(null, e);
+          }
+        });
+    if (first.get() != null) {
+      throw new IOException("not all queues can be consumed", first.get());
+    }
+  }
+
+  /** Applies a step to the open channels, until one returns false; whether none did. */
+  boolean allChannels(Predicate<ConsumeChannel> step) {
+    for (LaneShare share : shares) {
+      ConsumeChannel channel = share.channel();
+      if (channel != null && !step.test(channel)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Adapts the open channels in turn, until the broker does not answer. */
+  void adapt(PollDemand demand) {
+    int first = turn;
+    for (int i = 0; i < shares.size(); i++) {
+      int share = (first + i) % shares.size();
+      if (demand.hasTime(System.nanoTime())) {
+        turn = (share + 1) % shares.size();
+      }
+      ConsumeChannel channel = shares.get(share).channel();
+      if (channel != null && !channel.adapt(demand)) {
+        return;
+      }
+    }
+  }
+
+  boolean anyChannel(Predicate<ConsumeChannel> condition) {
+    return !allChannels(condition.negate());
+  }
+
+  /** Which lanes are not consumed because of a failure, and the first reason; empty if none. */
+  Optional<String> failure() {
+    Set<Integer> lanes = new TreeSet<>();
+    String first = null;
+    for (LaneShare share : shares) {
+      if (share.failure() != null) {
+        lanes.addAll(share.lanes());
+        first = first == null ? share.failure() : first;
+      }
+    }
+    if (lanes.isEmpty()) {
+      return Optional.empty();
+    }
+    String which = lanes.size() > MOST_NAMED ? lanes.size() + " lanes" : "lanes " + lanes;
+    return Optional.of("the queues of " + which + " cannot be consumed: " + first);
+  }
+
+  /** The lanes whose channel ended, each with the reason. */
+  Map<LaneShare, String> ended() {
+    Map<LaneShare, String> ended = new LinkedHashMap<>();
+    for (LaneShare share : shares) {
+      String why = share.ended();
+      if (why != null) {
+        ended.put(share, why);
+      }
+    }
+    return ended;
+  }
+
+  /**
+   * The lanes that this member has in excess.
+   *
+   * @param members the size of the group, or 0 if it was not counted again
+   */
+  List<LaneShare> tooMany(int members) {
+    if (members == 0) {
+      return List.of();
+    }
+    List<Integer> held = new ArrayList<>();
+    for (int share = 0; share < shares.size(); share++) {
+      if (shares.get(share).isHeld()) {
+        held.add(share);
+      }
+    }
+    // At random, so that a member does not keep all busy lanes.
+    Collections.shuffle(held);
+    if (shares.stream().anyMatch(LaneShare::isNew)) {
+      held.sort(Comparator.comparing(share -> shares.get(share).claim()));
+    }
+    shares.forEach(LaneShare::compared);
+    // Members with other numbers of channels may each hold a part of one channel's lanes.
+    if (shares.size() < Math.min(RabbitSettings.MOST_CHANNELS, allLanes)
+        && shares.stream().mapToInt(LaneShare::heldLanes).sum()
+            <= (allLanes + members - 1) / members) {
+      return List.of();
+    }
+    return ShareRule.excess(shares.size(), members, held).stream().map(shares::get).toList();
+  }
+
+  /** The lanes whose channels are open and meet a condition. */
+  List<LaneShare> where(Predicate<ConsumeChannel> condition) {
+    return shares.stream()
+        .filter(
+            share -> {
+              ConsumeChannel channel = share.channel();
+              return channel != null && condition.test(channel);
+            })
+        .toList();
+  }
+
+  /** Releases lanes in order; if the broker stops answering, does not wait for the others. */
+  static void leave(List<LaneShare> leaving) {
+    boolean answers = true;
+    for (LaneShare share : leaving) {
+      if (answers) {
+        answers = share.leave();
+      } else {
+        share.drop("the broker does not answer");
+      }
+    }
+  }
+}

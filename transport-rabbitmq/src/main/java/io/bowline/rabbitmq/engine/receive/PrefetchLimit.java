@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.receive;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits how many messages the broker may send ahead for each lane. AMQP only counts messages, so
+ * the number depends on the sizes observed in that lane: each has an equal share of {@value
+ * #MOST_BYTES} bytes, or one message if that is more. Messages beyond the share wait in {@link
+ * SpillFiles}, or else their lane is stopped. Thread-safe.
+ */
+final class PrefetchLimit {
+  /** 32 MiB. */
+  static final long MOST_BYTES = 32L << 20;
+
+  /** What a smaller message counts as, since its objects take about that much memory. */
+  private static final int SMALLEST = 1 << 10;
+
+  /** Shared by all lanes: a message for each handler of a consumer with default settings. */
+  private static final int FIRST = 16;
+
+  /** The usual prefetch of all lanes together, which applies before any size is known. */
+  private static final int USUAL_TOTAL = 20_000;
+
+  private final int usual;
+  private final int most;
+  private final long share;
+  private final List<Lane> lanes;
+  private final SpillFiles files;
+  private volatile long waiting;
+
+  /**
+   * @param usual the most messages of a lane whose handlers have enough work
+   * @param most the most messages of a lane that needs more to find other keys
+   */
+  PrefetchLimit(int usual, int most, int lanes, SpillFiles files) {
+    this.files = files;
+    this.usual = Math.min(usual, Math.max(1, USUAL_TOTAL / lanes));
+    this.most = most;
+    this.share = MOST_BYTES / lanes;
+    this.lanes = Stream.generate(Lane::new).limit(lanes).toList();
+  }
+
+  SpillFiles files() {
+    return files;
+  }
+
+  Lane lane(int lane) {
+    return lanes.get(lane);
+  }
+
+  /** The most messages of all lanes together. */
+  int total() {
+    return (int) Math.min(MOST_BYTES / SMALLEST, (long) most * lanes.size());
+  }
+
+  /** How to stop the lane that is furthest above its share; null if none can be. */
+  private @Nullable Runnable furthestAbove() {
+    Runnable stop = null;
+    long bytes = share;
+    for (Lane lane : lanes) {
+      if (lane.stop != null && lane.waiting > bytes) {
+        stop = lane.stop;
+        bytes = lane.waiting;
+      }
+    }
+    return stop;
+  }
+
+  /** The share of one lane. It keeps the observed sizes when the lane gets another channel. */
+  final class Lane {
+    private volatile long largest = SMALLEST;
+    private volatile long waiting;
+    private @Nullable Runnable stop;
+
+    /** The most unsettled messages. */
+    int most() {
+      return mostOf(largest);
+    }
+
+    private int mostOf(long bytes) {
+      return (int) Math.max(1, Math.min(most, share / bytes));
+    }
+
+    /** The largest prefetch while the handlers have enough work. */
+    int usual() {
+      return Math.min(usual, most());
+    }
+
+    /**
+     * The prefetch of a lane that cannot change it.
+     *
+     * @param sorts whether it must collect all that another member returns, whatever the sizes
+     */
+    int fixed(boolean sorts) {
+      return sorts && files.hasRoom() ? Math.min(usual, mostOf(SMALLEST)) : usual();
+    }
+
+    /** The first prefetch of a lane that can change it. */
+    int first() {
+      return Math.min(usual(), Math.max(2, FIRST / lanes.size()));
+    }
+
+    /**
+     * The most redeliveries to collect, since only all of them together can be sorted. A member
+     * that changes its prefetch holds up to twice the limit, and may return that many.
+     */
+    int mostCollected() {
+      if (files.hasRoom()) {
+        return 2 * mostOf(SMALLEST);
+      }
+      return PrefetchLimit.this.waiting < MOST_BYTES / 2 ? 2 * most() : most();
+    }
+
+    /** Whether another message of this size is within the share, or the only one. */
+    boolean fits(int bytes) {
+      long held = waiting;
+      return held == 0 || held + bytes <= share;
+    }
+
+    /** Records the size of a message. Called by one thread at a time. */
+    void observed(int bytes) {
+      long before = largest;
+      largest = Math.max(Math.max(SMALLEST, bytes), before - before / 64);
+    }
+
+    /** The lane holds more than its share, and would hold less after this is run. */
+    void stoppedBy(Runnable action) {
+      synchronized (PrefetchLimit.this) {
+        stop = action;
+      }
+    }
+
+    /**
+     * Adds a message that waits in memory for a poll.
+     *
+     * @return what the caller must run to stop a lane, this or another, whose messages are larger
+     *     than expected; null while all waiting ones are within the limit
+     */
+    @Nullable Runnable arrived(int bytes) {
+      synchronized (PrefetchLimit.this) {
+        add(bytes);
+        observed(bytes);
+        return PrefetchLimit.this.waiting > MOST_BYTES ? furthestAbove() : null;
+      }
+    }
+
+    /** This many bytes were polled. */
+    void taken(long bytes) {
+      synchronized (PrefetchLimit.this) {
+        add(-bytes);
+      }
+    }
+
+    /** Its channel has ended, with all waiting messages. */
+    void ended() {
+      synchronized (PrefetchLimit.this) {
+        add(-waiting);
+        stop = null;
+      }
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // written with the lock held
+    private void add(long bytes) {
+      waiting += bytes;
+      PrefetchLimit.this.waiting += bytes;
+    }
+  }
+}

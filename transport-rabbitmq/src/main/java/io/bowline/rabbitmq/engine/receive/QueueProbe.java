@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.receive;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ChannelContinuationTimeoutException;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.Threads;
+import io.bowline.rabbitmq.engine.connect.Channels;
+import io.bowline.rabbitmq.engine.connect.OpenConnection;
+import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
+import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
+import io.bowline.transport.TransportException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether some queues may be consumed on the common connection. RabbitMQ closes the whole
+ * connection if a consumed queue has no leader, which ends all other consumers on it. After that
+ * has happened, the queues are tested in the background on a separate connection until they work.
+ * Confined to the polling thread, except for the tests.
+ */
+final class QueueProbe {
+  private static final Logger log = LoggerFactory.getLogger(QueueProbe.class);
+  private static final Duration PAUSE = Duration.ofSeconds(2);
+
+  private final SupervisedConnection consuming;
+  private final List<String> queues;
+  private final Runnable whenPassed;
+  private @Nullable Trial trial;
+
+  /**
+   * Assumes that the queues work until {@link #failed} is called.
+   *
+   * @param whenPassed called by any thread
+   */
+  QueueProbe(SupervisedConnection consuming, List<String> queues, Runnable whenPassed) {
+    this.consuming = consuming;
+    this.queues = List.copyOf(queues);
+    this.whenPassed = whenPassed;
+  }
+
+  /** Whether the queues may be consumed now. */
+  boolean isOver() {
+    if (trial != null && trial.passed) {
+      trial = null;
+    }
+    return trial == null;
+  }
+
+  /**
+   * Starts a test if consuming failed in a way that may have closed the connection.
+   *
+   * @return whether it did
+   */
+  boolean failed(Exception seen) {
+    if (!endsConnection(seen)) {
+      return false;
+    }
+    if (trial == null) {
+      log.warn(
+          "Consuming {} failed, and RabbitMQ closed the connection for it: {}. They are tried on"
+              + " another connection every {} s; see that they have a leader (rabbitmq-queues"
+              + " quorum_status)",
+          queues,
+          RabbitVerdicts.describe(seen),
+          PAUSE.toSeconds());
+      trial = new Trial();
+      Threads.start("bowline-rabbitmq-trial", trial);
+    }
+    return true;
+  }
+
+  /** If no answer arrives in time, the broker's error comes later and closes the connection. */
+  private static boolean endsConnection(Exception seen) {
+    return RabbitVerdicts.code(seen).orElse(0) == AMQP.INTERNAL_ERROR
+        || seen instanceof ChannelContinuationTimeoutException;
+  }
+
+  /** Ends the tests. */
+  void close() {
+    if (trial != null) {
+      trial.closed.countDown();
+    }
+  }
+
+  private final class Trial implements Runnable {
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile boolean passed;
+
+    @Override
+    public void run() {
+      try {
+        while (!closed.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS)) {
+          if (works()) {
+            passed = true;
+            whenPassed.run();
+            return;
+          }
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+
+    private boolean works() {
+      try {
+        OpenConnection own = consuming.another("trying queues");
+        try {
+          Channel channel = Channels.open(own.connection());
+          channel.basicQos(1);
+          for (String queue : queues) {
+            channel.basicConsume(queue, false, (consumer, message) -> {}, consumer -> {});
+          }
+          return true;
+        } finally {
+          consuming.letGo(own);
+        }
+      } catch (IOException | ShutdownSignalException | TransportException e) {
+        log.debug("Queues {} cannot be consumed yet", queues, e);
+        return false;
+      }
+    }
+  }
+}

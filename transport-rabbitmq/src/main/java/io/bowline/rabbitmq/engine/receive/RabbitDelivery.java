@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.receive;
+
+import io.bowline.message.RawMessage;
+import io.bowline.transport.Delivery;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A delivery, with the name of its channel, since its tag is only valid there. Whether it is
+ * settled is known to the polling thread only.
+ */
+final class RabbitDelivery implements Delivery {
+  private static final byte[] SPILLED = new byte[0];
+
+  private final String channel;
+  private final long tag;
+  private final Content content;
+  private final int returns;
+  private final int attempt;
+  private final int size;
+  private boolean settled;
+
+  /** The parts of a message that are the same in each delivery. */
+  record Content(
+      String topic,
+      int lane,
+      @Nullable String key,
+      Map<String, String> headers,
+      byte[] body,
+      @Nullable String messageId,
+      Supplier<RawMessage> raw) {
+
+    /** Key and headers count twice: they are kept as text, and as they arrived. */
+    private int size() {
+      long text = key == null ? 0 : key.length();
+      for (Map.Entry<String, String> header : headers.entrySet()) {
+        text += header.getKey().length() + header.getValue().length();
+      }
+      return (int) Math.min(Integer.MAX_VALUE, body.length + 2 * text);
+    }
+  }
+
+  /**
+   * @param returns how often the message was returned to its queue, as far as the broker counts
+   */
+  RabbitDelivery(String channel, long tag, Content content, int returns) {
+    this(channel, tag, content, returns, returns + 1);
+  }
+
+  private RabbitDelivery(String channel, long tag, Content content, int returns, int attempt) {
+    this.returns = returns;
+    this.channel = channel;
+    this.tag = tag;
+    this.content = content;
+    this.attempt = attempt;
+    this.size = content.size();
+  }
+
+  /** A delivery without content, which takes the place of this one while it is in a file. */
+  RabbitDelivery spilled() {
+    Supplier<RawMessage> none = () -> RawMessage.ofText(null, Map.of());
+    return new RabbitDelivery(
+        channel,
+        tag,
+        new Content(content.topic, content.lane, null, Map.of(), SPILLED, null, none),
+        returns);
+  }
+
+  boolean isSpilled() {
+    return content.body == SPILLED;
+  }
+
+  /** The next delivery of the same message. */
+  RabbitDelivery again() {
+    return attempt(attempt + 1);
+  }
+
+  /** A copy with another attempt number. */
+  RabbitDelivery attempt(int counted) {
+    return new RabbitDelivery(channel, tag, content, returns, counted);
+  }
+
+  /** Settles it; returns false if it was settled before. */
+  boolean settle() {
+    boolean first = !settled;
+    settled = true;
+    return first;
+  }
+
+  boolean isSettled() {
+    return settled;
+  }
+
+  /** Whether it was received on the channel with this name. */
+  boolean cameBy(String name) {
+    return channel.equals(name);
+  }
+
+  long tag() {
+    return tag;
+  }
+
+  int returns() {
+    return returns;
+  }
+
+  /** Lane and id, which identify a message after a reconnect; null if it has no id. */
+  @Nullable String identity() {
+    return content.messageId == null ? null : content.lane + "/" + content.messageId;
+  }
+
+  @Override
+  public String topic() {
+    return content.topic;
+  }
+
+  @Override
+  public int lane() {
+    return content.lane;
+  }
+
+  @Override
+  public @Nullable String key() {
+    return content.key;
+  }
+
+  @Override
+  public Map<String, String> headers() {
+    return content.headers;
+  }
+
+  @Override
+  public byte[] body() {
+    return content.body;
+  }
+
+  @Override
+  public int size() {
+    return size;
+  }
+
+  @Override
+  public RawMessage raw() {
+    return content.raw.get();
+  }
+
+  @Override
+  public int attempt() {
+    return attempt;
+  }
+
+  /** Includes the name of the channel, because tags start at 1 on each one. */
+  @Override
+  public String position() {
+    return channel + "-" + tag;
+  }
+
+  @Override
+  public String nativeId() {
+    return content.messageId == null
+        ? content.topic + "/" + content.lane + "/" + position()
+        : content.messageId;
+  }
+
+  @Override
+  public String toString() {
+    return "RabbitDelivery[%s, lane=%d, position=%s, attempt=%d]"
+        .formatted(content.topic, content.lane, position(), attempt);
+  }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.receive;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.rabbitmq.engine.connect.Channels;
+import io.bowline.rabbitmq.engine.connect.Signal;
+import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
+import io.bowline.rabbitmq.engine.receive.DeliveryLimits.Returned;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+
+/**
+ * Counts whether the messages that a closing channel returns arrive in their queues, which shows a
+ * delivery limit that AMQP does not reveal. That needs the only member of a group, since another
+ * one would take them. Messages that are published meanwhile can hide a loss, but never feign one.
+ */
+final class ReturnCheck {
+  /** The longest wait until the queues have noticed the end of the channel. */
+  private static final Duration LONGEST = Duration.ofSeconds(3);
+
+  private static final Duration PAUSE = Duration.ofMillis(10);
+
+  /** If a quorum queue does not answer within this time, the broker reports it as empty. */
+  private static final Duration GIVES_UP = Duration.ofMillis(250);
+
+  private final Connection connection;
+  private final ConsumeTarget target;
+
+  /** By lane: the fewest ready messages if none is dropped. */
+  private final Map<Integer, Long> expected = new HashMap<>();
+
+  private ReturnCheck(Connection connection, ConsumeTarget target) {
+    this.connection = connection;
+    this.target = target;
+  }
+
+  /** Counts before a channel is closed, after its acknowledgements have taken effect. */
+  static ReturnCheck before(Channel closing, ConsumeTarget target, List<Returned> returned)
+      throws IOException {
+    ReturnCheck check = new ReturnCheck(closing.getConnection(), target);
+    if (!returned.isEmpty()
+        && target.exclusive()
+        && GroupMembers.isAlone(closing, target.members())) {
+      for (Returned lane : returned) {
+        long ready = closing.messageCount(target.queue(lane.lane()));
+        check.expected.put(lane.lane(), ready + lane.messages());
+      }
+    }
+    return check;
+  }
+
+  /** How many messages are missing, for the lanes in which that could be counted. */
+  Map<Integer, Long> missingAfterClose() {
+    Map<Integer, Long> missing = new HashMap<>();
+    if (expected.isEmpty()) {
+      return missing;
+    }
+    long end = System.nanoTime() + LONGEST.toNanos();
+    try {
+      Channel asking = Channels.open(connection);
+      try {
+        for (Map.Entry<Integer, Long> lane : expected.entrySet()) {
+          readyWithoutConsumers(asking, target.queue(lane.getKey()), end)
+              .ifPresent(ready -> missing.put(lane.getKey(), Math.max(0, lane.getValue() - ready)));
+        }
+      } finally {
+        Channels.abort(asking);
+      }
+    } catch (IOException | ShutdownSignalException e) {
+      // The other lanes are judged by their known limits.
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return missing;
+  }
+
+  /** The ready messages once the queue has no consumer; empty if it still has one at the end. */
+  private static OptionalLong readyWithoutConsumers(Channel asking, String queue, long end)
+      throws IOException, InterruptedException {
+    do {
+      long start = System.nanoTime();
+      AMQP.Queue.DeclareOk seen = asking.queueDeclarePassive(queue);
+      boolean real = seen.getMessageCount() > 0 || System.nanoTime() - start < GIVES_UP.toNanos();
+      if (seen.getConsumerCount() == 0 && real) {
+        return OptionalLong.of(seen.getMessageCount());
+      }
+      if (!new Signal().await(0, PAUSE.toNanos())) { // there is no event for this
+        throw new InterruptedException();
+      }
+    } while (System.nanoTime() - end < 0);
+    return OptionalLong.empty();
+  }
+}

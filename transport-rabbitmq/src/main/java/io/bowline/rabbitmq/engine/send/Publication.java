@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.send;
+
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One send until its result. It waits in its lane until just before its first byte is written, and
+ * is then in flight. Guarded by the lane; the thread that removes it there reports the result.
+ */
+public final class Publication {
+  private static final byte[] NO_BODY = new byte[0];
+  private static final Route UNROUTED = new Route("", List.of(), false);
+
+  private final Outgoing message;
+  private final long came;
+  private final CompletableFuture<Receipt> outcome = new CompletableFuture<>();
+
+  /** Null if the result is reported already. */
+  private final @Nullable Outstanding outstanding;
+
+  private Route route = UNROUTED;
+  private long number;
+  private long sequence;
+  private @Nullable Returned returned;
+
+  /** Why the broker returned a message. */
+  record Returned(int code, String text) {}
+
+  /** A send that {@code outstanding} accepted, at this time of {@link System#nanoTime}. */
+  Publication(Outgoing message, long now, @Nullable Outstanding outstanding) {
+    this.message = message;
+    this.came = now;
+    this.outstanding = outstanding;
+  }
+
+  Outgoing message() {
+    return message;
+  }
+
+  /** Chooses its route, before it is begun. */
+  void route(Route chosen) {
+    route = chosen;
+  }
+
+  Route route() {
+    return route;
+  }
+
+  /** When it was accepted, by {@link System#nanoTime}. */
+  long came() {
+    return came;
+  }
+
+  public CompletableFuture<Receipt> outcome() {
+    return outcome;
+  }
+
+  /** Marks it as in flight, before its first byte. */
+  void begin(long number, long sequence) {
+    this.number = number;
+    this.sequence = sequence;
+  }
+
+  /** Its number on its channel, which the broker's answer names. */
+  long number() {
+    return number;
+  }
+
+  /** Its position among the writes of all channels. */
+  long sequence() {
+    return sequence;
+  }
+
+  /** What takes its place after a timeout, until the broker answers; it holds no body. */
+  Publication placeholder() {
+    Outgoing address =
+        new Outgoing(message.messageId(), message.topic(), message.lane(), null, Map.of(), NO_BODY);
+    Publication placeholder = new Publication(address, came, null);
+    placeholder.begin(number, sequence);
+    placeholder.route = route;
+    placeholder.returned = returned;
+    return placeholder;
+  }
+
+  boolean isPlaceholder() {
+    return outstanding == null;
+  }
+
+  /** Records a return, on the thread that reads the confirm afterwards. */
+  void giveBack(Returned why) {
+    returned = why;
+  }
+
+  @Nullable Returned returned() {
+    return returned;
+  }
+
+  public void confirm() {
+    leave();
+    outcome.complete(new Receipt(message.messageId(), message.topic(), message.lane(), ""));
+  }
+
+  void fail(TransportException failure) {
+    leave();
+    outcome.completeExceptionally(failure);
+  }
+
+  /** Does not use the future's state, because the caller may cancel the future. */
+  private void leave() {
+    if (outstanding != null) {
+      outstanding.leave(message.body().length);
+    }
+  }
+}

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.send;
+
+import io.bowline.engine.BoundedMap;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Received;
+import io.bowline.rabbitmq.engine.names.QueueMapping;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.rabbitmq.engine.names.TopicGroup;
+import io.bowline.rabbitmq.engine.topology.ExchangeType;
+import io.bowline.rabbitmq.engine.topology.GroupQueues;
+import io.bowline.rabbitmq.engine.topology.NamedQueue;
+import io.bowline.rabbitmq.engine.topology.RabbitTopics;
+import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
+import io.bowline.transport.LetterQueues;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sees to it that each dead letter is in a queue of its own group's replay. Thread-safe.
+ *
+ * <p>A letter is copied to the replay queues of all groups, and each replay removes the letters of
+ * the others. That needs evidence of their own copy. So the queue is looked for before a letter is
+ * published, and the header {@link #KEPT} records that it was there. A letter without the header is
+ * removed only if its group's queues are not {@linkplain GroupQueues#isLate late}.
+ */
+public final class RabbitLetters implements LetterQueues {
+  private static final Logger log = LoggerFactory.getLogger(RabbitLetters.class);
+
+  /** Names topic and group, since further copies of the letter keep the header. */
+  static final String KEPT = DeadLetterHeaders.PREFIX + "kept-for";
+
+  /** The most groups about which one replay remembers the broker's answer. */
+  private static final int MOST_GROUPS = 1_000;
+
+  private final RabbitTopics topics;
+  private final GroupQueues groups;
+  private final QueueMapping mapping;
+  private final ReplayRoutes replays;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /** The last look at the queues of each group whose letters this transport sends. */
+  private final Map<TopicGroup, Look> looks = new ConcurrentHashMap<>();
+
+  /**
+   * @param began by {@link System#nanoTime}
+   * @param found false if the queues could not be verified
+   */
+  private record Look(long began, boolean found) {}
+
+  public RabbitLetters(RabbitTopics topics, GroupQueues groups, QueueMapping mapping) {
+    this.topics = topics;
+    this.groups = groups;
+    this.mapping = mapping;
+    this.replays = new ReplayRoutes(topics, groups, mapping);
+  }
+
+  @Override
+  public void keepLetters(String topic, String group) {
+    TopicGroup owner = new TopicGroup(topic, group);
+    String named = namedQueue(owner);
+    if (named == null) {
+      look(owner, true);
+    } else {
+      topics.ask("look for queue " + named, new NamedQueue(named)::require);
+    }
+  }
+
+  /** The existing queue from which the group's letters are replayed, if the address names one. */
+  private @Nullable String namedQueue(TopicGroup owner) {
+    String named = mapping.at(owner.replay().toString());
+    return named == null ? mapping.at(owner.topic()) : named;
+  }
+
+  /** Whether it is a dead letter that came after the last look at its queue. */
+  boolean needsLook(Publication publication) {
+    TopicGroup owner = owner(publication.message());
+    Look last = owner == null ? null : looks.get(owner);
+    return last != null && publication.came() - last.began > 0;
+  }
+
+  /** Looks for the queue of a letter, and creates it again. One look serves all that wait. */
+  void look(Publication publication) {
+    if (needsLook(publication)) {
+      look(Objects.requireNonNull(owner(publication.message())), false);
+    }
+  }
+
+  /**
+   * @param first whether existing queues are bound too, since their creator may not have finished
+   */
+  private void look(TopicGroup owner, boolean first) {
+    long began = System.nanoTime();
+    Topic topic = topics.find(owner.topic());
+    String reader = owner.replay().group();
+    RabbitNames.check(owner.topic(), reader);
+    boolean missing = false;
+    boolean found = false;
+    try {
+      missing = !groups.missing(owner.topic(), reader, topic.lanes()).isEmpty();
+      found = !missing;
+      if (missing || (first && !looks.containsKey(owner))) {
+        groups.ensure(owner.topic(), reader, topic, GroupQueues.Keys.LANE);
+        found = true;
+      }
+    } catch (TransportException failure) {
+      if (failure.verdict() != Verdict.REFUSED) {
+        throw failure;
+      }
+      // A foreign exchange may well have a queue of its owner for the letters.
+      if (missing && topic.ours()) {
+        throw noQueue(owner, failure);
+      }
+      if (!found) {
+        warnUnverified(owner, failure);
+      }
+    }
+    looks.put(owner, new Look(began, found));
+  }
+
+  private static TransportException noQueue(TopicGroup owner, TransportException failure) {
+    return new TransportException(
+        Verdict.REFUSED,
+        ("Topic %s has no queue for group %s, so the dead letters of %s could not be replayed."
+                + " Create it by ensure of topic %1$s with group %2$s, or allow this user to: %s")
+            .formatted(owner.topic(), owner.replay().group(), owner.group(), failure.getMessage()),
+        failure);
+  }
+
+  private void warnUnverified(TopicGroup owner, TransportException failure) {
+    if (warnings.allows(owner.toString())) {
+      log.warn(
+          "Cannot verify that topic {} has a queue for group {}, from which the dead letters of {}"
+              + " are replayed. They are sent to the queues that it has: {}",
+          owner.topic(),
+          owner.replay().group(),
+          owner.group(),
+          failure.getMessage());
+    }
+  }
+
+  private @Nullable TopicGroup owner(Outgoing message) {
+    String group = looks.isEmpty() ? null : message.headers().get(DeadLetterHeaders.GROUP);
+    return group == null ? null : new TopicGroup(message.topic(), group);
+  }
+
+  /** The route of any message, with what dead letters and replays need. Does not wait. */
+  Route route(Outgoing message, Topic topic, @Nullable ExchangeType type) {
+    Route usual = Route.of(message, topic, type, mapping);
+    TopicGroup owner = owner(message);
+    Look last = owner == null ? null : looks.get(owner);
+    return last != null && last.found
+        ? usual.keptFor(String.valueOf(owner))
+        : replays.route(message, topic, usual);
+  }
+
+  @Override
+  public void routeReplays(String topic, String group) {
+    replays.prepare(new TopicGroup(topic, group));
+  }
+
+  @Override
+  public Predicate<Received> lastCopies(String topic, String group) {
+    String read = namedQueue(new TopicGroup(topic, group));
+    Map<TopicGroup, Boolean> lacking = new BoundedMap<>(MOST_GROUPS);
+    return letter -> {
+      TopicGroup owner =
+          new TopicGroup(topic, letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group));
+      String named = namedQueue(owner);
+      if (named != null) {
+        return named.equals(read);
+      }
+      return !hasOwnCopy(letter, owner)
+          && lacking.computeIfAbsent(owner, unseen -> mayLackLetters(owner, read != null));
+    };
+  }
+
+  private static boolean hasOwnCopy(Received letter, TopicGroup owner) {
+    return owner.toString().equals(letter.headers().get(KEPT))
+        || letter
+            .stamp()
+            .filter(stamp -> stamp.source().equals(owner.replay().group()))
+            .isPresent();
+  }
+
+  /**
+   * @param shared whether the letters are read from a named queue, which the owner may use too
+   */
+  private boolean mayLackLetters(TopicGroup owner, boolean shared) {
+    int lanes = topics.find(owner.topic()).lanes();
+    String reader = owner.replay().group();
+    if (!RabbitNames.fits(RabbitNames.members(owner.topic(), reader))
+        || (shared && !groups.missing(owner.topic(), reader, lanes).isEmpty())) {
+      return true;
+    }
+    boolean late = groups.isLate(owner.topic(), reader, lanes);
+    if (late) {
+      log.warn(
+          "Topic {} has dead letters of group {} that may be older than the queue of its replay."
+              + " They are copied to that queue, which may then have some of them twice",
+          owner.topic(),
+          UserText.escaped(owner.group()));
+      look(owner, true);
+    }
+    return late;
+  }
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.send;
+
+import io.bowline.engine.UserText;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.StampCodec;
+import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
+import io.bowline.rabbitmq.engine.names.QueueMapping;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.rabbitmq.engine.names.TopicGroup;
+import io.bowline.rabbitmq.engine.topology.ExchangeType;
+import io.bowline.rabbitmq.engine.topology.GroupQueues;
+import io.bowline.rabbitmq.engine.topology.RabbitTopics;
+import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Routes a replay so that its confirm proves that it has reached its group. The original's routing
+ * key does not: the original may have come through another exchange, or by a binding that was
+ * removed since, and any other queue or an alternate exchange would then confirm. Thread-safe.
+ */
+final class ReplayRoutes {
+  private static final Logger log = LoggerFactory.getLogger(ReplayRoutes.class);
+
+  private final RabbitTopics topics;
+  private final GroupQueues groups;
+  private final QueueMapping mapping;
+
+  /** By the topic and the source of the replayed messages. */
+  private final Map<TopicGroup, Target> targets = new ConcurrentHashMap<>();
+
+  private enum Way {
+    /** Bowline's own exchange has a binding for the lane. */
+    LANE,
+    /** The queue was bound by a key of its own, which is added to the message's. */
+    OWN_KEY,
+    /** Through the default exchange, which needs a permission and reaches no other group. */
+    QUEUE
+  }
+
+  private record Target(Way way, IntFunction<String> queueOfLane) {}
+
+  ReplayRoutes(RabbitTopics topics, GroupQueues groups, QueueMapping mapping) {
+    this.topics = topics;
+    this.groups = groups;
+    this.mapping = mapping;
+  }
+
+  /**
+   * Finds the way to a group.
+   *
+   * @throws TransportException REFUSED if it has no queue
+   */
+  void prepare(TopicGroup group) {
+    Optional<String> named =
+        Optional.ofNullable(mapping.at(group.toString())).or(() -> mapping.ofTopic(group.topic()));
+    if (named.isPresent()) {
+      targets.put(group.replay(), new Target(Way.QUEUE, lane -> named.get()));
+    } else {
+      targets.put(group.replay(), new Target(way(group), group::queue));
+    }
+  }
+
+  private Way way(TopicGroup group) {
+    RabbitNames.check(group.topic(), group.group());
+    Topic topic = topics.findAnew(group.topic());
+    try {
+      requireQueues(group, topic.lanes());
+      return topic.ours() ? Way.LANE : bind(group, topic.lanes());
+    } catch (TransportException failure) {
+      if (!RabbitVerdicts.isForbidden(failure)) {
+        throw failure;
+      }
+      log.info(
+          "The replay for group {} of {} is sent directly to its queues, which needs write"
+              + " permission on amq.default: {}",
+          group.group(),
+          group.topic(),
+          failure.getMessage());
+      return Way.QUEUE;
+    }
+  }
+
+  private void requireQueues(TopicGroup group, int lanes) {
+    Set<Integer> missing = groups.missing(group.topic(), group.group(), lanes);
+    if (!missing.isEmpty()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          ("Queue '%s' does not exist, so a replay would not reach its group. Start a consumer of"
+                  + " the group first. If it consumes an existing queue, add queue.%s=QUEUE to the"
+                  + " address, as for its consumers")
+              .formatted(
+                  UserText.escaped(group.queue(missing.iterator().next())),
+                  UserText.escaped(group.toString())));
+    }
+  }
+
+  /** On other types of exchange, a further binding could attract other messages. */
+  private Way bind(TopicGroup group, int lanes) {
+    ExchangeType type = topics.findType(group.topic());
+    if (type != ExchangeType.TOPIC && type != ExchangeType.DIRECT) {
+      return Way.QUEUE;
+    }
+    for (int lane = 0; lane < lanes; lane++) {
+      String queue = group.queue(lane);
+      topics.run(
+          "bind queue " + queue,
+          on -> on.queueBind(queue, group.topic(), RabbitNames.replayKey(queue)));
+    }
+    return Way.OWN_KEY;
+  }
+
+  /** The route of a message, which is the usual one unless it belongs to a prepared replay. */
+  Route route(Outgoing message, Topic topic, Route usual) {
+    Target target = target(message);
+    if (target == null || usual.toQueue() || Route.namedReplay(message) != null) {
+      return usual;
+    }
+    String queue = target.queueOfLane.apply(message.lane());
+    boolean byLane = usual.has(RabbitNames.routingKey(message.lane()));
+    return switch (target.way) {
+      case LANE -> byLane ? usual : Route.toQueue(queue);
+      // Another client's key may lead to another lane, which would get a second copy.
+      case OWN_KEY ->
+          byLane || topic.lanes() == 1
+              ? usual.and(RabbitNames.replayKey(queue))
+              : Route.toQueue(queue);
+      case QUEUE -> Route.toQueue(queue);
+    };
+  }
+
+  private @Nullable Target target(Outgoing message) {
+    if (targets.isEmpty() || !message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)) {
+      return null;
+    }
+    return StampCodec.read(message.headers().getOrDefault(StampCodec.HEADER, ""))
+        .map(stamp -> targets.get(new TopicGroup(message.topic(), stamp.source())))
+        .orElse(null);
+  }
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.send;
+
+import io.bowline.message.RawMessage;
+import io.bowline.message.StampCodec;
+import io.bowline.rabbitmq.engine.names.QueueMapping;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.rabbitmq.engine.topology.ExchangeType;
+import io.bowline.rabbitmq.engine.topology.GroupQueues;
+import io.bowline.rabbitmq.engine.topology.RabbitMessages;
+import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TopicSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys by which an exchange routes a message. Bowline's own exchanges route by lane, and others
+ * by the tag.
+ *
+ * @param key the routing key
+ * @param hidden further keys, for the header {@code BCC}, which the broker removes. They reach the
+ *     queues of groups that are not bound by the tag
+ * @param byTag whether the key is the tag
+ * @param toQueue whether the key names a queue, for the default exchange
+ * @param keptFor the value of {@link RabbitLetters#KEPT}, if it leads to a verified replay queue
+ */
+record Route(
+    String key, List<String> hidden, boolean byTag, boolean toQueue, @Nullable String keptFor) {
+
+  Route(String key, List<String> hidden, boolean byTag) {
+    this(key, hidden, byTag, false, null);
+  }
+
+  static Route toQueue(String queue) {
+    return new Route(queue, List.of(), false, true, null);
+  }
+
+  /** A copy with a further hidden key. */
+  Route and(String further) {
+    List<String> more = new ArrayList<>(hidden);
+    more.add(further);
+    return new Route(key, more, byTag, toQueue, keptFor);
+  }
+
+  Route keptFor(String owner) {
+    return new Route(key, hidden, byTag, toQueue, owner);
+  }
+
+  boolean has(String routingKey) {
+    return key.equals(routingKey) || hidden.contains(routingKey);
+  }
+
+  /** The headers that it adds to the message. */
+  Map<String, Object> headers() {
+    if (keptFor == null) {
+      return hidden.isEmpty() ? Map.of() : Map.of("BCC", hidden);
+    }
+    return hidden.isEmpty()
+        ? Map.of(RabbitLetters.KEPT, keptFor)
+        : Map.of(RabbitLetters.KEPT, keptFor, "BCC", hidden);
+  }
+
+  String exchange(Outgoing message) {
+    return toQueue ? RabbitNames.DEFAULT_EXCHANGE : message.topic();
+  }
+
+  /** Whether the route depends on the type of the exchange. */
+  static boolean needsType(Outgoing message, Topic topic) {
+    return !topic.ours() && topic.queue() == null && message.tag() != null;
+  }
+
+  /**
+   * {@code TOPIC/GROUP}, if it is that group's replay of a message that its named queue did not get
+   * from the topic's exchange. Perhaps no key leads from there to that queue.
+   */
+  static @Nullable String namedReplay(Outgoing message) {
+    String place =
+        message.raw().map(raw -> raw.properties().get(RabbitMessages.QUEUE_OF)).orElse("");
+    if (place.isEmpty() || !place.startsWith(message.topic() + "/")) {
+      return null;
+    }
+    String replays = TopicSpec.replayGroup(place.substring(message.topic().length() + 1));
+    return StampCodec.read(message.headers().getOrDefault(StampCodec.HEADER, ""))
+            .filter(stamp -> stamp.source().equals(replays))
+            .isPresent()
+        ? place
+        : null;
+  }
+
+  static Route of(
+      Outgoing message, Topic topic, @Nullable ExchangeType type, QueueMapping mapping) {
+    String place = namedReplay(message);
+    String named = place == null ? null : mapping.at(place);
+    String queue = named == null ? topic.queue() : named;
+    return queue == null ? toExchange(message, topic, type) : toQueue(queue);
+  }
+
+  private static Route toExchange(Outgoing message, Topic topic, @Nullable ExchangeType type) {
+    String lane = RabbitNames.routingKey(message.lane());
+    Map<String, String> original = message.raw().map(RawMessage::properties).orElse(Map.of());
+    boolean returns = message.topic().equals(original.get(RabbitMessages.EXCHANGE));
+    String earlierKey = original.get(RabbitMessages.ROUTING_KEY);
+    if (returns && earlierKey != null && !message.copiesTagHeader()) {
+      // Another client's message takes the way that it took before.
+      return new Route(earlierKey, List.of(), false);
+    }
+    String tag = topic.ours() ? null : message.tag();
+    if (tag == null || (message.copiesTagHeader() && objection(tag, topic) != null)) {
+      return new Route(lane, List.of(), false);
+    }
+    List<String> hidden = new ArrayList<>();
+    if (topic.lanes() == 1 && (type == ExchangeType.DIRECT || type == ExchangeType.UNREAD)) {
+      hidden.add(GroupQueues.ALL); // an ordinary key there, which the queues of groups bind
+    }
+    // Earlier versions routed copies by their lane, and queues may be bound for that.
+    boolean copy = message.copiesTagHeader() || !original.isEmpty();
+    if (topic.lanes() > 1 || (copy && !returns)) {
+      hidden.add(lane);
+    }
+    return new Route(tag, hidden, true);
+  }
+
+  /** The reason why it cannot be used, or null if it can. */
+  @Nullable String objection(Topic topic) {
+    return byTag ? objection(key, topic) : null;
+  }
+
+  private static @Nullable String objection(String tag, Topic topic) {
+    if (!RabbitNames.fits(tag)) {
+      return "has a tag of %d bytes, and a routing key has at most %d"
+          .formatted(RabbitNames.bytes(tag), RabbitNames.MAX_BYTES);
+    }
+    boolean isLane =
+        topic.lanes() > 1
+            && tag.matches("0|[1-9]\\d{0,3}")
+            && Integer.parseInt(tag) < topic.lanes();
+    return isLane ? "has the tag " + tag + ", which is the routing key of a lane" : null;
+  }
+}

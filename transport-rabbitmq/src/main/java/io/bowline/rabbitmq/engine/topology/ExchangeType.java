@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.rabbitmq.engine.connect.Channels;
+import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
+import java.io.IOException;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** How an exchange that Bowline did not create matches routing keys with bindings. */
+public enum ExchangeType {
+  TOPIC,
+  DIRECT,
+  /** It ignores routing keys, or is of a plugin. */
+  OTHER,
+  /** The user has no configure permission on the exchange. */
+  UNREAD;
+
+  private static final Pattern CURRENT =
+      Pattern.compile("inequivalent arg 'type' .* but current is '([^']*)'");
+
+  /**
+   * Asks the broker. AMQP has no request for that, but the refusal of a declaration names another
+   * type first. This declaration is always refused, so it creates and changes nothing.
+   */
+  static ExchangeType of(Channels channels, String exchange) {
+    Map<String, Object> invalid = Map.of("alternate-exchange", 0);
+    try {
+      channels.attempt(channel -> channel.exchangeDeclare(exchange, "topic", true, false, invalid));
+      return TOPIC;
+    } catch (IOException | ShutdownSignalException refused) {
+      int code = RabbitVerdicts.code(refused).orElse(0);
+      if (code == AMQP.ACCESS_REFUSED) {
+        return UNREAD;
+      }
+      if (code != AMQP.PRECONDITION_FAILED) {
+        throw RabbitVerdicts.asking("read the type of exchange " + exchange, refused);
+      }
+      String answer = RabbitVerdicts.describe(refused);
+      Matcher current = CURRENT.matcher(answer);
+      if (current.find()) {
+        return current.group(1).equals("direct") ? DIRECT : OTHER;
+      }
+      // The broker cuts an answer at 255 bytes.
+      return answer.contains("inequivalent arg") && !answer.contains("arg 'type'") ? TOPIC : UNREAD;
+    }
+  }
+}

@@ -1,0 +1,359 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.BuiltinExchangeType;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.audit.Fact;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.rabbitmq.engine.connect.AtOnce;
+import io.bowline.rabbitmq.engine.connect.Channels;
+import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
+import io.bowline.rabbitmq.engine.connect.Signal;
+import io.bowline.rabbitmq.engine.names.QueueMapping;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
+import io.bowline.transport.Provisioning.Mode;
+import io.bowline.transport.Provisioning.Part;
+import io.bowline.transport.Provisioning.Part.State;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates the queues of a group, one for each lane, if they are missing. Thread-safe. */
+public final class GroupQueues {
+  private static final Logger log = LoggerFactory.getLogger(GroupQueues.class);
+
+  /**
+   * A limit that is never reached. A quorum queue drops a message that was returned this often, by
+   * default 20 times from RabbitMQ 4.0 on; and without any limit it moves returned messages to its
+   * end.
+   */
+  public static final int DELIVERY_LIMIT = 1_000_000_000;
+
+  private static final String SINGLE = "x-single-active-consumer";
+
+  private static final Map<String, Object> LANE =
+      Map.of("x-queue-type", "quorum", SINGLE, true, "x-delivery-limit", DELIVERY_LIMIT);
+
+  private static final Map<String, Object> MEMBERS = Map.of("x-queue-type", "quorum");
+
+  /**
+   * The wait after creating a queue. A node keeps the names of new queues in memory for up to a
+   * second. If it loses power meanwhile, it restarts without the queue and without the messages
+   * confirmed into it (seen on 3.10.8 and 4.0.5).
+   */
+  private static final Duration SETTLED_AFTER = Duration.ofMillis(1500);
+
+  /** Matches every routing key of a topic exchange. */
+  public static final String ALL = "#";
+
+  private final RabbitTopics topics;
+  private final Optional<Duration> expiry;
+  private final QueueMapping mapping;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /** Queues on exchanges that Bowline did not create, each with whether it was created here. */
+  private final Map<String, Boolean> created = new ConcurrentHashMap<>();
+
+  /** New queues whose bindings are not complete, so that a repeated attempt adds them. */
+  private final Set<String> unbound = ConcurrentHashMap.newKeySet();
+
+  /** Uses this limit for unused new queues; without one they stay until they are deleted. */
+  public GroupQueues(RabbitTopics topics, Optional<Duration> expiry, QueueMapping mapping) {
+    this.topics = topics;
+    this.expiry = expiry;
+    this.mapping = mapping;
+  }
+
+  /**
+   * The queues of a member.
+   *
+   * @param missing returns the lanes whose queues do not exist
+   * @param renew creates missing queues again
+   * @param facts asks the management API for the queues of the topic
+   */
+  public record Membership(
+      Supplier<Set<Integer>> missing, Runnable renew, Supplier<Fact<List<QueueFacts>>> facts) {}
+
+  /**
+   * The queues of a group.
+   *
+   * @param kinds the kind of each lane's queue
+   */
+  public record Provided(List<Part> parts, List<QueueKind> kinds) {}
+
+  /** The lanes whose queues do not exist. A queue on a stopped node exists. */
+  public Set<Integer> missing(String topic, String group, int lanes) {
+    return topics.ask(
+        "look for the queues of group " + group,
+        channels -> {
+          Set<Integer> missing = new TreeSet<>();
+          for (int lane = 0; lane < lanes; lane++) {
+            if (channels.isDeleted(RabbitNames.queue(topic, group, lane))) {
+              missing.add(lane);
+            }
+          }
+          return missing;
+        });
+  }
+
+  /** The routing keys by which a new queue is bound to a foreign exchange. */
+  public enum Keys {
+    /** It is left to {@link TagBindings}. */
+    NONE,
+    /** Enough for dead letters; it takes no message of other clients. */
+    LANE,
+    /** Its lane, and {@link GroupQueues#ALL} if there is only one. */
+    ALL
+  }
+
+  /** Creates missing queues, and returns the kind of each lane's queue. */
+  public List<QueueKind> ensure(String topic, String group, Topic kind, Keys keys) {
+    Provided provided = add(topic, group, kind, keys);
+    if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
+      log.info(
+          "Group {} is new on topic {}, and receives what is sent from now on. If it should not be"
+              + " new, check its name",
+          group,
+          topic);
+    }
+    return provided.kinds();
+  }
+
+  /** False if its first queue is one that {@link #requireKnownBindings} would not create. */
+  public boolean mayCreate(String topic, String group) {
+    return created.getOrDefault(RabbitNames.queue(topic, group, 0), true);
+  }
+
+  /**
+   * The queues of a group that exist or are being created.
+   *
+   * @param newTopic whether the topic is created with them, so that they have missed nothing
+   */
+  public Provided provide(String topic, String group, Topic kind, Mode mode, boolean newTopic) {
+    return mode == Mode.MAKE && !newTopic
+        ? add(topic, group, kind, Keys.ALL)
+        : provide(topic, group, kind, mode, Keys.ALL);
+  }
+
+  /** Whether the queues of a replay may have missed dead letters, or do not exist. */
+  public boolean isLate(String topic, String reader, int lanes) {
+    String marker = RabbitNames.late(topic, reader);
+    return !missing(topic, reader, lanes).isEmpty()
+        || topics.ask("look for exchange " + marker, channels -> topics.exists(channels, marker));
+  }
+
+  /** Adds a group to an existing topic. New queues of a replay are first marked as late. */
+  private Provided add(String topic, String group, Topic kind, Keys keys) {
+    RabbitNames.check(topic, group);
+    if (!group.endsWith(TopicSpec.replayGroup(""))
+        || missing(topic, group, kind.lanes()).isEmpty()) {
+      return provide(topic, group, kind, Mode.MAKE, keys);
+    }
+    String marker = RabbitNames.late(topic, group);
+    topics.run(
+        "declare exchange " + marker,
+        on -> on.exchangeDeclare(marker, BuiltinExchangeType.FANOUT, true, true, true, Map.of()));
+    Provided provided = provide(topic, group, kind, Mode.MAKE, keys);
+    // The broker deletes the marker with its last binding, and so with the queue.
+    topics.run(
+        "bind exchange " + marker,
+        on -> on.queueBind(RabbitNames.queue(topic, group, 0), marker, ""));
+    return provided;
+  }
+
+  private Provided provide(String topic, String group, Topic kind, Mode mode, Keys keys) {
+    RabbitNames.check(topic, group);
+    String what = (mode == Mode.MAKE ? "create" : "look for") + " the queues of group " + group;
+    Declared[] lanes = new Declared[kind.lanes()];
+    AtOnce.each(
+        IntStream.range(0, lanes.length)
+            .mapToObj(lane -> new Place(topic, group, lane, keys))
+            .toList(),
+        place ->
+            lanes[place.lane()] =
+                topics.ask(what, channels -> provide(channels, place, kind, mode)));
+    List<Part> parts = new ArrayList<>(Stream.of(lanes).map(Declared::part).toList());
+    List<QueueKind> kinds = Stream.of(lanes).map(Declared::kind).toList();
+    if (kinds.stream().allMatch(QueueKind::single)) {
+      String members = RabbitNames.members(topic, group);
+      parts.add(
+          topics.ask(what, channels -> declare(channels, members, MEMBERS, kind, mode)).part());
+    }
+    Provided provided = new Provided(parts, kinds);
+    if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
+      new Signal().await(0, SETTLED_AFTER.toNanos()); // there is no event for this
+    }
+    return provided;
+  }
+
+  private void warnOfResemblingProperties(String topic, String group) {
+    List<String> resembling = mapping.resembling(topic, group);
+    if (!resembling.isEmpty()) {
+      log.warn(
+          "Group {} got a new queue on exchange {}, since the address names none for it. If {} was"
+              + " meant, correct that to queue.{}/{} and delete the new queue",
+          group,
+          topic,
+          resembling,
+          topic,
+          group);
+    }
+  }
+
+  private record Place(String topic, String group, int lane, Keys keys) {
+    String queue() {
+      return RabbitNames.queue(topic, group, lane);
+    }
+  }
+
+  private Declared provide(Channels channels, Place place, Topic kind, Mode mode) {
+    Declared queue = declare(channels, place.queue(), LANE, kind, mode);
+    State state = queue.part().state();
+    boolean made = state == State.MADE || (mode == Mode.MAKE && unbound.contains(place.queue()));
+    // Foreign queues on a foreign exchange keep their bindings. A user who may not declare a queue
+    // of ours may not bind it either, but it was bound when it was created.
+    if ((made && place.keys() != Keys.NONE)
+        || (kind.ours() && mode == Mode.MAKE && state != State.UNREAD)) {
+      bind(channels, place, RabbitNames.routingKey(place.lane()));
+    }
+    if (made && !kind.ours() && place.lane() == 0) {
+      warnOfResemblingProperties(place.topic(), place.group());
+    }
+    if (made && place.keys() == Keys.ALL && !kind.ours() && kind.lanes() == 1) {
+      bind(channels, place, ALL);
+      log.info(
+          "Created queue {} on exchange {}, bound by '{}' and '{}'. A topic exchange then returns"
+              + " no message and gives none to its alternate exchange; on a direct one bind the"
+              + " routing keys of other writers yourself",
+          place.queue(),
+          place.topic(),
+          place.lane(),
+          ALL);
+    }
+    if (made) {
+      unbound.remove(place.queue());
+    }
+    return queue;
+  }
+
+  private static void bind(Channels channels, Place place, String key) {
+    channels.run(
+        "bind queue " + place.queue() + " to exchange " + place.topic(),
+        channel -> channel.queueBind(place.queue(), place.topic(), key));
+  }
+
+  private Map<String, Object> lasting(Map<String, Object> arguments) {
+    Map<String, Object> all = new HashMap<>(arguments);
+    expiry.ifPresent(unused -> all.put("x-expires", unused.toMillis()));
+    return all;
+  }
+
+  /** A queue that was declared. */
+  private record Declared(Part part, QueueKind kind) {}
+
+  private Declared declare(
+      Channels channels, String queue, Map<String, Object> kind, Topic topic, Mode mode) {
+    Map<String, Object> arguments = lasting(kind);
+    String what = "queue " + queue;
+    String wanted = new TreeMap<>(arguments).toString();
+    boolean old =
+        channels.exists("look for queue " + queue, channel -> channel.queueDeclarePassive(queue));
+    if (!old && mode == Mode.LOOK) {
+      return new Declared(Part.absent(mode, what, wanted), QueueKind.of(kind));
+    }
+    if (!topic.ours() && kind.equals(LANE)) {
+      requireKnownBindings(queue, old);
+      if (!old) {
+        unbound.add(queue);
+      }
+    }
+    try {
+      Map<String, Object> found = ExistingQueue.declared(channels, queue, arguments);
+      QueueKind actual = QueueKind.of(found);
+      if (!old) {
+        return new Declared(Part.absent(mode, what, wanted), actual);
+      }
+      Part part = Part.compared(what, wanted, new TreeMap<>(found).toString());
+      if (mode == Mode.MAKE && part.state() == State.DIFFERENT) {
+        warnOfDifference(part, actual.single() || kind.equals(MEMBERS));
+      }
+      return new Declared(part, actual);
+    } catch (IOException | ShutdownSignalException e) {
+      int code = RabbitVerdicts.code(e).orElse(0);
+      if (code == AMQP.ACCESS_REFUSED) {
+        unbound.remove(queue); // it is left to its owner
+      }
+      if (!old || (code != AMQP.PRECONDITION_FAILED && code != AMQP.ACCESS_REFUSED)) {
+        throw RabbitVerdicts.asking("declare queue " + queue, e);
+      }
+      String answer = RabbitVerdicts.describe(e);
+      if (code == AMQP.ACCESS_REFUSED) {
+        return unread(what, wanted, topic, answer);
+      }
+      Part part = new Part(what, State.DIFFERENT, wanted, answer);
+      if (mode == Mode.MAKE) {
+        warnOfDifference(part, false);
+      }
+      return new Declared(part, QueueKind.UNKNOWN);
+    }
+  }
+
+  /** Assumes that a queue of ours is unchanged if its arguments cannot be read. */
+  private Declared unread(String what, String wanted, Topic topic, String answer) {
+    if (!topic.ours() && warnings.allows(what)) {
+      log.warn(
+          "Whether {} has a single active consumer cannot be read, so it is used as if it had none:"
+              + " without order and gap detection. Grant configure on it: {}",
+          what,
+          answer);
+    }
+    return new Declared(
+        new Part(what, State.UNREAD, wanted, answer),
+        topic.ours() ? QueueKind.of(LANE) : QueueKind.UNKNOWN);
+  }
+
+  private void warnOfDifference(Part part, boolean exclusive) {
+    if (warnings.allows(part.what())) {
+      log.warn(
+          "The {} exists with other arguments than Bowline sets, and is used as it is{}. Found {},"
+              + " not {}",
+          part.what(),
+          exclusive
+              ? ""
+              : ": without a single active consumer there is no order and no gap detection",
+          part.found(),
+          part.wanted());
+    }
+  }
+
+  /**
+   * Does not create a deleted queue on a foreign exchange again, because its bindings are unknown.
+   */
+  private void requireKnownBindings(String queue, boolean exists) {
+    boolean ours = created.computeIfAbsent(queue, unseen -> !exists);
+    if (!exists && !ours) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Queue '%s' was deleted. Bowline did not create it and does not know its bindings: declare and bind it again, and this consumer continues"
+              .formatted(queue));
+    }
+  }
+}

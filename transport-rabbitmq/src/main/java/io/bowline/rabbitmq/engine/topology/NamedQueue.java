@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.rabbitmq.engine.connect.Channels;
+import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
+import io.bowline.rabbitmq.engine.names.QueueMapping;
+import io.bowline.transport.Provisioning.Part;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A queue of the {@link QueueMapping}, which is never created, bound or changed. Immutable. */
+public record NamedQueue(String name) {
+  private static final Logger log = LoggerFactory.getLogger(NamedQueue.class);
+
+  public boolean isDeleted(Channels channels) {
+    return channels.isDeleted(name);
+  }
+
+  /**
+   * Checks that it exists, and returns that as a part of a topic.
+   *
+   * @throws TransportException REFUSED if it does not
+   */
+  public Part require(Channels channels) {
+    if (isDeleted(channels)) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Queue '%s', which the address names, does not exist. Bowline does not create it: check the name and the virtual host, or declare it"
+              .formatted(name));
+    }
+    return Part.compared("queue " + name, "exists", "exists");
+  }
+
+  /** Logs what does not hold for the messages that are sent to it. */
+  void logSending(String topic) {
+    log.warn(
+        "Topic {} is the existing queue {}, used as it is through the default exchange. Not"
+            + " promised there: more than one group; gap detection by numbers; that confirmed"
+            + " messages survive a restart unless it is durable, or the loss of a node unless it is"
+            + " a quorum queue",
+        topic,
+        name);
+  }
+
+  /**
+   * Reads its kind for a consumer, and logs what does not hold.
+   *
+   * @throws TransportException REFUSED if it is missing or a stream
+   */
+  public QueueKind inspect(Channels channels, String topic, String group) {
+    require(channels);
+    Optional<Map<String, Object>> declared = declaration(channels);
+    QueueKind kind = declared.map(QueueKind::of).orElse(QueueKind.UNKNOWN);
+    if (kind.type() == QueueKind.Type.STREAM) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Queue '%s' is a stream, which keeps no position for group '%s': name a classic or quorum queue"
+              .formatted(name, group));
+    }
+    log.warn(
+        "Group {} of topic {} consumes the existing queue {} as it is. Not promised there: {}",
+        group,
+        topic,
+        name,
+        String.join("; ", missingPromises(kind, declared.orElse(Map.of()))));
+    return kind;
+  }
+
+  /** Empty without the configure right, or if the broker does not name a difference. */
+  private Optional<Map<String, Object>> declaration(Channels channels) {
+    try {
+      return Optional.of(ExistingQueue.declared(channels, name, Map.of()));
+    } catch (IOException | ShutdownSignalException e) {
+      int code = RabbitVerdicts.code(e).orElse(0);
+      if (code != AMQP.ACCESS_REFUSED && code != AMQP.PRECONDITION_FAILED) {
+        throw RabbitVerdicts.asking("read the arguments of queue " + name, e);
+      }
+      return Optional.empty();
+    }
+  }
+
+  private static List<String> missingPromises(QueueKind kind, Map<String, Object> declared) {
+    List<String> missing = new ArrayList<>();
+    missing.add("gap detection by numbers");
+    missing.add("order of messages without the header " + RabbitMessages.KEY);
+    if (kind.type() == QueueKind.Type.UNKNOWN) {
+      missing.add("order across consumers, unless it has a single active consumer");
+      missing.add("delivery counts above 2 and replication, unless it is a quorum queue");
+      missing.add("redelivery beyond a quorum queue's delivery limit");
+      missing.add(
+          "survival of a restart, unless it is durable. Reading these needs the configure right");
+      return missing;
+    }
+    if (!kind.single()) {
+      missing.add("order across consumers, since it has no single active consumer");
+    }
+    missing.add(
+        kind.counts()
+            ? "redelivery beyond its delivery limit"
+            : "delivery counts above 2 and replication, since it is a classic queue");
+    if (declared.containsKey(ExistingQueue.DURABLE)) {
+      missing.add("survival of a restart, since it is not durable");
+    }
+    if (declared.containsKey(ExistingQueue.AUTO_DELETE)) {
+      missing.add("survival of a reconnect, since it is deleted with its last consumer");
+    }
+    if (declared.keySet().stream()
+        .anyMatch(one -> one.matches("x-(message-ttl|expires|max-length.*)"))) {
+      missing.add("messages beyond its limit of time or length");
+    }
+    return missing;
+  }
+}

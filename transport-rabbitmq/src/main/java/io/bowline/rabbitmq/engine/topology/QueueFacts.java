@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A queue, as the management API reports it. Immutable.
+ *
+ * @param type in lower case: quorum, classic, stream
+ * @param arguments its arguments from the declaration
+ * @param policy the definition of the matching policies
+ * @param members the nodes that have a replica
+ */
+public record QueueFacts(
+    String name,
+    String type,
+    boolean durable,
+    Map<String, Object> arguments,
+    Map<String, Object> policy,
+    List<String> members) {
+
+  public QueueFacts {
+    type = type.toLowerCase(Locale.ROOT);
+    arguments = Map.copyOf(arguments);
+    policy = Map.copyOf(policy);
+    members = List.copyOf(members);
+  }
+
+  /**
+   * The effective value of a setting, by its name in policies: of two numbers the smaller one,
+   * unless that is negative, which means no limit.
+   */
+  public Optional<Object> setting(String name) {
+    Object argument = arguments.get("x-" + name);
+    Object policed = policy.get(name);
+    if (argument instanceof Number one && policed instanceof Number other) {
+      long smaller = Math.min(one.longValue(), other.longValue());
+      return Optional.of(smaller < 0 ? Math.max(one.longValue(), other.longValue()) : smaller);
+    }
+    return Optional.ofNullable(argument == null ? policed : argument);
+  }
+
+  public boolean isQuorum() {
+    return type.equals("quorum");
+  }
+}

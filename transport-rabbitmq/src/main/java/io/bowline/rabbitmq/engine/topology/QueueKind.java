@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import io.bowline.rabbitmq.engine.audit.KnownBug.Version;
+import java.util.Map;
+import java.util.OptionalLong;
+
+/**
+ * What the declaration of a queue reveals, and what follows from it for a consumer. Policies are
+ * not visible here. Pure.
+ *
+ * @param single whether it is known to have a single active consumer
+ * @param declaredLimit its argument {@code x-delivery-limit}
+ */
+public record QueueKind(Type type, boolean single, OptionalLong declaredLimit) {
+  /** A queue whose arguments cannot be read. */
+  static final QueueKind UNKNOWN = new QueueKind(Type.UNKNOWN, false, OptionalLong.empty());
+
+  private static final Version V4 = new Version(4, 0, 0);
+  private static final Version V4_3 = new Version(4, 3, 0);
+
+  /** The delivery limit of quorum queues from RabbitMQ 4.0 on. */
+  private static final long DEFAULT_LIMIT = 20;
+
+  enum Type {
+    QUORUM,
+    CLASSIC,
+    STREAM,
+    UNKNOWN
+  }
+
+  /** When a consumer can be replaced by another one of its channel, without losing the queue. */
+  public enum Replacement {
+    /** The queue is shared by all its consumers. */
+    ALWAYS,
+    /** A higher priority puts the new consumer ahead of the waiting ones. */
+    BY_PRIORITY,
+    /** The consumer that has waited longest is next, so no other member may wait. */
+    IF_ALONE,
+    NEVER
+  }
+
+  static QueueKind of(Map<String, Object> arguments) {
+    Type type =
+        switch (String.valueOf(arguments.getOrDefault("x-queue-type", "classic"))) {
+          case "quorum" -> Type.QUORUM;
+          case "classic" -> Type.CLASSIC;
+          case "stream" -> Type.STREAM;
+          default -> Type.UNKNOWN;
+        };
+    return new QueueKind(
+        type,
+        Boolean.TRUE.equals(arguments.get("x-single-active-consumer")),
+        arguments.get("x-delivery-limit") instanceof Number limit
+            ? OptionalLong.of(limit.longValue())
+            : OptionalLong.empty());
+  }
+
+  public Replacement replacement(Version server) {
+    if (type != Type.QUORUM && type != Type.CLASSIC) {
+      return Replacement.NEVER; // a new consumer of a stream skips messages
+    }
+    if (!single) {
+      return Replacement.ALWAYS;
+    }
+    return type == Type.QUORUM && server.compareTo(V4) >= 0
+        ? Replacement.BY_PRIORITY
+        : Replacement.IF_ALONE;
+  }
+
+  /** Whether the queue may count the deliveries of a message, and limit them. */
+  public boolean counts() {
+    return type == Type.QUORUM || type == Type.UNKNOWN;
+  }
+
+  /** Whether its order is promised, and returns can change it: see {@code LaneWindow}. */
+  public boolean needsSorting() {
+    return single && counts();
+  }
+
+  /**
+   * The header that a counting queue writes at every redelivery. It leaves other headers as the
+   * publisher wrote them.
+   */
+  public static String countHeader(Version server) {
+    return server.compareTo(V4_3) >= 0 ? RabbitMessages.ACQUIRED : RabbitMessages.DELIVERIES;
+  }
+
+  /**
+   * Whether only its deletion makes the queue cancel a consumer. From 4.3 on a timeout does too.
+   */
+  public boolean cancelsOnlyIfDeleted(Version server) {
+    return type == Type.QUORUM && server.compareTo(V4_3) < 0;
+  }
+
+  /** How often a message may be returned unless a policy says otherwise; negative for no limit. */
+  public long limit(Version server) {
+    boolean byDefault = type == Type.QUORUM && server.compareTo(V4) >= 0;
+    return declaredLimit.orElse(byDefault ? DEFAULT_LIMIT : -1);
+  }
+}

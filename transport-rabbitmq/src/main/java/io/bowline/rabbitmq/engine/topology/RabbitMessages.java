@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Delivery;
+import com.rabbitmq.client.LongString;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Message;
+import io.bowline.message.RawMessage;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.transport.Outgoing;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts messages to AMQP and back: the body unchanged, headers as UTF-8 text, the key in a
+ * header, the id as {@code message-id}, persistent, and never with a priority, which would reorder
+ * a lane. Properties of a copy that the broker would act on are stored in headers.
+ */
+public final class RabbitMessages {
+  /** The header with the key, because the routing key is the lane. */
+  public static final String KEY = "bowline-key";
+
+  /** How often the broker delivered a message before, on quorum queues. */
+  static final String DELIVERIES = "x-delivery-count";
+
+  /** The count of deliveries from RabbitMQ 4.3 on, where {@link #DELIVERIES} counts failures. */
+  static final String ACQUIRED = "x-acquired-count";
+
+  /** Headers that the broker adds to a delivery. */
+  private static final Set<String> BROKERS = Set.of(DELIVERIES, ACQUIRED);
+
+  private static final List<String> RESERVED = List.of(KEY, DELIVERIES, ACQUIRED);
+
+  /**
+   * RabbitMQ routes copies by the first two, and closes the channel if their values are not lists.
+   * RabbitMQ 3 takes the third for its own record, and drops a message that it shows in a cycle.
+   */
+  private static final List<String> ESCAPED = List.of("CC", "BCC", "x-death");
+
+  /** The name under which a header is stored that the broker would act on. */
+  private static final String ESCAPED_NAME = "bowline-header:";
+
+  /** The prefix of headers with properties of an original. */
+  private static final String CARRIED = "bowline-property:";
+
+  public static final int PERSISTENT = 2;
+  private static final int REPLACEMENT = 0xfffd;
+
+  /** The AMQP names of properties. */
+  private static final String CONTENT_TYPE = "content-type";
+
+  private static final String CONTENT_ENCODING = "content-encoding";
+  private static final String CORRELATION_ID = "correlation-id";
+  private static final String REPLY_TO = "reply-to";
+  private static final String TIMESTAMP = "timestamp";
+  private static final String TYPE = "type";
+  private static final String APP_ID = "app-id";
+  public static final String EXCHANGE = "exchange";
+  public static final String ROUTING_KEY = "routing-key";
+
+  /** {@code TOPIC/GROUP} of a {@link NamedQueue} that got the message from another exchange. */
+  public static final String QUEUE_OF = "queue-of";
+
+  /**
+   * Properties by which the broker reorders, deletes, refuses or redirects messages: copies have
+   * them in headers.
+   */
+  private static final List<String> ACTED_ON =
+      List.of("priority", "expiration", "user-id", EXCHANGE, ROUTING_KEY, QUEUE_OF);
+
+  private RabbitMessages() {}
+
+  /** The reason why a message can never be written, or null if it can. */
+  public static @Nullable String objection(Outgoing message) {
+    for (String name : RESERVED) {
+      if (message.headers().containsKey(name)) {
+        return "has a header '" + name + "', which this transport or RabbitMQ writes itself";
+      }
+    }
+    return null;
+  }
+
+  /** Whether it is no copy, and none of its headers has to be escaped. */
+  public static boolean isOrdinary(Outgoing message) {
+    for (String name : ESCAPED) {
+      if (message.headers().containsKey(name)) {
+        return false;
+      }
+    }
+    return message.raw().isEmpty();
+  }
+
+  /** Uses strings as values: a {@link LongString} costs the client a buffer of 4 KiB each. */
+  public static AMQP.BasicProperties properties(Outgoing message, Map<String, Object> ofRoute) {
+    Map<String, Object> headers;
+    AMQP.BasicProperties.Builder properties = new AMQP.BasicProperties.Builder();
+    if (message.raw().isPresent()) {
+      RawMessage raw = message.raw().get();
+      headers = new LinkedHashMap<>(raw.rest(message.headers()));
+      // The original's routing key stays a property, so a copy has no header that it had not.
+      headers.remove(Message.TAG, raw.properties().get(ROUTING_KEY));
+      raw.headers().forEach(header -> headers.put(header.name(), header.value().orElse(null)));
+      copy(raw.properties(), properties, headers);
+    } else {
+      headers = new LinkedHashMap<>(message.headers());
+    }
+    for (String name : ESCAPED) {
+      if (headers.containsKey(name)) {
+        headers.put(ESCAPED_NAME + name, headers.remove(name));
+      }
+    }
+    headers.putAll(ofRoute);
+    if (message.key() != null) {
+      headers.put(KEY, message.key());
+    }
+    properties.deliveryMode(PERSISTENT).headers(headers);
+    // The property is limited to 255 bytes; a longer id is still in the stamp.
+    if (RabbitNames.fits(message.messageId())) {
+      properties.messageId(message.messageId());
+    }
+    return properties.build();
+  }
+
+  private static void copy(
+      Map<String, String> of, AMQP.BasicProperties.Builder to, Map<String, Object> headers) {
+    to.contentType(of.get(CONTENT_TYPE))
+        .contentEncoding(of.get(CONTENT_ENCODING))
+        .correlationId(of.get(CORRELATION_ID))
+        .replyTo(of.get(REPLY_TO))
+        .type(of.get(TYPE))
+        .appId(of.get(APP_ID));
+    String seconds = of.get(TIMESTAMP);
+    if (seconds != null) {
+      to.timestamp(Date.from(Instant.ofEpochSecond(Long.parseLong(seconds))));
+    }
+    for (String name : ACTED_ON) {
+      if (of.containsKey(name)) {
+        headers.put(CARRIED + name, of.get(name));
+      }
+    }
+  }
+
+  /**
+   * Reads a message that was received from this lane of a topic.
+   *
+   * @param namedFor the group, if it consumes a {@link NamedQueue}
+   */
+  public static RawMessage raw(
+      String topic, @Nullable String namedFor, int lane, Delivery message) {
+    AMQP.BasicProperties from = message.getProperties();
+    Map<String, String> properties = new HashMap<>();
+    put(properties, CONTENT_TYPE, from.getContentType());
+    put(properties, CONTENT_ENCODING, from.getContentEncoding());
+    put(properties, CORRELATION_ID, from.getCorrelationId());
+    put(properties, REPLY_TO, from.getReplyTo());
+    put(properties, TYPE, from.getType());
+    put(properties, APP_ID, from.getAppId());
+    put(properties, "priority", from.getPriority());
+    put(properties, "expiration", from.getExpiration());
+    put(properties, "user-id", from.getUserId());
+    Date time = from.getTimestamp();
+    put(properties, TIMESTAMP, time == null ? null : time.toInstant().getEpochSecond());
+    String key = message.getEnvelope().getRoutingKey();
+    // The key of such a replay is the queue's name, which must not become its tag.
+    boolean replayedToQueue =
+        message.getEnvelope().getExchange().equals(RabbitNames.DEFAULT_EXCHANGE)
+            && all(from).containsKey(DeadLetterHeaders.REPLAY_RUN);
+    if (!key.equals(RabbitNames.routingKey(lane)) && !replayedToQueue) {
+      properties.put(EXCHANGE, topic);
+      properties.put(ROUTING_KEY, key);
+    }
+    List<RawMessage.Header> headers = new ArrayList<>();
+    all(from)
+        .forEach(
+            (name, value) -> {
+              if (isCarried(name)) {
+                properties.put(name.substring(CARRIED.length()), shown(value));
+              } else if (isProducers(name, from)) {
+                headers.add(new RawMessage.Header(plain(name), Optional.ofNullable(value)));
+              }
+            });
+    if (namedFor != null && !message.getEnvelope().getExchange().equals(topic)) {
+      properties.put(QUEUE_OF, topic + "/" + namedFor);
+    }
+    String text = key(from);
+    return new RawMessage(
+        Optional.ofNullable(text).map(given -> given.getBytes(UTF_8)), headers, true, properties);
+  }
+
+  private static void put(Map<String, String> properties, String name, @Nullable Object value) {
+    if (value != null) {
+      properties.put(name, value.toString());
+    }
+  }
+
+  private static boolean isCarried(String header) {
+    return header.startsWith(CARRIED) && ACTED_ON.contains(header.substring(CARRIED.length()));
+  }
+
+  /** An escaped header gives way to one that the broker has since written under its name. */
+  private static boolean isProducers(String header, AMQP.BasicProperties of) {
+    boolean replaced = isEscaped(header) && all(of).containsKey(plain(header));
+    return !header.equals(KEY) && !BROKERS.contains(header) && !isCarried(header) && !replaced;
+  }
+
+  private static boolean isEscaped(String header) {
+    return header.startsWith(ESCAPED_NAME)
+        && ESCAPED.contains(header.substring(ESCAPED_NAME.length()));
+  }
+
+  private static String plain(String header) {
+    return isEscaped(header) ? header.substring(ESCAPED_NAME.length()) : header;
+  }
+
+  /**
+   * The id of a message, or null if it has none that identifies it. The client replaces bytes that
+   * are no UTF-8, after which different ids can be equal.
+   */
+  public static @Nullable String id(AMQP.BasicProperties properties) {
+    String id = properties.getMessageId();
+    return id == null || id.isBlank() || id.indexOf(REPLACEMENT) >= 0 ? null : id;
+  }
+
+  /** The key that this transport wrote, or null. */
+  public static @Nullable String key(AMQP.BasicProperties properties) {
+    Object key = all(properties).get(KEY);
+    return key == null ? null : shown(key);
+  }
+
+  /** All headers of the producer, as text. */
+  public static Map<String, String> headers(AMQP.BasicProperties properties) {
+    Map<String, String> shown = new HashMap<>();
+    all(properties)
+        .forEach(
+            (name, value) -> {
+              if (isProducers(name, properties)) {
+                shown.put(plain(name), shown(value));
+              }
+            });
+    return Collections.unmodifiableMap(shown);
+  }
+
+  /**
+   * How often a message was returned to its queue. A count is the broker's only in a redelivery;
+   * before that, it is what the publisher wrote.
+   *
+   * @param header the header in which the queue counts, or null if it does not
+   */
+  public static int returns(
+      AMQP.BasicProperties properties, boolean redelivered, @Nullable String header) {
+    if (!redelivered) {
+      return 0;
+    }
+    Object count = header == null ? null : all(properties).get(header);
+    long counted = count instanceof Number number ? number.longValue() : 1;
+    return (int) Math.max(1, Math.min(counted, GroupQueues.DELIVERY_LIMIT));
+  }
+
+  private static Map<String, Object> all(AMQP.BasicProperties properties) {
+    Map<String, Object> headers = properties.getHeaders();
+    return headers == null ? Map.of() : headers;
+  }
+
+  /** Converts a header of any AMQP type to text; lists and tables as Java prints them. */
+  @SuppressWarnings("JavaUtilDate") // what the client makes of an AMQP timestamp
+  private static String shown(@Nullable Object value) {
+    if (value instanceof LongString string) {
+      return new String(string.getBytes(), UTF_8);
+    }
+    if (value instanceof byte[] bytes) {
+      return new String(bytes, UTF_8);
+    }
+    if (value instanceof Date date) {
+      return Instant.ofEpochMilli(date.getTime()).toString();
+    }
+    if (value instanceof List<?> list) {
+      return list.stream().map(RabbitMessages::shown).toList().toString();
+    }
+    if (value instanceof Map<?, ?> table) {
+      return table.entrySet().stream()
+          .map(entry -> entry.getKey() + "=" + shown(entry.getValue()))
+          .sorted()
+          .collect(Collectors.joining(", ", "{", "}"));
+    }
+    return value == null ? "" : value.toString();
+  }
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import io.bowline.rabbitmq.engine.connect.Channels;
+import io.bowline.rabbitmq.engine.connect.RabbitSettings;
+import io.bowline.rabbitmq.engine.connect.RequestChannels;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads from the broker which topics exist and how many lanes they have: lane {@code i} exists if
+ * the exchange {@code topic.lane-i} does. Caches existing topics only. Other records of the number
+ * are worse: an error's text may change, a marker per bit always costs eleven queries, a message is
+ * missing while another process reads it, and a queue of n messages cannot be filled atomically.
+ * Thread-safe.
+ */
+public final class RabbitTopics {
+  private static final int MOST_REMEMBERED = 10_000;
+
+  private final RequestChannels requests;
+  private final RabbitSettings settings;
+  private final Map<String, Topic> remembered = new ConcurrentHashMap<>();
+
+  /** Read only where tags are used, since the broker logs each question as an error. */
+  private final Map<String, ExchangeType> types = new ConcurrentHashMap<>();
+
+  /**
+   * An existing topic.
+   *
+   * @param lanes the number of lanes
+   * @param ours whether Bowline created it, so that every lane has its own routing key
+   * @param queue the existing queue that the topic stands for, or null if it is an exchange
+   */
+  public record Topic(int lanes, boolean ours, @Nullable String queue) {
+    public Topic(int lanes, boolean ours) {
+      this(lanes, ours, null);
+    }
+
+    static Topic ofQueue(String queue) {
+      return new Topic(1, false, queue);
+    }
+  }
+
+  public RabbitTopics(RequestChannels requests, RabbitSettings settings) {
+    this.requests = requests;
+    this.settings = settings;
+  }
+
+  /**
+   * The cached topic, or else the broker's answer.
+   *
+   * @throws TransportException REFUSED if there is no such exchange, UNKNOWN if no answer arrived
+   */
+  public Topic find(String topic) {
+    Topic known = known(topic);
+    return known == null ? findAnew(topic) : known;
+  }
+
+  /** The broker's answer, since the topic may have been created again. */
+  public Topic findAnew(String topic) {
+    RabbitNames.check(topic, "");
+    return ask("find topic " + topic, channels -> find(topic, channels));
+  }
+
+  /** The broker's answer, requested on these channels. */
+  private Topic find(String topic, Channels channels) {
+    Topic found;
+    try {
+      found = existing(topic, channels);
+    } catch (TransportException e) {
+      if (e.verdict() == Verdict.REFUSED) {
+        forget(topic);
+      }
+      throw e;
+    }
+    if (remembered.size() >= MOST_REMEMBERED) {
+      remembered.clear();
+      types.clear();
+    }
+    remembered.put(topic, found);
+    return found;
+  }
+
+  private Topic existing(String topic, Channels channels) {
+    Optional<NamedQueue> queue = settings.mapping().ofTopic(topic).map(NamedQueue::new);
+    if (queue.isPresent()) {
+      queue.get().require(channels);
+      if (known(topic) == null) {
+        queue.get().logSending(topic);
+      }
+      return Topic.ofQueue(queue.get().name());
+    }
+    if (!exists(channels, topic)) {
+      throw missing(topic);
+    }
+    return read(channels, topic);
+  }
+
+  /** The cached topic, or null. */
+  public @Nullable Topic known(String topic) {
+    return remembered.get(topic);
+  }
+
+  /** Removes a topic from the cache. */
+  public void forget(String topic) {
+    remembered.remove(topic);
+    types.remove(topic);
+  }
+
+  /** The cached type of an exchange, or null. */
+  public @Nullable ExchangeType knownType(String topic) {
+    return types.get(topic);
+  }
+
+  /** Asks the broker for the type of an exchange that exists. */
+  public ExchangeType findType(String topic) {
+    ExchangeType type = ask("read exchange " + topic, channels -> ExchangeType.of(channels, topic));
+    types.put(topic, type);
+    return type;
+  }
+
+  /** Uses channels of the connection that no alarm blocks. */
+  public <T> T ask(String what, Function<Channels, T> question) {
+    return requests.ask(what, question);
+  }
+
+  /** Sends one request, as {@link Channels#run} does. */
+  public void run(String what, Channels.Question request) {
+    ask(
+        what,
+        channels -> {
+          channels.run(what, request);
+          return true;
+        });
+  }
+
+  /** The lanes of a topic whose exchange exists. */
+  public Topic read(Channels channels, String topic) {
+    if (!exists(channels, RabbitNames.claim(topic))) {
+      return new Topic(settings.foreignLanes(), false);
+    }
+    return new Topic(count(lane -> exists(channels, RabbitNames.marker(topic, lane))), true);
+  }
+
+  public boolean exists(Channels channels, String exchange) {
+    return channels.exists(
+        "look for exchange " + exchange, channel -> channel.exchangeDeclarePassive(exchange));
+  }
+
+  /** Finds the number of lanes, which have no gaps, by doubling and then halving. */
+  static int count(IntPredicate exists) {
+    int known = 0;
+    int missing = 1;
+    while (missing <= TopicSpec.MAX_LANES && exists.test(missing - 1)) {
+      known = missing;
+      missing *= 2;
+    }
+    missing = Math.min(missing, TopicSpec.MAX_LANES + 1);
+    while (missing - known > 1) {
+      int middle = (known + missing) >>> 1;
+      if (exists.test(middle - 1)) {
+        known = middle;
+      } else {
+        missing = middle;
+      }
+    }
+    return Math.max(1, known);
+  }
+
+  private TransportException missing(String topic) {
+    return new TransportException(
+        Verdict.REFUSED,
+        "Topic '%s': no exchange of that name in virtual host %s of %s; create it by bowline ensure ADDRESS TOPIC, or admin().ensure(…)"
+                .formatted(topic, settings.vhost(), settings.hostNames())
+            + ", or declare the exchange yourself. For an existing queue, add queue.TOPIC=QUEUE to"
+            + " the address for sending, and queue.TOPIC/GROUP=QUEUE for consuming");
+  }
+}

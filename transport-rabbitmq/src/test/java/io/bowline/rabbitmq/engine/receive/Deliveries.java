@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.receive;
+
+import io.bowline.message.RawMessage;
+import io.bowline.rabbitmq.engine.receive.RabbitDelivery.Content;
+import java.util.Map;
+
+/** Deliveries to try things with. */
+final class Deliveries {
+  private Deliveries() {}
+
+  /** The identity of a delivery. */
+  record Sample(long tag, String id, int attempt) {}
+
+  static RabbitDelivery of(Sample sample) {
+    Content content =
+        new Content(
+            "orders",
+            0,
+            null,
+            Map.of(),
+            new byte[0],
+            sample.id,
+            () -> RawMessage.ofText(null, Map.of()));
+    return new RabbitDelivery("channel", sample.tag, content, sample.attempt - 1);
+  }
+}

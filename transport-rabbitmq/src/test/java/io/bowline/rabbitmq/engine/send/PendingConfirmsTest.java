@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.send;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.rabbitmq.engine.send.PendingConfirms.Address;
+import io.bowline.rabbitmq.engine.send.Publication.Returned;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class PendingConfirmsTest {
+  private static final Returned NO_ROUTE = new Returned(312, "NO_ROUTE");
+
+  private final PendingConfirms pending = new PendingConfirms(200);
+
+  @Test
+  void aSingleConfirmEndsOneSend() {
+    addUpTo(3);
+    assertEquals(List.of("m2"), ids(pending.answered(2, false)));
+    assertEquals(List.of(), ids(pending.answered(2, false)));
+    assertEquals(List.of("m1", "m3"), ids(pending.close()));
+  }
+
+  @Test
+  void aMultipleConfirmEndsAllSendsUpToIt() {
+    addUpTo(5);
+    assertEquals(List.of("m2"), ids(pending.answered(2, false)));
+    assertEquals(List.of("m1", "m3", "m4"), ids(pending.answered(4, true)));
+    assertEquals(List.of("m5"), ids(pending.close()));
+  }
+
+  @Test
+  void aConfirmOfAnUnknownNumberEndsNoSend() {
+    addUpTo(1);
+    assertEquals(List.of(), ids(pending.answered(9, false)));
+    assertEquals(List.of(), ids(pending.answered(0, false)));
+    assertEquals(List.of("m1"), ids(pending.answered(9, true)));
+    assertEquals(List.of(), ids(pending.answered(1, false)));
+  }
+
+  @Test
+  void theWindowIsRenewedOnlyWhenFewAreUnanswered() {
+    assertEquals(200, addAll(false));
+    assertEquals(168, pending.answered(168, true).size());
+    assertTrue(pending.isFull());
+    assertEquals(0, addAll(false));
+    assertEquals(1, pending.answered(169, false).size());
+    assertFalse(pending.isFull());
+    assertEquals(0, addAll(true), "another lane waits for the channel");
+    assertEquals(169, addAll(false));
+  }
+
+  @Test
+  void aTimedOutSendFillsTheWindowUntilItsLateAnswer() {
+    addAll(false);
+    assertEquals(200, pending.removeLate(each -> true).size());
+    assertNull(pending.oldest());
+    assertEquals(0, addAll(false));
+    assertEquals(200, pending.answered(200, true).size());
+    assertEquals(200, addAll(false));
+  }
+
+  @Test
+  void theReturnOfATimedOutSendDoesNotMarkItsNextAttempt() {
+    assertTrue(add(Messages.publication("same", 0)));
+    pending.removeLate(each -> true);
+    assertTrue(add(Messages.publication("same", 0)));
+    pending.returned(address("same"), NO_ROUTE);
+    assertNull(pending.answered(2, false).get(0).returned());
+  }
+
+  @Test
+  void aReturnMarksItsMessageBeforeTheAnswerComes() {
+    addUpTo(3);
+    pending.returned(address("m2"), NO_ROUTE);
+    List<Publication> answered = pending.answered(3, true);
+    assertNull(answered.get(0).returned());
+    assertEquals(NO_ROUTE, answered.get(1).returned());
+    assertNull(answered.get(2).returned());
+  }
+
+  @Test
+  void returnsOfOneIdSentTwiceMarkBoth() {
+    assertTrue(add(Messages.publication("same", 0)));
+    assertTrue(add(Messages.publication("same", 0)));
+    pending.returned(address("same"), NO_ROUTE);
+    assertEquals(NO_ROUTE, pending.answered(1, false).get(0).returned());
+    pending.returned(address("same"), NO_ROUTE);
+    assertEquals(NO_ROUTE, pending.answered(2, false).get(0).returned());
+  }
+
+  @Test
+  void aReturnOfTheSameIdToAnotherPlaceMarksNothing() {
+    assertTrue(add(Messages.publication("same", 0)));
+    pending.returned(new Address("orders", "4", "same"), NO_ROUTE);
+    pending.returned(new Address("others", "3", "same"), NO_ROUTE);
+    assertNull(pending.answered(1, false).get(0).returned());
+  }
+
+  @Test
+  void theNumberOfAnUnpublishedMessageIsReused() {
+    addUpTo(1);
+    Publication unpublished = Messages.publication("m2", 0);
+    assertTrue(add(unpublished));
+    assertTrue(pending.withdraw());
+    assertTrue(add(Messages.publication("m3", 0)));
+    assertEquals(List.of("m3"), ids(pending.answered(2, false)));
+    assertEquals(List.of("m1"), ids(pending.close()));
+  }
+
+  @Test
+  void onlyTheLateOnesAreTakenOut() {
+    assertTrue(add(Messages.publication("m1", 10)));
+    assertTrue(add(Messages.publication("m2", 20)));
+    assertTrue(add(Messages.publication("m3", 30)));
+    assertEquals(List.of("m1", "m2"), ids(pending.removeLate(each -> each.came() <= 20)));
+    assertEquals(List.of("m3"), ids(pending.close()));
+  }
+
+  private boolean add(Publication publication) {
+    return pending.add(publication, 0, false);
+  }
+
+  private int addAll(boolean draining) {
+    int added = 0;
+    while (pending.add(Messages.publication("m", 0), 0, draining)) {
+      added++;
+    }
+    return added;
+  }
+
+  private void addUpTo(int count) {
+    for (int i = 1; i <= count; i++) {
+      assertTrue(add(Messages.publication("m" + i, 0)));
+    }
+  }
+
+  private static Address address(String id) {
+    return new Address("orders", "3", id);
+  }
+
+  private static List<String> ids(List<Publication> publications) {
+    return publications.stream().map(each -> each.message().messageId()).toList();
+  }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.send;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+final class PublicationTest {
+
+  @Test
+  void anOutcomeGivesItsRoomBackOnceEvenIfTheCallerCancelled() {
+    Outstanding outstanding = new Outstanding(1, 10);
+    assertNull(outstanding.enter(1));
+    Publication publication = new Publication(Messages.message("m"), 0, outstanding);
+    publication.outcome().cancel(true);
+    assertFalse(outstanding.awaitNone(Duration.ZERO), "the broker has not answered");
+    publication.confirm();
+    publication.placeholder().confirm();
+    assertTrue(outstanding.awaitNone(Duration.ZERO));
+    assertNull(outstanding.enter(1));
+    assertNotNull(outstanding.enter(1));
+  }
+
+  @Test
+  void bytesAreBoundedToo() {
+    Outstanding outstanding = new Outstanding(100, 10);
+    assertNull(outstanding.enter(6));
+    assertEquals("10 bytes", outstanding.enter(5));
+    outstanding.leave(6);
+    assertNull(outstanding.enter(5));
+  }
+
+  @Test
+  void theReserveIsBoundedAndOnlyForLanesThatDidNotUseUpTheLimit() {
+    Outstanding outstanding = new Outstanding(8, 1000);
+    for (int i = 0; i < 8; i++) {
+      assertNull(outstanding.enter(1));
+    }
+    assertNotNull(outstanding.enter(1));
+    assertFalse(outstanding.enterReserve(1, OptionalLong.of(5), 10));
+    assertTrue(outstanding.enterReserve(1, OptionalLong.empty(), 11));
+    assertTrue(outstanding.enterReserve(1, OptionalLong.of(11), 12));
+    assertFalse(outstanding.enterReserve(1, OptionalLong.of(11), 13));
+  }
+}

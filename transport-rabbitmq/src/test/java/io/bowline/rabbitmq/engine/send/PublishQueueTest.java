@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.send;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+/** Sends that wait for their first write. */
+final class PublishQueueTest implements PublishLane.Timeouts {
+  private static final long PATIENCE = 100;
+  private static final Optional<Verdict> NOT_STORED = Optional.of(Verdict.NOT_STORED);
+
+  private final PublishQueue queue = new PublishQueue(() -> "");
+
+  @Override
+  public TransportException unanswered(Outgoing message) {
+    return new TransportException(Verdict.UNKNOWN, "unanswered");
+  }
+
+  @Override
+  public TransportException unpublished(Outgoing message) {
+    return new TransportException(Verdict.NOT_STORED, "unpublished");
+  }
+
+  @Test
+  void lanesGetOneTurnEachInTheOrderOfTheirFirstSends() {
+    Publication first = added(3, 1);
+    Publication other = added(4, 2);
+    added(3, 3);
+    assertEquals(first, nextLane().beginTurn());
+    assertEquals(other, nextLane().beginTurn());
+    assertNull(queue.next());
+  }
+
+  @Test
+  void sendsBehindALateOneOfTheirLaneFailWithIt() {
+    Publication late = added(3, 0);
+    Publication behind = added(3, 50);
+    Publication elsewhere = added(4, 50);
+    check(PATIENCE, WriteProgress.NONE);
+    assertEquals(NOT_STORED, Messages.verdict(late.outcome()));
+    assertEquals(NOT_STORED, Messages.verdict(behind.outcome()));
+    assertFalse(elsewhere.outcome().isDone());
+    assertEquals(elsewhere, nextLane().beginTurn(), "the empty lane is gone");
+  }
+
+  @Test
+  void waitingCountsFromTheLastAnswer() {
+    Publication waiting = added(3, 0);
+    check(1_000, 1);
+    check(1_000 + PATIENCE - 1, WriteProgress.NONE);
+    assertFalse(waiting.outcome().isDone());
+    check(1_000 + PATIENCE, WriteProgress.NONE);
+    assertEquals(NOT_STORED, Messages.verdict(waiting.outcome()));
+  }
+
+  @Test
+  void answersToOthersDoNotProlongTheWaitForALookup() {
+    Publication waiting = added(3, 0);
+    nextLane().beginLookUp();
+    check(PATIENCE, 1);
+    assertEquals(NOT_STORED, Messages.verdict(waiting.outcome()));
+  }
+
+  /** Otherwise it is published before the next attempt of the earlier one. */
+  @Test
+  void aSendAddedWhileOthersFailFailsToo() {
+    List<Publication> second = new ArrayList<>();
+    var unused = added(3, 0).outcome().whenComplete((receipt, e) -> second.add(added(3, PATIENCE)));
+    check(PATIENCE, WriteProgress.NONE);
+    assertEquals(NOT_STORED, Messages.verdict(second.get(0).outcome()));
+    assertEquals(OptionalLong.empty(), queue.oldest(Messages.message("m", 3)));
+    Publication afterwards = added(3, PATIENCE);
+    assertEquals(afterwards, nextLane().beginTurn());
+  }
+
+  @Test
+  void aMissingTopicRefusesOnlySendsFromBeforeTheLookup() {
+    Publication before = added(3, 1);
+    Publication after = added(3, 3);
+    nextLane().refuseUpTo(2, new TransportException(Verdict.REFUSED, "missing"));
+    assertEquals(Optional.of(Verdict.REFUSED), Messages.verdict(before.outcome()));
+    assertFalse(after.outcome().isDone());
+  }
+
+  @Test
+  void aClosedQueueHandsOutAllAndTakesNothing() {
+    List<Publication> all = List.of(added(3, 1), added(3, 2));
+    assertEquals(all, queue.close());
+    assertFalse(queue.add(Messages.publication("m", 5)));
+    assertFalse(queue.await(null));
+  }
+
+  private void check(long now, long answered) {
+    queue.failLate(now, answered, PATIENCE, this);
+  }
+
+  private PublishLane nextLane() {
+    return Objects.requireNonNull(queue.next());
+  }
+
+  private Publication added(int lane, long came) {
+    Publication publication = Messages.publication(Messages.message("m", lane), came);
+    assertTrue(queue.add(publication));
+    return publication;
+  }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Delivery;
+import com.rabbitmq.client.Envelope;
+import com.rabbitmq.client.impl.LongStringHelper;
+import io.bowline.rabbitmq.engine.audit.KnownBug.Version;
+import io.bowline.transport.Outgoing;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+final class RabbitMessagesTest {
+
+  @Test
+  void aMessageSurvivesARoundTrip() {
+    Map<String, String> headers = Map.of("empty", "", "letters", "ü 你好 😀", "x-own", "1");
+    BasicProperties properties = written(outgoing("käse", headers));
+    assertEquals("käse", RabbitMessages.key(properties));
+    assertEquals(headers, RabbitMessages.headers(properties));
+    assertEquals("id-1", properties.getMessageId());
+    assertEquals(2, properties.getDeliveryMode());
+    assertNull(properties.getPriority());
+  }
+
+  @Test
+  void noKeyIsNotAnEmptyKey() {
+    assertNull(RabbitMessages.key(written(outgoing(null, Map.of()))));
+    assertEquals("", RabbitMessages.key(written(outgoing("", Map.of()))));
+  }
+
+  @Test
+  @SuppressWarnings("JavaUtilDate") // what the client makes of an AMQP timestamp
+  void foreignHeadersAreShownAsText() {
+    Date noon = Date.from(Instant.parse("2026-01-02T12:00:00Z"));
+    Map<String, Object> typed =
+        Map.of(
+            "int",
+            7,
+            "flag",
+            true,
+            "when",
+            noon,
+            "bytes",
+            new byte[] {'h', 'i'},
+            "list",
+            List.of(LongStringHelper.asLongString("a"), 1),
+            "table",
+            Map.of("b", LongStringHelper.asLongString("c"), "a", 1L));
+    assertEquals(
+        Map.of(
+            "int", "7",
+            "flag", "true",
+            "when", "2026-01-02T12:00:00Z",
+            "bytes", "hi",
+            "list", "[a, 1]",
+            "table", "{a=1, b=c}"),
+        RabbitMessages.headers(with(typed)));
+  }
+
+  @Test
+  void headersOfTheBrokerAreHidden() {
+    assertEquals(Map.of(), RabbitMessages.headers(with(Map.of("x-delivery-count", 3L))));
+    assertEquals(Map.of(), RabbitMessages.headers(new BasicProperties()));
+    assertThrows(
+        UnsupportedOperationException.class,
+        () -> RabbitMessages.headers(new BasicProperties()).put("a", "b"));
+  }
+
+  @Test
+  void onlyTheCountOfARedeliveryInTheQueuesOwnHeaderIsBelieved() {
+    BasicProperties both = with(Map.of("x-delivery-count", 3L, "x-acquired-count", 7L));
+    String old = QueueKind.countHeader(new Version(4, 2, 6));
+    assertEquals(0, RabbitMessages.returns(both, false, old));
+    assertEquals(3, RabbitMessages.returns(both, true, old));
+    assertEquals(
+        7, RabbitMessages.returns(both, true, QueueKind.countHeader(new Version(4, 3, 0))));
+    assertEquals(1, RabbitMessages.returns(both, true, null));
+    assertEquals(1, RabbitMessages.returns(new BasicProperties(), true, old));
+  }
+
+  @Test
+  void aCopyCarriesTheDeathsOfItsOriginalUnderAnotherName() {
+    List<Object> deaths = List.of(Map.of("queue", "q", "reason", "expired"));
+    BasicProperties copy = written(copyOf(with(Map.of("x-death", deaths))));
+    assertEquals(Map.of("bowline-header:x-death", deaths), copy.getHeaders());
+    assertEquals(Set.of("x-death"), RabbitMessages.headers(copy).keySet());
+    BasicProperties diedAgain = with(Map.of("bowline-header:x-death", deaths, "x-death", "new"));
+    assertEquals(Map.of("x-death", "new"), RabbitMessages.headers(diedAgain));
+  }
+
+  @Test
+  void headersThatImitateThoseOfTheTransportDoNotPreventACopy() {
+    Map<String, Object> imitations =
+        Map.of(
+            "bowline-header:x-delivery-count", "41",
+            "bowline-header:bowline-key", "other",
+            "bowline-property:timestamp", "noon");
+    Outgoing copy = copyOf(with(imitations));
+    assertNull(RabbitMessages.objection(copy));
+    assertEquals(imitations, written(copy).getHeaders());
+  }
+
+  @Test
+  void anIdThatWasNoTextIdentifiesNothing() {
+    String decoded = new String(new byte[] {'a', (byte) 0xfe}, UTF_8);
+    assertEquals(decoded, new String(new byte[] {'a', (byte) 0xff}, UTF_8));
+    assertNull(RabbitMessages.id(new BasicProperties.Builder().messageId(decoded).build()));
+    assertEquals("ü", RabbitMessages.id(new BasicProperties.Builder().messageId("ü").build()));
+  }
+
+  private static Outgoing copyOf(BasicProperties original) {
+    Delivery received = new Delivery(new Envelope(1, false, "orders", "0"), original, new byte[0]);
+    return new Outgoing(
+        "id-1",
+        "dead",
+        0,
+        null,
+        RabbitMessages.headers(original),
+        new byte[0],
+        Optional.of(RabbitMessages.raw("orders", null, 0, received)));
+  }
+
+  @Test
+  void aLongIdIsLeftToTheStamp() {
+    Outgoing message = new Outgoing("i".repeat(256), "t", 0, null, Map.of(), new byte[0]);
+    assertNull(written(message).getMessageId());
+  }
+
+  @Test
+  void aHeaderByWhichRabbitWouldRouteGoesUnderAnotherName() {
+    Map<String, String> headers = Map.of("CC", "elsewhere", "BCC", "and there", "cc", "no matter");
+    BasicProperties properties = written(outgoing(null, headers));
+    assertEquals(
+        Set.of("bowline-header:CC", "bowline-header:BCC", "cc"), properties.getHeaders().keySet());
+    assertEquals(headers, RabbitMessages.headers(properties));
+  }
+
+  @Test
+  void reservedHeadersAreRefused() {
+    assertNull(RabbitMessages.objection(outgoing("k", Map.of("cc", "a"))));
+    for (String name : List.of("bowline-key", "x-delivery-count")) {
+      assertNotNull(RabbitMessages.objection(outgoing(null, Map.of(name, "a"))), name);
+    }
+  }
+
+  private static Outgoing outgoing(@Nullable String key, Map<String, String> headers) {
+    return new Outgoing("id-1", "orders", 0, key, headers, new byte[] {1});
+  }
+
+  private static BasicProperties with(Map<String, Object> headers) {
+    return new BasicProperties.Builder().headers(headers).build();
+  }
+
+  private static BasicProperties written(Outgoing message) {
+    return RabbitMessages.properties(message, Map.of());
+  }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.admin;
+
+import io.bowline.rocketmq.engine.broker.Brokers;
+import io.bowline.rocketmq.engine.broker.GroupPositions;
+import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.connect.RocketClient;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.rocketmq.common.message.MessageQueue;
+import org.apache.rocketmq.remoting.protocol.admin.TopicOffset;
+import org.apache.rocketmq.remoting.protocol.route.BrokerData;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+
+/** Stores the start of a new group in each queue of a topic. Uses RocketMQ's own names. */
+final class FirstPositions {
+  /** How long another member may take to store its next position. */
+  private static final Duration PATIENCE = Duration.ofSeconds(3);
+
+  private final DefaultMQAdminExt admin;
+  private final String topic;
+  private final String group;
+
+  private record Start(String master, MessageQueue queue, long offset) {}
+
+  FirstPositions(DefaultMQAdminExt admin, String topic, String group) {
+    this.admin = admin;
+    this.topic = topic;
+    this.group = group;
+  }
+
+  /** Returns false if the group has a position in any queue. */
+  boolean store(Collection<BrokerData> brokers, Optional<Instant> time) throws Exception {
+    List<Start> starts = starts(brokers, time);
+    // Asked after the offsets: these then precede the start of every other member, so overwriting
+    // its positions skips nothing.
+    int stored = stored(starts);
+    if (stored > 0) {
+      awaitOthers(starts, stored);
+      return false;
+    }
+    List<String> headless = Brokers.headless(brokers);
+    if (!headless.isEmpty()) {
+      throw new TransportException(
+          Verdict.UNKNOWN,
+          "The start of group %s in topic %s cannot be stored, since brokers %s have no master: start again when they are back"
+              .formatted(group, topic, headless));
+    }
+    new GroupSetup(admin, group).ensure(Brokers.mastersBeside(admin, brokers));
+    for (Start start : starts) {
+      if (!isStored(start)) {
+        admin.updateConsumeOffset(start.master, group, start.queue, start.offset);
+      }
+    }
+    return true;
+  }
+
+  private List<Start> starts(Collection<BrokerData> brokers, Optional<Instant> time)
+      throws Exception {
+    List<Start> starts = new ArrayList<>();
+    for (String master : Brokers.mastersLeft(brokers)) {
+      for (Map.Entry<MessageQueue, TopicOffset> each :
+          admin.examineTopicStats(master, topic).getOffsetTable().entrySet()) {
+        TopicOffset range = each.getValue();
+        long offset = range.getMaxOffset();
+        if (time.isPresent() && range.getLastUpdateTimestamp() >= time.get().toEpochMilli()) {
+          long found =
+              Brokers.api(admin)
+                  .searchOffset(
+                      master, each.getKey(), time.get().toEpochMilli(), Brokers.ANSWER_MILLIS);
+          offset = Math.max(range.getMinOffset(), Math.min(found, offset));
+        }
+        starts.add(new Start(master, each.getKey(), Math.max(0, offset)));
+      }
+    }
+    return starts;
+  }
+
+  /**
+   * Positions are stored one by one. Queues that are left out start at their oldest message, as
+   * added ones must; so a member that is storing them right now gets the time to finish.
+   */
+  private void awaitOthers(List<Start> starts, int atFirst) throws Exception {
+    int stored = atFirst;
+    long since = System.nanoTime();
+    while (stored < starts.size() && System.nanoTime() - since < PATIENCE.toNanos()) {
+      RocketClient.pause();
+      int now = stored(starts);
+      since = now > stored ? System.nanoTime() : since;
+      stored = now;
+    }
+  }
+
+  private int stored(List<Start> starts) throws Exception {
+    int stored = 0;
+    for (Start start : starts) {
+      stored += isStored(start) ? 1 : 0;
+    }
+    return stored;
+  }
+
+  private boolean isStored(Start start) throws Exception {
+    return new GroupPositions(admin, start.master).of(group, start.queue).isPresent();
+  }
+}

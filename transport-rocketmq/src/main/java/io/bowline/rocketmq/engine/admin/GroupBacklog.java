@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.admin;
+
+import io.bowline.rocketmq.engine.broker.Brokers;
+import io.bowline.rocketmq.engine.broker.GroupPositions;
+import io.bowline.rocketmq.engine.broker.GroupQueue;
+import io.bowline.rocketmq.engine.broker.GroupQueue.Page;
+import io.bowline.rocketmq.engine.broker.RetryTopics;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.Backlog.Quality;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.rocketmq.client.exception.MQBrokerException;
+import org.apache.rocketmq.common.message.MessageQueue;
+import org.apache.rocketmq.remoting.protocol.NamespaceUtil;
+import org.apache.rocketmq.remoting.protocol.ResponseCode;
+import org.apache.rocketmq.remoting.protocol.admin.TopicOffset;
+import org.apache.rocketmq.remoting.protocol.body.QueueTimeSpan;
+import org.apache.rocketmq.remoting.protocol.route.BrokerData;
+import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The messages after a group's positions in the queues of a topic and of its {@link RetryTopics},
+ * summed over brokers. Uses RocketMQ's own names. In an ordered group a position is that of the
+ * oldest unacknowledged message, so the backlog is at most this. For other groups the broker
+ * advances positions when it delivers messages, so it is an estimate. For one request.
+ */
+final class GroupBacklog {
+  /** A broker that does not know a message's time reports one from 1970. */
+  private static final Duration OLDEST = Duration.ofDays(365 * 50);
+
+  private final DefaultMQAdminExt admin;
+  private final String topic;
+  private final String group;
+  private final Set<MessageQueue> waiting = new HashSet<>();
+  private final List<String> heldBack = new ArrayList<>();
+  private long messages;
+  private boolean exists;
+  private boolean ordered = true;
+  private boolean complete = true;
+
+  GroupBacklog(DefaultMQAdminExt admin, String topic, String group) {
+    this.admin = admin;
+    this.topic = topic;
+    this.group = group;
+  }
+
+  /** Counts on these brokers. */
+  Backlog count(Collection<BrokerData> brokers) throws Exception {
+    RetryTopics retries = new RetryTopics(admin, topic, group);
+    for (BrokerData broker : brokers) {
+      count(Brokers.master(broker));
+      for (GroupQueue queue : retries.popQueues(broker)) {
+        countRetries(queue, ordered);
+      }
+    }
+    for (GroupQueue queue : retries.classicQueues()) {
+      countRetries(queue, true);
+    }
+    if (!exists) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Group %s does not exist on the brokers of topic %s. Check its name. A group is created"
+                  .formatted(group, topic)
+              + " with the topic, by TopicSpec.groups, or by its first member");
+    }
+    Quality quality = ordered && complete ? Quality.AT_MOST : Quality.ESTIMATE;
+    Backlog all = Backlog.ofAll(topic, group, messages, quality);
+    if (waiting.isEmpty()) {
+      return all.heldBack(String.join("; ", heldBack)); // otherwise they do not explain the backlog
+    }
+    // The position of an unordered group does not show its oldest message.
+    return ordered ? aged(all) : all;
+  }
+
+  private void count(String broker) throws Exception {
+    GroupPositions positions = new GroupPositions(admin, broker);
+    SubscriptionGroupConfig config = positions.config(group);
+    if (config == null) {
+      return;
+    }
+    exists = true;
+    ordered &= config.isConsumeMessageOrderly();
+    Map<MessageQueue, TopicOffset> queues =
+        new HashMap<>(admin.examineTopicStats(broker, topic).getOffsetTable());
+    for (Map.Entry<MessageQueue, TopicOffset> queue : queues.entrySet()) {
+      long first = Math.max(0, queue.getValue().getMinOffset());
+      if (queue.getValue().getMaxOffset() <= first) {
+        continue;
+      }
+      long next = Math.max(first, positions.of(group, queue.getKey()).orElse(first));
+      long left = Math.max(0, queue.getValue().getMaxOffset() - next);
+      messages += left;
+      if (left > 0) {
+        waiting.add(queue.getKey());
+      }
+    }
+  }
+
+  /** The count of a classic retry topic includes the messages of the group's other topics. */
+  private void countRetries(GroupQueue queue, boolean hiddenFromProxies) throws Exception {
+    Page bounds = bounds(queue);
+    if (bounds == null) {
+      complete = false;
+      heldBack.add(
+          "%s cannot be counted: grant Get on group %s"
+              .formatted(queue, NamespaceUtil.withOutRetryAndDLQ(queue.queue().getTopic())));
+      return;
+    }
+    long left = Math.max(0, bounds.end() - Math.max(bounds.first(), queue.position().orElse(0)));
+    messages += left;
+    if (left > 0 && hiddenFromProxies) {
+      heldBack.add(
+          "up to %d wait in %s, which only consumers with namesrv read".formatted(left, queue));
+    }
+  }
+
+  /**
+   * The offsets of a retry queue; null without the right. A broker takes the name of a pop retry
+   * topic for that of another group when it checks Get, but not when it checks Sub.
+   */
+  private @Nullable Page bounds(GroupQueue queue) throws Exception {
+    try {
+      TopicOffset offsets =
+          admin
+              .examineTopicStats(queue.master(), queue.queue().getTopic())
+              .getOffsetTable()
+              .getOrDefault(queue.queue(), new TopicOffset());
+      return new Page(List.of(), offsets.getMinOffset(), offsets.getMaxOffset());
+    } catch (MQBrokerException e) {
+      if (e.getResponseCode() == ResponseCode.TOPIC_NOT_EXIST) {
+        return new Page(List.of(), 0, 0);
+      }
+      Brokers.rethrowUnlessForbidden(e);
+    }
+    try {
+      return queue.read(0, 1);
+    } catch (MQBrokerException e) {
+      Brokers.rethrowUnlessForbidden(e);
+      return null;
+    }
+  }
+
+  /** Only uses the brokers' clocks: each reports how long ago it stored the next message. */
+  private Backlog aged(Backlog all) throws Exception {
+    return admin.queryConsumeTimeSpan(topic, group).stream()
+        .filter(span -> waiting.contains(span.getMessageQueue()))
+        .mapToLong(QueueTimeSpan::getDelayTime)
+        .filter(delay -> delay >= 0 && delay < OLDEST.toMillis())
+        .max()
+        .stream()
+        .mapToObj(Duration::ofMillis)
+        .map(all::age)
+        .findFirst()
+        .orElse(all);
+  }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.admin;
+
+import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.broker.NormalTopics;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
+
+/** Describes what does not hold for a topic or group that Bowline did not create. */
+final class MissingPromises {
+  private MissingPromises() {}
+
+  /**
+   * One line for the log; empty if all promises hold.
+   *
+   * @param normal whether the topic has the type NORMAL
+   * @param differing by broker, the settings of the group where they are not Bowline's
+   */
+  static Optional<String> of(
+      String topic, boolean normal, String group, Map<String, SubscriptionGroupConfig> differing) {
+    List<String> parts = new ArrayList<>();
+    if (normal) {
+      parts.add("The topic has message.type NORMAL: " + NormalTopics.CONSEQUENCE);
+    }
+    if (!differing.isEmpty()) {
+      parts.add(ofGroup(group, differing));
+    }
+    return parts.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "Topic %s and group %s are used as they are. %s"
+                .formatted(topic, group, String.join(". ", parts)));
+  }
+
+  private static String ofGroup(String group, Map<String, SubscriptionGroupConfig> differing) {
+    boolean orderly =
+        differing.values().stream().allMatch(SubscriptionGroupConfig::isConsumeMessageOrderly);
+    long retries =
+        differing.values().stream()
+            .mapToLong(SubscriptionGroupConfig::getRetryMaxTimes)
+            .min()
+            .orElseThrow();
+    return ("%sAfter %d deliveries the broker moves a message to its own dead letters (%%DLQ%%)."
+            + " To change the group, run mqadmin updateSubGroup -g %s -o true -r %d with -b %s%s")
+        .formatted(
+            orderly
+                ? ""
+                : "The group is not orderly: messages of a key or a queue can be processed out of"
+                    + " order, and there is no gap detection by numbers. ",
+            retries + 1,
+            group,
+            GroupSetup.NEVER_TO_DLQ,
+            String.join(", then with -b ", differing.keySet()),
+            orderly ? "" : ". " + GroupSetup.BEFORE_ORDER);
+  }
+}

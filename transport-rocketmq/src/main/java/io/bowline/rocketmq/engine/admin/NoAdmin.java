@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.admin;
+
+import io.bowline.audit.Durability;
+import io.bowline.audit.Fact;
+import io.bowline.audit.TopicAudit;
+import io.bowline.rocketmq.engine.audit.BrokerFacts;
+import io.bowline.rocketmq.engine.audit.BrokerFindings;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
+import io.bowline.rocketmq.engine.group.GroupNews;
+import io.bowline.rocketmq.engine.group.RocketMember;
+import io.bowline.rocketmq.engine.message.RocketMessages;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.Provisioning.Mode;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The admin without the address of a name server: topics and groups are created elsewhere.
+ * Thread-safe.
+ */
+final class NoAdmin implements TopicAdmin {
+  private static final Logger log = LoggerFactory.getLogger(NoAdmin.class);
+
+  private final RocketSettings settings;
+  private final Set<String> warned = ConcurrentHashMap.newKeySet();
+
+  NoAdmin(RocketSettings settings) {
+    this.settings = settings;
+  }
+
+  @Override
+  public OptionalInt lanes(String topic) {
+    return OptionalInt.empty();
+  }
+
+  @Override
+  public void prepare(String topic, String group) {
+    if (warned.add(topic + "@" + group)) {
+      log.warn(
+          "Whether group {} exists, is in order and starts with the oldest message of topic {}"
+              + " cannot be verified: order and gap detection need an orderly group and a FIFO"
+              + " topic, and a proxy starts a new group near the end of a topic. Messages that wait"
+              + " in retry topics, of classic consumers or from before the group was ordered, are"
+              + " not delivered. Configure a name server (namesrv=host:9876) for both",
+          group,
+          topic);
+    }
+  }
+
+  @Override
+  public boolean start(String topic, String group, Optional<Instant> time) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "The proxy at %s cannot choose where group %s of topic %s starts: add namesrv=host:9876 to the address"
+            .formatted(settings.endpoints(), group, topic));
+  }
+
+  @Override
+  public void watch(RocketMember member, RocketMessages messages, GroupNews news) {
+    // The warning of prepare says what is missing.
+  }
+
+  @Override
+  public Provisioning provide(TopicSpec topic, Mode mode) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "Topic '%s' cannot be created or described by the proxy at %s: add namesrv=host:9876 to the address"
+            .formatted(topic.topic(), settings.endpoints()));
+  }
+
+  @Override
+  public List<String> topics() {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "The proxy at %s cannot list topics: add namesrv=host:9876 to the address"
+            .formatted(settings.endpoints()));
+  }
+
+  @Override
+  public List<String> groups(String topic) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "The proxy at %s cannot list the groups of topic %s: add namesrv=host:9876 to the address"
+            .formatted(settings.endpoints(), topic));
+  }
+
+  @Override
+  public Backlog backlog(String topic, String group) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "The backlog of topic '%s' for group '%s' cannot be read from the proxy at %s: add"
+                .formatted(topic, group, settings.endpoints())
+            + " namesrv=host:9876 to the address");
+  }
+
+  @Override
+  public TopicAudit audit(String topic) {
+    Fact<List<BrokerFacts>> brokers =
+        Fact.unknown("the proxy does not report it", "add namesrv=host:9876 to the address");
+    return new TopicAudit(
+        topic,
+        Durability.UNVERIFIED,
+        Fact.unknown("the proxy does not report it", "add namesrv=host:9876 to the address"),
+        new BrokerFindings(topic, brokers).all());
+  }
+
+  @Override
+  public void close() {
+    // Nothing is open.
+  }
+}

@@ -1,0 +1,443 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.admin;
+
+import io.bowline.audit.TopicAudit;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Threads;
+import io.bowline.rocketmq.engine.audit.RocketAudit;
+import io.bowline.rocketmq.engine.broker.AdminSignature;
+import io.bowline.rocketmq.engine.broker.Brokers;
+import io.bowline.rocketmq.engine.broker.GroupPositions;
+import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.broker.LaneRecord;
+import io.bowline.rocketmq.engine.broker.LayoutRecord;
+import io.bowline.rocketmq.engine.broker.NormalTopics;
+import io.bowline.rocketmq.engine.broker.OrderedTopic;
+import io.bowline.rocketmq.engine.broker.RetryTopics;
+import io.bowline.rocketmq.engine.connect.QueueLayout;
+import io.bowline.rocketmq.engine.connect.RocketClient;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
+import io.bowline.rocketmq.engine.connect.RocketVerdicts;
+import io.bowline.rocketmq.engine.group.GroupNews;
+import io.bowline.rocketmq.engine.group.GroupWatch;
+import io.bowline.rocketmq.engine.group.RocketMember;
+import io.bowline.rocketmq.engine.group.WatchSchedule;
+import io.bowline.rocketmq.engine.message.RocketMessages;
+import io.bowline.rocketmq.engine.message.RocketMessages.SubscribedTopic;
+import io.bowline.rocketmq.engine.message.RocketNames;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.Credentials;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.Provisioning.Mode;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.apache.rocketmq.client.exception.MQBrokerException;
+import org.apache.rocketmq.client.exception.MQClientException;
+import org.apache.rocketmq.common.TopicConfig;
+import org.apache.rocketmq.remoting.exception.RemotingConnectException;
+import org.apache.rocketmq.remoting.protocol.route.BrokerData;
+import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates topics, groups and start positions, by the name server and the brokers' own ports. Needs
+ * {@code rocketmq-tools}. Thread-safe: changes run one at a time, look-ups beside them.
+ */
+final class RocketAdmin implements TopicAdmin {
+  private static final Logger log = LoggerFactory.getLogger(RocketAdmin.class);
+
+  /** The messages in one answer to a cursor. Few, since each may be decompressed to 4 MiB. */
+  private static final int CURSOR_PAGE = 8;
+
+  private final RocketSettings settings;
+  private final RocketClient client;
+  private final DefaultMQAdminExt admin;
+  private final OncePerMinute warnings = new OncePerMinute();
+  private final Object changing = new Object();
+  private final WatchSchedule watches;
+  private boolean started;
+  private boolean closed;
+
+  RocketAdmin(RocketSettings settings, RocketClient client) {
+    this.settings = settings;
+    this.client = client;
+    watches = new WatchSchedule(client.workers());
+    admin =
+        new DefaultMQAdminExt(
+            new AdminSignature(client.login()), settings.connectTimeout().toMillis());
+    admin.setNamesrvAddr(settings.namesrv().orElse(""));
+    // Unique, because two admins in one process would share connections, and closing one would
+    // close both.
+    admin.setInstanceName("bowline-" + UUID.randomUUID());
+  }
+
+  private interface Call<T> {
+    T of(DefaultMQAdminExt admin) throws Exception;
+  }
+
+  /**
+   * With the latest credentials, since a broker has one code for old ones and for no permission.
+   */
+  private <T> T change(String what, Call<T> call) {
+    synchronized (changing) {
+      client.login().update();
+      return ask(what, call);
+    }
+  }
+
+  private synchronized void ensureStarted(String what) throws MQClientException {
+    if (closed) {
+      throw new TransportException(
+          Verdict.REFUSED, what + " failed: the transport is closed. Open another");
+    }
+    if (!started) {
+      admin.start();
+      started = true;
+    }
+  }
+
+  private <T> T ask(String what, Call<T> call) {
+    try {
+      ensureStarted(what);
+      return authorized(call);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw failed(Verdict.UNKNOWN, what, e);
+    } catch (TransportException e) {
+      throw e;
+    } catch (MQBrokerException e) {
+      throw failed(Verdict.REFUSED, what, e);
+    } catch (Exception e) {
+      throw failed(Verdict.UNKNOWN, what, e);
+    }
+  }
+
+  /** Repeats a refused call once, if there are new credentials. */
+  private <T> T authorized(Call<T> call) throws Exception {
+    Credentials used = client.login().current();
+    try {
+      return answered(call);
+    } catch (MQBrokerException e) {
+      Brokers.rethrowUnlessForbidden(e);
+      if (!client.login().replace(used).join()) {
+        throw e;
+      }
+      return answered(call);
+    }
+  }
+
+  /** The client fails if a name server is down, and uses the next one at the next call. */
+  private <T> T answered(Call<T> call) throws Exception {
+    int servers = settings.namesrv().orElse("").split(";").length;
+    for (int tried = 1; ; tried++) {
+      try {
+        return call.of(admin);
+      } catch (RemotingConnectException e) {
+        if (tried >= servers) {
+          throw e;
+        }
+        log.debug("Asking the next name server", e);
+      }
+    }
+  }
+
+  private TransportException failed(Verdict verdict, String what, Exception cause) {
+    return new TransportException(
+        verdict,
+        "%s by name server %s failed: %s"
+            .formatted(what, settings.namesrv().orElse(""), RocketVerdicts.described(cause)),
+        cause);
+  }
+
+  @Override
+  public OptionalInt lanes(String topic) {
+    return ask("Asking for the lanes of " + topic, admin -> LaneRecord.read(admin, topic));
+  }
+
+  @Override
+  public QueueLayout storedLayout(String topic) {
+    return ask(
+        "Asking for the recorded masters of " + topic, admin -> LayoutRecord.read(admin, topic));
+  }
+
+  @Override
+  public void storeLayout(String topic, QueueLayout layout) {
+    ask(
+        "Recording the masters of " + topic,
+        admin -> {
+          LayoutRecord.write(admin, topic, layout);
+          return true;
+        });
+  }
+
+  @Override
+  public Optional<QueueLayout> registeredLayout(String topic) {
+    return ask(
+        "Asking for the masters of " + topic, admin -> LayoutRecord.registered(admin, topic));
+  }
+
+  @Override
+  public Provisioning provide(TopicSpec spec, Mode mode) {
+    String topic = RocketNames.topic(spec.topic());
+    String what = (mode == Mode.MAKE ? "Creating topic " : "Checking topic ") + topic;
+    Provisioning found = ask(what, admin -> described(admin, spec, mode));
+    if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
+      change(what, admin -> made(admin, topic, spec.lanes()));
+      awaitVisible(topic);
+      spec.groups().forEach(group -> prepare(topic, RocketNames.group(group)));
+    }
+    return found;
+  }
+
+  /** The present state, before anything is created. */
+  private Provisioning described(DefaultMQAdminExt admin, TopicSpec spec, Mode mode)
+      throws Exception {
+    String topic = RocketNames.topic(spec.topic());
+    TopicProvision provision = new TopicProvision(admin, spec, mode);
+    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+    if (brokers.isEmpty()) {
+      return provision.absent(masters(admin));
+    }
+    int lanes = LaneRecord.read(admin, topic).orElse(settings.lanes());
+    return provision.found(lanes, Brokers.mastersLeft(brokers), Brokers.headless(brokers));
+  }
+
+  private boolean made(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
+    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+    Map<String, TopicConfig> found = new LinkedHashMap<>();
+    for (String master : brokers.isEmpty() ? Set.<String>of() : Brokers.mastersLeft(brokers)) {
+      TopicConfig config = admin.examineTopicConfig(master, topic);
+      OrderedTopic.require(config);
+      found.put(master, config);
+    }
+    // The number first, so that a client which sees the topic sees its lanes.
+    LaneRecord.write(admin, topic, lanes);
+    for (Map.Entry<String, TopicConfig> one : found.entrySet()) {
+      if (LaneRecord.in(one.getValue().getTopicSysFlag()).isEmpty()) {
+        admin.createAndUpdateTopicConfig(
+            one.getKey(), OrderedTopic.withLanes(one.getValue(), lanes));
+      }
+    }
+    if (brokers.isEmpty()) {
+      create(admin, topic, lanes);
+    } else {
+      QueueLayout recorded = LayoutRecord.read(admin, topic);
+      if (!recorded.queues().isEmpty()) {
+        LayoutRecord.write(admin, topic, recorded); // for name servers that lack it
+      }
+    }
+    return true;
+  }
+
+  private void create(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
+    Set<String> masters = masters(admin);
+    if (!LayoutRecord.read(admin, topic).queues().isEmpty()) {
+      LayoutRecord.write(admin, topic, QueueLayout.NONE); // of a deleted topic of this name
+    }
+    for (String master : masters) {
+      admin.createAndUpdateTopicConfig(master, OrderedTopic.of(topic, settings.queues(), lanes));
+    }
+    // A proxy that is asked earlier would spread the lanes over only some of the masters.
+    long end = System.nanoTime() + settings.connectTimeout().toNanos();
+    while (Brokers.of(admin, topic).size() < masters.size() && System.nanoTime() - end < 0) {
+      RocketClient.pause();
+    }
+  }
+
+  private Set<String> masters(DefaultMQAdminExt admin) throws Exception {
+    return Brokers.masters(admin, settings.cluster());
+  }
+
+  /** The topics with a stored number of lanes. */
+  @Override
+  public List<String> topics() {
+    return ask(
+        "Listing the topics",
+        admin -> {
+          Set<String> recorded =
+              LaneRecord.topics(
+                  admin,
+                  Brokers.mastersLeft(
+                      admin.examineBrokerClusterInfo().getBrokerAddrTable().values()));
+          return admin.fetchAllTopicList().getTopicList().stream()
+              .filter(recorded::contains)
+              .sorted()
+              .toList();
+        });
+  }
+
+  /** Waits until the proxy reports a new topic. */
+  private void awaitVisible(String topic) {
+    long end = System.nanoTime() + settings.connectTimeout().toNanos();
+    while (!client.exists(topic)) {
+      if (System.nanoTime() - end > 0) {
+        throw new TransportException(
+            Verdict.UNKNOWN,
+            "Topic %s was created, but the proxy at %s did not report it within %s"
+                .formatted(topic, settings.endpoints(), settings.connectTimeout()));
+      }
+      RocketClient.pause();
+    }
+  }
+
+  @Override
+  public void prepare(String topic, String group) {
+    change(
+        "Preparing group " + group + " for topic " + topic,
+        admin -> {
+          try {
+            prepare(admin, topic, group);
+          } catch (MQBrokerException e) {
+            Brokers.rethrowUnlessForbidden(e);
+            log.warn(
+                "Whether group {} keeps order and starts with the oldest message of topic {} cannot"
+                    + " be verified: {}. Grant Get on both, or create the group by ensure with"
+                    + " another user",
+                group,
+                topic,
+                e.getErrorMessage());
+          }
+          return true;
+        });
+  }
+
+  private void prepare(DefaultMQAdminExt admin, String topic, String group) throws Exception {
+    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+    if (brokers.isEmpty()) {
+      return;
+    }
+    Map<String, SubscriptionGroupConfig> differing =
+        new GroupSetup(admin, group).ensure(Brokers.mastersBeside(admin, brokers));
+    boolean normal = false;
+    for (String master : Brokers.mastersLeft(brokers)) {
+      new GroupPositions(admin, master).ensureStart(topic, group);
+      normal |=
+          OrderedTopic.type(admin.examineTopicConfig(master, topic)).equals(NormalTopics.TYPE);
+    }
+    MissingPromises.of(topic, normal, group, differing)
+        .filter(warnings::allows)
+        .ifPresent(line -> log.warn("{}", line));
+    List<String> headless = Brokers.headless(brokers);
+    if (!headless.isEmpty()) {
+      log.warn(
+          "Brokers {} of topic {} have no master. The members of group {} read them when they are"
+              + " back",
+          headless,
+          topic,
+          group);
+    }
+  }
+
+  @Override
+  public boolean start(String topic, String group, Optional<Instant> time) {
+    return change(
+        "Storing the start of group " + group + " in topic " + topic,
+        admin -> new FirstPositions(admin, topic, group).store(brokersOf(topic), time));
+  }
+
+  @Override
+  public void watch(RocketMember member, RocketMessages messages, GroupNews news) {
+    String topic = RocketNames.topic(member.topic().name());
+    String group = RocketNames.group(member.group());
+    RetryTopics topics =
+        ask("Watching group " + group, admin -> new RetryTopics(admin, topic, group));
+    new GroupWatch(topics, member, messages, news, watches).start();
+  }
+
+  @Override
+  public Backlog backlog(String topic, String group) {
+    String asked = RocketNames.topic(topic);
+    String reader = RocketNames.group(group);
+    Backlog left =
+        ask(
+            "Counting what is left of topic " + asked + " for group " + reader,
+            admin ->
+                new GroupBacklog(admin, asked, reader)
+                    .count(LayoutRecord.complete(admin, asked, brokersOf(asked))));
+    return new Backlog(
+        topic, group, left.messages(), left.lanes(), left.quality(), left.age(), left.heldBack());
+  }
+
+  @Override
+  public Optional<BacklogCursor> cursor(
+      SubscribedTopic topic, String group, RocketMessages messages) {
+    String asked = RocketNames.topic(topic.name());
+    String reader = RocketNames.group(group);
+    String what = "Reading what is left of topic " + asked + " for group " + reader;
+    RocketCursor cursor =
+        new RocketCursor(
+            topic,
+            messages,
+            (queue, offset) -> ask(what, admin -> queue.read(offset, CURSOR_PAGE)));
+    return ask(
+        what,
+        admin ->
+            cursor.open(
+                admin, LayoutRecord.complete(admin, asked, Brokers.of(admin, asked)), reader));
+  }
+
+  /** The groups with a position in the topic. Two hyphens in a name are shown as a dot. */
+  @Override
+  public List<String> groups(String topic) {
+    String asked = RocketNames.topic(topic);
+    return ask(
+        "Listing the groups of topic " + asked,
+        admin -> {
+          Set<String> groups = new TreeSet<>();
+          for (String master : Brokers.masters(Brokers.of(admin, asked))) {
+            Brokers.api(admin)
+                .queryTopicConsumeByWho(master, asked, settings.connectTimeout().toMillis())
+                .getGroupList()
+                .forEach(name -> groups.add(RocketNames.withDots(name)));
+          }
+          return List.copyOf(groups);
+        });
+  }
+
+  @Override
+  public TopicAudit audit(String topic) {
+    String asked = RocketNames.topic(topic);
+    return RocketAudit.of(
+        topic,
+        () ->
+            ask(
+                "Reading the brokers of topic " + asked,
+                admin -> RocketAudit.facts(admin, asked, brokersOf(asked))));
+  }
+
+  /** The brokers of a topic that must exist. */
+  private Collection<BrokerData> brokersOf(String topic) throws Exception {
+    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+    if (brokers.isEmpty()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Topic %s is on no broker that name server %s knows. Check its name"
+              .formatted(topic, settings.namesrv().orElse("")));
+    }
+    return brokers;
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    if (started) {
+      started = false;
+      // It waits some seconds for its threads, without blocking the caller.
+      Threads.start("bowline-rocketmq-closing", admin::shutdown);
+    }
+  }
+}

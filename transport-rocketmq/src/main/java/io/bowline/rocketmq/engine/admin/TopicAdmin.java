@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.admin;
+
+import io.bowline.rocketmq.engine.connect.QueueLayout;
+import io.bowline.rocketmq.engine.connect.RocketClient;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
+import io.bowline.rocketmq.engine.group.GroupNews;
+import io.bowline.rocketmq.engine.group.RocketMember;
+import io.bowline.rocketmq.engine.message.RocketMessages;
+import io.bowline.rocketmq.engine.message.RocketMessages.SubscribedTopic;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Requests that proxies do not support. Uses RocketMQ's own names. Thread-safe. */
+public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
+
+  /** The stored number of lanes of a topic; empty if there is none. */
+  OptionalInt lanes(String topic);
+
+  /** The queues over which a topic's lanes were last spread; none if that is not recorded. */
+  default QueueLayout storedLayout(String topic) {
+    return QueueLayout.NONE;
+  }
+
+  /** Records them, if there is a name server. */
+  default void storeLayout(String topic, QueueLayout layout) {}
+
+  /** The writable queues that a name server knows at present; empty if it knows no such topic. */
+  default Optional<QueueLayout> registeredLayout(String topic) {
+    return Optional.empty();
+  }
+
+  /** Ensures that a group exists, is ordered, and starts with the oldest message. */
+  void prepare(String topic, String group);
+
+  /** Implements {@link io.bowline.transport.Transport#startGroup}. */
+  boolean start(String topic, String group, Optional<Instant> time);
+
+  /** Starts to look for a member's retries and losses at the brokers, until its news are closed. */
+  void watch(RocketMember member, RocketMessages messages, GroupNews news);
+
+  /** Implements {@link #browse(String, String)}; empty by default. */
+  default Optional<BacklogCursor> cursor(
+      SubscribedTopic topic, String group, RocketMessages messages) {
+    return Optional.empty();
+  }
+
+  @Override
+  void close();
+
+  /**
+   * The admin for these options. {@link RocketAdmin} is loaded only if a name server is configured:
+   * without one its dependencies may be excluded.
+   */
+  static TopicAdmin of(RocketSettings settings, RocketClient client) {
+    if (settings.namesrv().isEmpty()) {
+      return new NoAdmin(settings);
+    }
+    try {
+      return new RocketAdmin(settings, client);
+    } catch (NoClassDefFoundError e) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "The option namesrv needs org.apache.rocketmq:rocketmq-tools and its dependencies as"
+              + " bowline-transport-rocketmq declares them, but this class is missing: "
+              + e.getMessage(),
+          e);
+    }
+  }
+}

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.audit;
+
+import io.bowline.audit.Durability;
+import io.bowline.audit.Fact;
+import io.bowline.audit.Fault;
+import io.bowline.audit.Finding;
+import io.bowline.audit.Finding.Check;
+import io.bowline.rocketmq.engine.broker.OrderedTopic;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Findings about the brokers of a topic. Pure. */
+public final class BrokerFindings {
+  private static final int SHORT_RETENTION_HOURS = 24;
+  private static final String IN_FILE = " in broker.conf, then restart it";
+
+  private final String where;
+  private final Fact<List<BrokerFacts>> brokers;
+
+  public BrokerFindings(String topic, Fact<List<BrokerFacts>> brokers) {
+    this.where = "the brokers of topic " + topic;
+    this.brokers = brokers;
+  }
+
+  /** The durability of its weakest broker. */
+  static Durability durability(List<BrokerFacts> brokers) {
+    if (brokers.isEmpty() || brokers.stream().anyMatch(BrokerFindings::keepsInMemory)) {
+      return Durability.UNVERIFIED;
+    }
+    boolean flushed = brokers.stream().allMatch(BrokerFacts::flushes);
+    if (brokers.stream().allMatch(BrokerFacts::replicates)) {
+      return flushed ? Durability.REPLICATED_SYNC : Durability.REPLICATED;
+    }
+    return flushed ? Durability.LOCAL_SYNC : Durability.LOCAL;
+  }
+
+  public List<Finding> all() {
+    return List.of(
+        replication(),
+        buffer(),
+        autoInSync(),
+        uncleanElection(),
+        flush(),
+        crc(),
+        retention(),
+        topics(),
+        groups(),
+        type());
+  }
+
+  /** The shortest retention among the brokers. */
+  static Duration kept(List<BrokerFacts> brokers) {
+    return Duration.ofHours(
+        brokers.stream().mapToInt(one -> one.number("fileReservedTime")).min().orElse(0));
+  }
+
+  private Finding none(Check check, String good, Fault<BrokerFacts> fault) {
+    return fault.judge(check, brokers, BrokerFindings::names, good);
+  }
+
+  private static String names(List<BrokerFacts> brokers) {
+    return brokers.stream().map(BrokerFacts::name).collect(Collectors.joining(", "));
+  }
+
+  private Finding replication() {
+    return none(
+        Check.critical("replication", where),
+        "Two brokers have a confirmed message.",
+        new Fault<>(
+            one -> !one.replicates(),
+            "no replica, or the broker does not wait for it",
+            "There is one copy of a confirmed message: it is lost with the broker's disk.",
+            "a replica, and brokerRole=SYNC_MASTER with inSyncReplicas=2; or a controller, with"
+                + " allAckInSyncStateSet=true and minInSyncReplicas=2"
+                + IN_FILE));
+  }
+
+  private static boolean keepsInMemory(BrokerFacts broker) {
+    return broker.isTrue("transientStorePoolEnable") && !broker.flushes();
+  }
+
+  private Finding buffer() {
+    return none(
+        Check.critical("transient-store-pool", where),
+        "Confirmed messages survive a crash of the broker's process.",
+        new Fault<>(
+            BrokerFindings::keepsInMemory,
+            "transientStorePoolEnable with ASYNC_FLUSH",
+            "Confirmed messages are in the broker's memory, and are lost if it crashes.",
+            "transientStorePoolEnable=false" + IN_FILE));
+  }
+
+  private Finding autoInSync() {
+    return none(
+        Check.critical("auto-in-sync-replicas", where),
+        "A confirm means the same when replicas are down.",
+        new Fault<>(
+            one -> one.isTrue("enableAutoInSyncReplicas") && one.number("minInSyncReplicas") < 2,
+            "enableAutoInSyncReplicas with minInSyncReplicas below 2",
+            "While replicas lag, a message is confirmed that only the master has.",
+            "minInSyncReplicas=2" + IN_FILE));
+  }
+
+  private Finding uncleanElection() {
+    Check check = Check.critical("unclean-election", where);
+    return brokers.judge(check, all -> uncleanElection(check, all));
+  }
+
+  /** A known problem is worse than an unverifiable setting. */
+  private static Finding uncleanElection(Check check, List<BrokerFacts> all) {
+    List<BrokerFacts> unclean =
+        all.stream().filter(one -> one.electsUnclean().value().orElse(false)).toList();
+    if (!unclean.isEmpty()) {
+      return check.fail(
+          "enableElectUncleanMaster on a controller of " + names(unclean),
+          "A lagging replica can become master: confirmed messages that it lacks are lost.",
+          "mqadmin updateControllerConfig -k enableElectUncleanMaster -v false, on each controller,"
+              + " and in its configuration file");
+    }
+    for (BrokerFacts one : all) {
+      if (one.electsUnclean().value().isEmpty()) {
+        return check.unverifiable(one.electsUnclean().why(), one.electsUnclean().remedy());
+      }
+    }
+    return check.pass(
+        "no controller, or enableElectUncleanMaster=false",
+        "A lagging replica cannot become master.");
+  }
+
+  private Finding flush() {
+    return none(
+        Check.warning("flush", where),
+        "Confirmed messages are on disk.",
+        new Fault<>(
+            one -> !one.flushes(),
+            "flushDiskType is not SYNC_FLUSH",
+            "A power failure loses the messages of the last few hundred milliseconds.",
+            "flushDiskType=SYNC_FLUSH" + IN_FILE));
+  }
+
+  private Finding crc() {
+    return none(
+        Check.notice("property-crc", where),
+        "A message that the broker was storing when it crashed is discarded.",
+        new Fault<>(
+            one -> !one.isTrue("enabledAppendPropCRC") || !one.isTrue("forceVerifyPropCRC"),
+            "enabledAppendPropCRC or forceVerifyPropCRC is not true",
+            "A message that the broker was storing when it crashed can be delivered without its key"
+                + " and headers.",
+            "on a new broker, enabledAppendPropCRC=true and forceVerifyPropCRC=true in broker.conf."
+                + " A broker that has messages without a CRC deletes them with"
+                + " forceVerifyPropCRC"));
+  }
+
+  private Finding retention() {
+    return none(
+        Check.warning("retention", where),
+        "A group can stop for a day without losing messages.",
+        new Fault<>(
+            one -> one.number("fileReservedTime") < SHORT_RETENTION_HOURS,
+            "fileReservedTime is less than " + SHORT_RETENTION_HOURS + " h",
+            "Messages that a group has not read by then are deleted.",
+            "fileReservedTime=72" + IN_FILE));
+  }
+
+  private Finding topics() {
+    return none(
+        Check.warning("auto-create-topics", where),
+        "A send to a topic that does not exist is rejected.",
+        new Fault<>(
+            one -> one.isTrue("autoCreateTopicEnable"),
+            "autoCreateTopicEnable",
+            "A mistyped name creates a topic without consumers and without order.",
+            "autoCreateTopicEnable=false" + IN_FILE));
+  }
+
+  private Finding groups() {
+    return none(
+        Check.warning("auto-create-groups", where),
+        "A consumer of a group that does not exist is rejected.",
+        new Fault<>(
+            one -> one.isTrue("autoCreateSubscriptionGroup"),
+            "autoCreateSubscriptionGroup",
+            "Groups created this way keep no order, and skip existing messages.",
+            "autoCreateSubscriptionGroup=false" + IN_FILE));
+  }
+
+  private Finding type() {
+    return none(
+        Check.warning("message-type", where),
+        "Messages of a key are delivered in order.",
+        new Fault<>(
+            one -> !one.topicType().equals("FIFO"),
+            "message.type is not FIFO",
+            "Messages of a key can be delivered in any order.",
+            OrderedTopic.TO_FIFO));
+  }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.broker;
+
+import static io.bowline.rocketmq.engine.broker.Brokers.ANSWER_MILLIS;
+import static io.bowline.rocketmq.engine.broker.Brokers.api;
+
+import io.bowline.rocketmq.engine.message.MessagePosition;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.apache.rocketmq.client.impl.CommunicationMode;
+import org.apache.rocketmq.client.impl.consumer.PullResultExt;
+import org.apache.rocketmq.common.MixAll;
+import org.apache.rocketmq.common.filter.ExpressionType;
+import org.apache.rocketmq.common.message.MessageDecoder;
+import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.common.message.MessageQueue;
+import org.apache.rocketmq.common.sysflag.PullSysFlag;
+import org.apache.rocketmq.remoting.protocol.ResponseCode;
+import org.apache.rocketmq.remoting.protocol.body.LockBatchRequestBody;
+import org.apache.rocketmq.remoting.protocol.body.UnlockBatchRequestBody;
+import org.apache.rocketmq.remoting.protocol.header.PullMessageRequestHeader;
+import org.apache.rocketmq.remoting.protocol.header.UpdateConsumerOffsetRequestHeader;
+import org.apache.rocketmq.remoting.protocol.route.BrokerData;
+import org.apache.rocketmq.remoting.protocol.route.QueueData;
+import org.apache.rocketmq.remoting.protocol.route.TopicRouteData;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+
+/**
+ * A queue of a topic that a broker keeps for a group, for retries or dead letters. It is read by
+ * the broker's own port, as classic consumers do: a proxy acknowledges such messages in the wrong
+ * topic. For a retry topic, every request needs only Sub on the group.
+ *
+ * @param master the address of its broker
+ */
+public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue queue, String group) {
+
+  /**
+   * Messages from an offset on, whose bodies may be compressed.
+   *
+   * @param first the offset of the oldest message of the queue
+   * @param end the offset after its newest
+   */
+  public record Page(List<MessageExt> messages, long first, long end) {}
+
+  /** The queues of a topic at the brokers that have a master; none if there is no such topic. */
+  public static List<GroupQueue> of(DefaultMQAdminExt admin, String topic, String group)
+      throws Exception {
+    // Unlike the admin's method, this one logs no warning for a missing topic.
+    TopicRouteData route =
+        Brokers.find(
+                ResponseCode.TOPIC_NOT_EXIST,
+                () -> api(admin).getTopicRouteInfoFromNameServer(topic, ANSWER_MILLIS, false))
+            .orElse(null);
+    if (route == null) {
+      return List.of();
+    }
+    List<GroupQueue> all = new ArrayList<>();
+    for (BrokerData broker : route.getBrokerDatas()) {
+      String name = broker.getBrokerName();
+      String master = broker.getBrokerAddrs().get(MixAll.MASTER_ID);
+      int queues =
+          route.getQueueDatas().stream()
+              .filter(each -> each.getBrokerName().equals(name))
+              .mapToInt(QueueData::getReadQueueNums)
+              .sum();
+      for (int number = 0; master != null && number < queues; number++) {
+        all.add(new GroupQueue(admin, master, new MessageQueue(topic, name, number), group));
+      }
+    }
+    return all;
+  }
+
+  /** The offset of the group's next message; empty if the group has never started here. */
+  public OptionalLong position() throws Exception {
+    return new GroupPositions(admin, master).of(group, queue);
+  }
+
+  /** Reads without waiting for messages, and without changing the group's position. */
+  public Page read(long offset, int most) throws Exception {
+    PullMessageRequestHeader request = new PullMessageRequestHeader();
+    request.setConsumerGroup(group);
+    request.setTopic(queue.getTopic());
+    request.setQueueId(queue.getQueueId());
+    request.setQueueOffset(offset);
+    request.setMaxMsgNums(most);
+    request.setMaxMsgBytes(Integer.MAX_VALUE); // the broker's own limit applies
+    request.setSysFlag(PullSysFlag.buildSysFlag(false, false, true, false));
+    request.setCommitOffset(0L);
+    request.setSuspendTimeoutMillis(0L);
+    request.setSubscription("*");
+    request.setSubVersion(0L);
+    request.setExpressionType(ExpressionType.TAG);
+    PullResultExt answer =
+        (PullResultExt)
+            api(admin).pullMessage(master, request, ANSWER_MILLIS, CommunicationMode.SYNC, null);
+    byte[] bytes = answer.getMessageBinary();
+    List<MessageExt> messages =
+        bytes == null
+            ? List.of()
+            : MessageDecoder.decodesBatch(ByteBuffer.wrap(bytes), true, false, true);
+    return new Page(messages, answer.getMinOffset(), answer.getMaxOffset());
+  }
+
+  /** Sets the group's position. */
+  public void commit(long next) throws Exception {
+    UpdateConsumerOffsetRequestHeader request = new UpdateConsumerOffsetRequestHeader();
+    request.setConsumerGroup(group);
+    request.setTopic(queue.getTopic());
+    request.setQueueId(queue.getQueueId());
+    request.setCommitOffset(next);
+    api(admin).updateConsumerOffset(master, request, ANSWER_MILLIS);
+  }
+
+  /** Takes or renews the group's lock, for 60 s by default; false if another member has it. */
+  public boolean lock(String member) throws Exception {
+    LockBatchRequestBody request = new LockBatchRequestBody();
+    request.setConsumerGroup(group);
+    request.setClientId(member);
+    request.getMqSet().add(queue);
+    return api(admin).lockBatchMQ(master, request, ANSWER_MILLIS).contains(queue);
+  }
+
+  public void unlock(String member) throws Exception {
+    UnlockBatchRequestBody request = new UnlockBatchRequestBody();
+    request.setConsumerGroup(group);
+    request.setClientId(member);
+    request.getMqSet().add(queue);
+    api(admin).unlockBatchMQ(master, request, ANSWER_MILLIS, false);
+  }
+
+  /** Topic, broker and queue, as in a {@link MessagePosition}. */
+  @Override
+  public String toString() {
+    return queue.getTopic() + "/" + queue.getBrokerName() + "/" + queue.getQueueId();
+  }
+}

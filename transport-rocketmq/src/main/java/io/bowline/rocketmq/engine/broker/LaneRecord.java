@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.broker;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.apache.rocketmq.remoting.protocol.ResponseCode;
+import org.apache.rocketmq.remoting.protocol.route.QueueData;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+
+/**
+ * The stored number of lanes of a topic. Each of its brokers has it in the topic's system flags, in
+ * bits that RocketMQ does not use. Version 1 reads it from the name servers only, which store it in
+ * a file that can be lost; so it is written there too, and read if the topic has no number.
+ */
+public final class LaneRecord {
+
+  private static final String NAMESPACE = "BOWLINE_LANES";
+
+  /** The bits that RocketMQ itself uses. */
+  private static final int THEIRS = 0xFF;
+
+  private static final int SHIFT = 8;
+  private static final int NUMBER = 0xFFFF;
+  private static final int MARK = 0x42 << 24;
+  private static final int MARK_BITS = 0xFF << 24;
+
+  private LaneRecord() {}
+
+  /** Adds the number of lanes to a topic's system flags. */
+  static int flags(int before, int lanes) {
+    return (before & THEIRS) | (lanes << SHIFT) | MARK;
+  }
+
+  /** The number of lanes in a topic's system flags; empty if there is none. */
+  public static OptionalInt in(int flags) {
+    return (flags & MARK_BITS) == MARK
+        ? OptionalInt.of((flags >> SHIFT) & NUMBER)
+        : OptionalInt.empty();
+  }
+
+  /** The number of lanes of a topic; empty if there is no record, or no such topic. */
+  public static OptionalInt read(DefaultMQAdminExt admin, String topic) throws Exception {
+    OptionalInt kept = withTopic(admin, topic);
+    return kept.isPresent() ? kept : atNameServer(admin, topic);
+  }
+
+  private static OptionalInt withTopic(DefaultMQAdminExt admin, String topic) throws Exception {
+    return Brokers.find(ResponseCode.TOPIC_NOT_EXIST, () -> admin.examineTopicRouteInfo(topic))
+        .stream()
+        .flatMap(route -> route.getQueueDatas().stream())
+        .sorted(Comparator.comparing(QueueData::getBrokerName))
+        .flatMapToInt(queues -> in(queues.getTopicSysFlag()).stream())
+        .findFirst();
+  }
+
+  private static OptionalInt atNameServer(DefaultMQAdminExt admin, String topic) throws Exception {
+    String number = NameServerRecords.read(admin, NAMESPACE, topic);
+    return number.matches("\\d{1,4}")
+        ? OptionalInt.of(Integer.parseInt(number))
+        : OptionalInt.empty();
+  }
+
+  /** The topics with a record, on these brokers or a name server. */
+  public static Set<String> topics(DefaultMQAdminExt admin, Collection<String> brokers)
+      throws Exception {
+    Set<String> topics = new HashSet<>(atNameServer(admin));
+    for (String broker : brokers) {
+      admin
+          .getAllTopicConfig(broker, Brokers.ANSWER_MILLIS)
+          .getTopicConfigTable()
+          .forEach(
+              (topic, config) -> {
+                if (in(config.getTopicSysFlag()).isPresent()) {
+                  topics.add(topic);
+                }
+              });
+    }
+    return topics;
+  }
+
+  private static Set<String> atNameServer(DefaultMQAdminExt admin) throws Exception {
+    return Brokers.find(ResponseCode.QUERY_NOT_FOUND, () -> admin.getKVListByNamespace(NAMESPACE))
+        .map(found -> found.getTable().keySet())
+        .orElse(Set.of());
+  }
+
+  /** Writes the copy on the name servers. */
+  public static void write(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
+    NameServerRecords.write(admin, NAMESPACE, topic, Integer.toString(lanes));
+  }
+}

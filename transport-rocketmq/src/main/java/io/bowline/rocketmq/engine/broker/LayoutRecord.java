@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.broker;
+
+import io.bowline.rocketmq.engine.connect.QueueLayout;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.rocketmq.common.constant.PermName;
+import org.apache.rocketmq.remoting.protocol.ResponseCode;
+import org.apache.rocketmq.remoting.protocol.route.BrokerData;
+import org.apache.rocketmq.remoting.protocol.route.QueueData;
+import org.apache.rocketmq.remoting.protocol.route.TopicRouteData;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+
+/**
+ * The {@link QueueLayout} of a topic at the name servers. They forget a master as soon as it stops,
+ * so only a stored layout shows a new process that one is missing.
+ */
+public final class LayoutRecord {
+  private static final String NAMESPACE = "BOWLINE_QUEUES";
+
+  private LayoutRecord() {}
+
+  public static QueueLayout read(DefaultMQAdminExt admin, String topic) throws Exception {
+    return QueueLayout.parse(NameServerRecords.read(admin, NAMESPACE, topic));
+  }
+
+  public static void write(DefaultMQAdminExt admin, String topic, QueueLayout layout)
+      throws Exception {
+    NameServerRecords.write(
+        admin, NAMESPACE, topic, layout.queues().isEmpty() ? "none" : layout.toString());
+  }
+
+  /** The writable queues of the masters that are registered now; empty for an unknown topic. */
+  public static Optional<QueueLayout> registered(DefaultMQAdminExt admin, String topic)
+      throws Exception {
+    return Brokers.find(
+            ResponseCode.TOPIC_NOT_EXIST,
+            () ->
+                Brokers.api(admin)
+                    .getTopicRouteInfoFromNameServer(topic, Brokers.ANSWER_MILLIS, false))
+        .map(LayoutRecord::writable);
+  }
+
+  private static QueueLayout writable(TopicRouteData route) {
+    Map<String, Integer> queues = new HashMap<>();
+    for (QueueData each : route.getQueueDatas()) {
+      if (PermName.isWriteable(each.getPerm()) && each.getWriteQueueNums() > 0) {
+        queues.put(each.getBrokerName(), each.getWriteQueueNums());
+      }
+    }
+    Brokers.headless(route.getBrokerDatas()).forEach(queues::remove);
+    return new QueueLayout(queues, false);
+  }
+
+  /**
+   * Returns these brokers of a topic, for a count or a listing that must be complete.
+   *
+   * @throws TransportException UNKNOWN if a recorded one is missing
+   */
+  public static Collection<BrokerData> complete(
+      DefaultMQAdminExt admin, String topic, Collection<BrokerData> brokers) throws Exception {
+    List<String> absent =
+        read(admin, topic).without(brokers.stream().map(BrokerData::getBrokerName).toList());
+    if (!absent.isEmpty()) {
+      throw new TransportException(
+          Verdict.UNKNOWN,
+          ("The messages of topic %s on the masters %s cannot be read: retry when they are back. If"
+                  + " they were removed for good, run mqadmin deleteKvConfig -s %s -k %s")
+              .formatted(topic, absent, NAMESPACE, topic));
+    }
+    return brokers;
+  }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.broker;
+
+import io.bowline.rocketmq.engine.connect.RocketVerdicts;
+import io.bowline.rocketmq.engine.message.RocketMessages;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import org.apache.rocketmq.client.apis.ClientServiceProvider;
+import org.apache.rocketmq.client.apis.message.Message;
+import org.apache.rocketmq.client.apis.message.MessageBuilder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The topics of type NORMAL, which refuse messages with a message group. The type is learned from
+ * such a refusal, so it needs no name server, and follows a topic whose type is changed.
+ * Thread-safe.
+ */
+public final class NormalTopics {
+  private static final Logger log = LoggerFactory.getLogger(NormalTopics.class);
+
+  public static final String TYPE = "NORMAL";
+
+  /** What the type means for messages of Bowline. */
+  public static final String CONSEQUENCE =
+      "the broker spreads the messages that Bowline sends to it over all queues, so they have no"
+          + " order per key and no gap detection by numbers";
+
+  private final ClientServiceProvider client;
+
+  /** Limited by the topics of the broker. */
+  private final Set<String> topics = ConcurrentHashMap.newKeySet();
+
+  public NormalTopics(ClientServiceProvider client) {
+    this.client = client;
+  }
+
+  /** The message as its topic accepts it. */
+  public Message fitted(Message message) {
+    if (!topics.contains(message.getTopic())) {
+      return message;
+    }
+    MessageBuilder builder =
+        client
+            .newMessageBuilder()
+            .setTopic(message.getTopic())
+            .setKeys(message.getKeys().toArray(String[]::new))
+            .setBody(RocketMessages.bytes(message.getBody()));
+    message.getTag().ifPresent(builder::setTag);
+    message.getProperties().forEach(builder::addProperty);
+    return builder.build();
+  }
+
+  /** Records the type that a refusal names; false for any other failure. */
+  public boolean learn(String topic, Throwable failure) {
+    Matcher wanted = RocketVerdicts.wantedType(failure);
+    if (!wanted.find()) {
+      return false;
+    }
+    if (!wanted.group(1).equals(TYPE)) {
+      if (topics.remove(topic)) {
+        log.info(
+            "Topic {} has message.type {} now, and keeps the order of keys",
+            topic,
+            OrderedTopic.TYPE);
+      }
+    } else if (topics.add(topic)) {
+      log.warn(
+          "Topic {} has message.type {}, and is used as it is: {}. For both, {}",
+          topic,
+          TYPE,
+          CONSEQUENCE,
+          OrderedTopic.TO_FIFO);
+    }
+    return true;
+  }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.broker;
+
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.rocketmq.common.TopicConfig;
+
+/** A topic with ordered message groups, which lanes need. */
+public final class OrderedTopic {
+  public static final String TYPE = "FIFO";
+
+  /** Its description for messages. */
+  public static final String WANTED = "message.type " + TYPE;
+
+  /** How to convert an existing topic. */
+  public static final String TO_FIFO =
+      "stop its users and run mqadmin updateTopic -r QUEUES -w QUEUES -a +message.type=FIFO, with"
+          + " the topic's present number of queues: without -r and -w it gets 8";
+
+  private OrderedTopic() {}
+
+  /** The configuration of a new topic. */
+  public static TopicConfig of(String topic, int queues, int lanes) {
+    TopicConfig config = new TopicConfig(topic);
+    config.setReadQueueNums(queues);
+    config.setWriteQueueNums(queues);
+    config.setOrder(true);
+    config.setTopicSysFlag(LaneRecord.flags(0, lanes));
+    config.setAttributes(new HashMap<>(Map.of("+message.type", TYPE)));
+    return config;
+  }
+
+  /**
+   * The configuration of an existing topic, with its number of lanes; everything else is unchanged.
+   */
+  public static TopicConfig withLanes(TopicConfig found, int lanes) {
+    TopicConfig config = new TopicConfig(found);
+    config.setTopicSysFlag(LaneRecord.flags(found.getTopicSysFlag(), lanes));
+    config.setAttributes(new HashMap<>()); // attributes are sent as changes
+    return config;
+  }
+
+  /**
+   * Checks an existing topic.
+   *
+   * @throws TransportException REFUSED if it has another type
+   */
+  public static void require(TopicConfig config) {
+    String type = type(config);
+    if (!type.equals(TYPE)) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Topic %s exists with message.type %s, but lanes need FIFO: use it without ensure and without order, or %s"
+              .formatted(config.getTopicName(), type, TO_FIFO));
+    }
+  }
+
+  public static String type(TopicConfig config) {
+    return config.getTopicMessageType().name();
+  }
+}

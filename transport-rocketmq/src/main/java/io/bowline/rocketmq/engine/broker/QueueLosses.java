@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.broker;
+
+import io.bowline.gap.Gap.Cause;
+import io.bowline.rocketmq.engine.message.MessagePosition;
+import io.bowline.rocketmq.engine.message.RocketMessages.SubscribedTopic;
+import io.bowline.transport.Loss;
+
+/**
+ * Describes losses of a queue. A queue contains several lanes, and which lost messages is unknown;
+ * so its loss is reported once, for the lane of its number. Pure.
+ */
+public final class QueueLosses {
+  private static final int OFFSET_BITS = 40;
+
+  private QueueLosses() {}
+
+  /**
+   * A loss from an offset on.
+   *
+   * @param queue as in a {@link MessagePosition}
+   */
+  public static Loss of(
+      SubscribedTopic topic, Cause cause, String queue, long offset, long messages, String detail) {
+    int lane = new MessagePosition(queue, offset, "").queueNumber() % topic.lanes();
+    return new Loss(lane, cause, incident(queue, offset), messages, detail);
+  }
+
+  /** The broker deleted the messages from the group's position to the oldest that is left. */
+  public static Loss retention(SubscribedTopic topic, String queue, long position, long oldest) {
+    return of(
+        topic,
+        Cause.RETENTION,
+        queue,
+        position,
+        oldest - position,
+        ("The broker removed offsets %d to %d of queue %s, of any lane, before the group received"
+                + " them. Have them sent again, and check the broker's fileReservedTime and free"
+                + " disk space")
+            .formatted(position, oldest - 1, queue));
+  }
+
+  /** A number that is equal for each member, and different for the same offset in another queue. */
+  public static long incident(String queue, long offset) {
+    return (((long) queue.hashCode() << OFFSET_BITS) + offset) & Long.MAX_VALUE;
+  }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.broker;
+
+import io.bowline.rocketmq.engine.message.MessagePosition;
+import io.bowline.rocketmq.engine.message.RocketMessages.Content;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.rocketmq.client.java.misc.Utilities;
+import org.apache.rocketmq.common.message.MessageConst;
+import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.common.sysflag.MessageSysFlag;
+
+/** Reads messages from a broker's own port as a proxy and its client would deliver them. */
+public final class StoredMessages {
+  private StoredMessages() {}
+
+  public static MessagePosition place(GroupQueue queue, MessageExt message) {
+    return new MessagePosition(queue.toString(), message.getQueueOffset(), message.getMsgId());
+  }
+
+  public static Content content(MessageExt message) {
+    Map<String, String> properties = new HashMap<>(message.getProperties());
+    properties.keySet().removeAll(MessageConst.STRING_HASH_SET);
+    String keys = message.getKeys();
+    return new Content(
+        message.getTags(),
+        keys == null ? List.of() : List.of(keys.split(MessageConst.KEY_SEPARATOR)),
+        properties,
+        message.getProperty(MessageConst.PROPERTY_SHARDING_KEY),
+        body(message));
+  }
+
+  /** A body that cannot be decompressed is delivered as it is stored, as the client does. */
+  private static byte[] body(MessageExt message) {
+    byte[] stored = message.getBody() == null ? new byte[0] : message.getBody();
+    if ((message.getSysFlag() & MessageSysFlag.COMPRESSED_FLAG) == 0) {
+      return stored;
+    }
+    try {
+      return Utilities.decompressBytes(stored);
+    } catch (IOException | RuntimeException corrupt) {
+      return stored;
+    }
+  }
+}

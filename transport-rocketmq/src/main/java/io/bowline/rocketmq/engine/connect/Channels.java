@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.transport.KeyStoreFile;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import javax.net.ssl.SSLException;
+import org.apache.rocketmq.client.java.route.Endpoints;
+import org.apache.rocketmq.shaded.grpc.netty.GrpcSslContexts;
+import org.apache.rocketmq.shaded.grpc.netty.NettyChannelBuilder;
+import org.apache.rocketmq.shaded.io.grpc.ManagedChannel;
+import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates gRPC channels, each with the authorities that the trust store has then. Thread-safe. */
+final class Channels {
+  private static final Logger log = LoggerFactory.getLogger(Channels.class);
+  private static final int CONNECT_MILLIS = 3_000;
+
+  private final RocketSettings settings;
+  private final Workers workers;
+  private final OncePerMinute warnings = new OncePerMinute();
+  private volatile @Nullable SslContext tls;
+
+  /** Throws REFUSED if the trust store cannot be read. */
+  Channels(RocketSettings settings, Workers workers) {
+    this.settings = settings;
+    this.workers = workers;
+    tls = settings.sslEnabled() ? readTls(settings) : null;
+  }
+
+  /**
+   * A channel that connects at its first request, and never repeats one.
+   *
+   * @param turn which of several addresses it tries first
+   */
+  @SuppressWarnings("deprecation") // RocketMQ's client names its proxies by the same means.
+  ManagedChannel open(Endpoints endpoints, int turn) {
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forTarget(endpoints.getGrpcTarget())
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .executor(workers.callbacks)
+            .disableRetry();
+    if (settings.sslEnabled()) {
+      builder.sslContext(presentTls());
+    } else {
+      builder.usePlaintext();
+    }
+    List<InetSocketAddress> numeric = endpoints.toSocketAddresses();
+    if (numeric != null) {
+      List<InetSocketAddress> inTurn = new ArrayList<>(numeric);
+      Collections.rotate(inTurn, -turn);
+      builder.nameResolverFactory(new NumericAddresses(inTurn));
+    }
+    return builder.build();
+  }
+
+  /** A file that is just being replaced must not prevent a connection. */
+  private @Nullable SslContext presentTls() {
+    try {
+      tls = readTls(settings);
+    } catch (TransportException e) {
+      if (warnings.allows("trust")) {
+        log.warn("{}. The authorities that were read before stay trusted", e.getMessage());
+      }
+    }
+    return tls;
+  }
+
+  private static SslContext readTls(RocketSettings settings) {
+    try {
+      // The JDK's engine, so that the JVM and its settings verify the certificate.
+      return GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+          .trustManager(
+              settings.verifiesCertificates()
+                  ? KeyStoreFile.trusting(settings.trustStore())
+                  : InsecureTrustManagerFactory.INSTANCE)
+          .build();
+    } catch (SSLException e) {
+      throw new TransportException(Verdict.REFUSED, "TLS cannot be set up: " + e.getMessage(), e);
+    }
+  }
+}

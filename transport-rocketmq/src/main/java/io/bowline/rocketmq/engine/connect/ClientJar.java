@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import apache.rocketmq.v2.Code;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.rocketmq.client.java.misc.MetadataUtils;
+import org.apache.rocketmq.shaded.com.google.protobuf.ProtocolMessageEnum;
+
+/** Checks that the class path has a rocketmq-client-java whose protocol classes can be used. */
+public final class ClientJar {
+  private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\b.*");
+  private static final String REMEDY =
+      "Use org.apache.rocketmq:rocketmq-client-java 5.2.0 or a later 5.x; the dependency tree shows"
+          + " which dependency selects another version";
+
+  private ClientJar() {}
+
+  /** Throws REFUSED if it has none. */
+  public static void check() {
+    checkVersion(String.valueOf(MetadataUtils.getVersion()));
+    if (!hasItsOwnProtocol()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "RocketMQ's client cannot start: org.apache.rocketmq:rocketmq-proto is before"
+              + " rocketmq-client-java on the class path, and replaces its classes. Exclude"
+              + " rocketmq-proto, or declare Bowline before the dependency that brings it");
+    }
+  }
+
+  /** A repackaged jar may not know its version, and passes. */
+  static void checkVersion(String version) {
+    Matcher parts = VERSION.matcher(version);
+    if (parts.matches() && (!parts.group(1).equals("5") || Integer.parseInt(parts.group(2)) < 2)) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "RocketMQ's client cannot start: the class path has version " + version + ". " + REMEDY);
+    }
+  }
+
+  /** The error for a jar that lacks a class or a method. */
+  public static TransportException unfit(LinkageError cause) {
+    return new TransportException(
+        Verdict.REFUSED, "RocketMQ's client cannot start: " + cause + ". " + REMEDY, cause);
+  }
+
+  /** The jar rocketmq-proto has classes of the same names for another Protobuf. */
+  private static boolean hasItsOwnProtocol() {
+    try {
+      return ProtocolMessageEnum.class.isAssignableFrom(Code.class);
+    } catch (NoClassDefFoundError otherProtobufIsMissing) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import io.bowline.rocketmq.engine.connect.ProxyConnections.Connection;
+import io.bowline.transport.Credentials;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.rocketmq.client.apis.ClientConfiguration;
+import org.apache.rocketmq.client.apis.ClientConfigurationBuilder;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.SessionCredentials;
+import org.apache.rocketmq.client.java.exception.StatusChecker;
+import org.apache.rocketmq.client.java.misc.ClientId;
+import org.apache.rocketmq.client.java.route.Endpoints;
+import org.apache.rocketmq.client.java.rpc.Context;
+import org.apache.rocketmq.client.java.rpc.RpcFuture;
+import org.apache.rocketmq.client.java.rpc.Signature;
+import org.apache.rocketmq.shaded.com.google.common.util.concurrent.Futures;
+import org.apache.rocketmq.shaded.io.grpc.CallOptions;
+import org.apache.rocketmq.shaded.io.grpc.ClientCall;
+import org.apache.rocketmq.shaded.io.grpc.Metadata;
+import org.apache.rocketmq.shaded.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+
+/** The signed requests of one client id, on connections that it shares with others. Thread-safe. */
+public final class ProxyCalls {
+  private final ClientId id = new ClientId();
+  private final RocketSettings settings;
+  private final Login login;
+  private final ProxyConnections connections;
+
+  public ProxyCalls(RocketSettings settings, Login login, ProxyConnections connections) {
+    this.settings = settings;
+    this.login = login;
+    this.connections = connections;
+  }
+
+  /**
+   * Sends a request. It is repeated only if its credentials were refused and there are new ones.
+   *
+   * @return its answers, or the client's exception for their status; cancel it to end the request
+   */
+  public <Q, A> CompletableFuture<List<A>> call(
+      Endpoints proxy, Rpc<Q, A> rpc, Q request, Duration within) {
+    CompletableFuture<List<A>> result = new CompletableFuture<>();
+    new Attempt<>(new Request<>(proxy, rpc, request, within, result), true).start();
+    return result;
+  }
+
+  Connection connection(Endpoints proxy) {
+    return connections.to(proxy);
+  }
+
+  /** The headers for a stream, with the present credentials. */
+  Metadata sign() {
+    return sign(login.current());
+  }
+
+  private Metadata sign(@Nullable Credentials credentials) {
+    ClientConfigurationBuilder signer =
+        ClientConfiguration.newBuilder()
+            .setEndpoints(settings.endpoints())
+            .setNamespace(settings.namespace());
+    if (credentials != null) {
+      String key = credentials.user();
+      String secret = credentials.password();
+      signer.setCredentialProvider(
+          () ->
+              credentials
+                  .token()
+                  .map(token -> new SessionCredentials(key, secret, token))
+                  .orElseGet(() -> new SessionCredentials(key, secret)));
+    }
+    try {
+      return Signature.sign(signer.build(), id);
+    } catch (GeneralSecurityException e) {
+      throw new TransportException(
+          Verdict.REFUSED, "This JVM cannot sign a request to RocketMQ: " + e, e);
+    }
+  }
+
+  private record Request<Q, A>(
+      Endpoints proxy, Rpc<Q, A> rpc, Q body, Duration within, CompletableFuture<List<A>> result) {}
+
+  private final class Attempt<Q, A> {
+    private final Request<Q, A> request;
+    private final boolean first;
+    private final @Nullable Credentials credentials = login.current();
+    private final List<A> answers = new ArrayList<>();
+
+    Attempt(Request<Q, A> request, boolean first) {
+      this.request = request;
+      this.first = first;
+    }
+
+    void start() {
+      try {
+        Metadata headers = sign(credentials);
+        Metadata copy = new Metadata(); // gRPC owns the original
+        copy.merge(headers);
+        Context signed = new Context(request.proxy, copy);
+        Connection connection = connections.to(request.proxy);
+        long askedAt = System.nanoTime();
+        ClientCall<Q, A> call =
+            connection.channel.newCall(
+                request.rpc.method(),
+                CallOptions.DEFAULT.withDeadlineAfter(
+                    request.within.toNanos(), TimeUnit.NANOSECONDS));
+        call.start(listener(connection, signed, askedAt), headers);
+        call.request(Integer.MAX_VALUE);
+        call.sendMessage(request.body);
+        call.halfClose();
+        var unused =
+            request.result.whenComplete(
+                (done, failure) -> {
+                  if (failure instanceof CancellationException) {
+                    connection.unansweredSince(askedAt);
+                    call.cancel("its answer is no longer awaited", null);
+                  }
+                });
+      } catch (RuntimeException e) {
+        request.result.completeExceptionally(e);
+      }
+    }
+
+    private ClientCall.Listener<A> listener(Connection connection, Context signed, long askedAt) {
+      return new ClientCall.Listener<>() {
+        @Override
+        public void onMessage(A answer) {
+          connection.answered();
+          answers.add(answer);
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+          if (status.isOk()) {
+            answered(signed);
+            return;
+          }
+          if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            connection.unansweredSince(askedAt);
+          }
+          request.result.completeExceptionally(status.asRuntimeException(trailers));
+        }
+      };
+    }
+
+    private void answered(Context signed) {
+      try {
+        StatusChecker.check(
+            request.rpc.status().apply(answers),
+            new RpcFuture<>(signed, request.body, Futures.immediateVoidFuture()));
+        request.result.complete(answers);
+      } catch (ClientException | RuntimeException | LinkageError e) {
+        if (first && RocketVerdicts.isLoginRefused(e)) {
+          var unused = login.replace(credentials).thenAccept(renewed -> refused(e, renewed));
+        } else {
+          request.result.completeExceptionally(e);
+        }
+      }
+    }
+
+    private void refused(Throwable refusal, boolean renewed) {
+      if (renewed && !request.result.isDone()) {
+        new Attempt<>(request, false).start();
+      } else {
+        request.result.completeExceptionally(refusal);
+      }
+    }
+  }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.rocketmq.client.java.route.Endpoints;
+import org.apache.rocketmq.shaded.io.grpc.ConnectivityState;
+import org.apache.rocketmq.shaded.io.grpc.ManagedChannel;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One connection to each proxy, which is replaced when it breaks or falls silent. gRPC alone would
+ * wait up to 2 min before it reconnects, and keep its first trust store. It cannot find a silently
+ * dropped connection in time, because proxies allow only one keep-alive in 5 min. Thread-safe.
+ */
+public final class ProxyConnections {
+  private static final Logger log = LoggerFactory.getLogger(ProxyConnections.class);
+
+  /** The shortest time between two connections to a proxy, and the shortest silence. */
+  private static final long SHORTEST_NANOS = 1_000_000_000;
+
+  private final Channels channels;
+  private final Map<Endpoints, Connection> open = new HashMap<>();
+  private boolean closed;
+
+  /** One channel. After its replacement, its open requests may still be answered. */
+  static final class Connection {
+    final ManagedChannel channel;
+    private final int turn;
+    private final long openedAt = System.nanoTime();
+    private volatile long answeredAt = openedAt;
+    private volatile boolean silent;
+    private volatile boolean used;
+
+    private Connection(ManagedChannel channel, int turn) {
+      this.channel = channel;
+      this.turn = turn;
+    }
+
+    void answered() {
+      answeredAt = System.nanoTime();
+      used = true;
+    }
+
+    /** A request was given up. The connection is silent if no other was answered meanwhile. */
+    void unansweredSince(long askedAt) {
+      if (askedAt - answeredAt >= 0 && System.nanoTime() - askedAt >= SHORTEST_NANOS) {
+        silent = true;
+      }
+    }
+
+    boolean isUsable() {
+      ConnectivityState state = channel.getState(false);
+      boolean broken =
+          state == ConnectivityState.TRANSIENT_FAILURE || (used && state == ConnectivityState.IDLE);
+      return !silent
+          && !channel.isShutdown()
+          && (!broken || System.nanoTime() - openedAt < SHORTEST_NANOS);
+    }
+  }
+
+  ProxyConnections(Channels channels) {
+    this.channels = channels;
+  }
+
+  /** The connection for the next request. Throws REFUSED after {@link #close}. */
+  synchronized Connection to(Endpoints proxy) {
+    if (closed) {
+      throw new TransportException(
+          Verdict.REFUSED, "RocketMQ at " + proxy + " was not asked: this transport is closed");
+    }
+    Connection last = open.get(proxy);
+    if (last != null && last.isUsable()) {
+      return last;
+    }
+    if (last != null) {
+      last.channel.shutdown();
+      if (last.silent) {
+        log.info("No answer from RocketMQ at {}: continuing with a new connection", proxy);
+      }
+    }
+    dropUnusable();
+    int turn = last == null ? 0 : last.turn + 1;
+    Connection next = new Connection(channels.open(proxy, turn), turn);
+    open.put(proxy, next);
+    return next;
+  }
+
+  /** Proxies that have left the cluster are never asked for again. */
+  private void dropUnusable() {
+    open.values().stream()
+        .filter(each -> !each.isUsable())
+        .forEach(each -> each.channel.shutdown());
+    open.values().removeIf(each -> each.channel.isShutdown());
+  }
+
+  /** Closes the connections, and fails their open requests. */
+  synchronized void close() {
+    closed = true;
+    open.values().forEach(each -> each.channel.shutdownNow());
+    open.clear();
+  }
+}

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import apache.rocketmq.v2.Code;
+import apache.rocketmq.v2.HeartbeatRequest;
+import apache.rocketmq.v2.MessagingServiceGrpc;
+import apache.rocketmq.v2.NotifyClientTerminationRequest;
+import apache.rocketmq.v2.Settings;
+import apache.rocketmq.v2.TelemetryCommand;
+import apache.rocketmq.v2.ThreadStackTrace;
+import apache.rocketmq.v2.VerifyMessageResult;
+import io.bowline.rocketmq.engine.connect.ProxyConnections.Connection;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.rocketmq.client.java.route.Endpoints;
+import org.apache.rocketmq.shaded.io.grpc.CallOptions;
+import org.apache.rocketmq.shaded.io.grpc.ClientCall;
+import org.apache.rocketmq.shaded.io.grpc.Metadata;
+import org.apache.rocketmq.shaded.io.grpc.Status;
+
+/**
+ * Keeps a producer or a consumer registered at the proxies that it uses. A proxy learns a client's
+ * settings from a stream, and forgets them when it restarts or misses the heartbeats. Thread-safe.
+ */
+public final class ProxySessions {
+  private static final Duration HEARTBEAT = Duration.ofSeconds(10);
+  private static final Duration LEAVE_WITHIN = Duration.ofSeconds(1);
+
+  private final ProxyCalls calls;
+  private final Workers workers;
+  private final Settings announced;
+  private final Duration within;
+  private final Map<Endpoints, Session> sessions = new HashMap<>();
+  private boolean closed;
+
+  /**
+   * Has no session yet.
+   *
+   * @param within how long a proxy may take to answer
+   */
+  public ProxySessions(ProxyCalls calls, Workers workers, Settings announced, Duration within) {
+    this.calls = calls;
+    this.workers = workers;
+    this.announced = announced;
+    this.within = within;
+  }
+
+  /** Completes with the proxy's settings once it knows this client; at once if it does. */
+  public CompletableFuture<Settings> at(Endpoints proxy) {
+    try {
+      return session(proxy).registered;
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Passes on the failure of a registration only if the proxy was not reached. */
+  public static CompletableFuture<Settings> unlessRefused(Throwable failure) {
+    return RocketVerdicts.isCut(failure)
+            || RocketVerdicts.isDeadline(failure)
+            || RocketVerdicts.unwrapped(failure) instanceof TransportException
+        ? CompletableFuture.failedFuture(failure)
+        : CompletableFuture.completedFuture(Settings.getDefaultInstance());
+  }
+
+  private synchronized Session session(Endpoints proxy) {
+    if (closed) {
+      throw new TransportException(Verdict.REFUSED, "This client of " + proxy + " is closed");
+    }
+    Connection connection = calls.connection(proxy);
+    Session session = sessions.get(proxy);
+    if (session == null || session.connection != connection) {
+      forget(proxy);
+      session = new Session(proxy, connection);
+      session.open();
+      sessions.put(proxy, session);
+    }
+    return session;
+  }
+
+  /** The proxy no longer knows this client, so its next use registers it again. */
+  public synchronized void forget(Endpoints proxy) {
+    Session session = sessions.get(proxy);
+    if (session != null) {
+      session.end();
+    }
+  }
+
+  /** Unregisters the client. The result completes within a second, and never fails. */
+  public synchronized CompletableFuture<Void> close() {
+    closed = true;
+    return CompletableFuture.allOf(
+        List.copyOf(sessions.values()).stream()
+            .map(Session::leave)
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** The stream is not thread-safe, so it is used under the lock of the sessions. */
+  private final class Session extends ClientCall.Listener<TelemetryCommand> {
+    private final Endpoints proxy;
+    private final Connection connection;
+    private final ClientCall<TelemetryCommand, TelemetryCommand> stream;
+    private final CompletableFuture<Settings> registered = new CompletableFuture<>();
+    private volatile boolean ended;
+
+    Session(Endpoints proxy, Connection connection) {
+      this.proxy = proxy;
+      this.connection = connection;
+      stream =
+          connection.channel.newCall(
+              MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT);
+    }
+
+    void open() {
+      long askedAt = System.nanoTime();
+      stream.start(this, calls.sign());
+      stream.request(Integer.MAX_VALUE);
+      write(TelemetryCommand.newBuilder().setSettings(announced));
+      var unused =
+          registered
+              .copy()
+              .orTimeout(within.toNanos(), TimeUnit.NANOSECONDS)
+              .whenCompleteAsync(
+                  (settings, failure) -> {
+                    if (failure == null) {
+                      workers.after(HEARTBEAT, this::heartbeat);
+                    } else if (failure instanceof TimeoutException) {
+                      connection.unansweredSince(askedAt);
+                      fail(
+                          Status.DEADLINE_EXCEEDED.withDescription(
+                              "the proxy did not register the client"));
+                    }
+                  },
+                  workers.callbacks);
+    }
+
+    @Override
+    public void onMessage(TelemetryCommand command) {
+      connection.answered();
+      if (command.hasSettings()) {
+        registered.complete(command.getSettings());
+      } else if (command.hasPrintThreadStackTraceCommand()) {
+        String nonce = command.getPrintThreadStackTraceCommand().getNonce();
+        decline(
+            TelemetryCommand.newBuilder()
+                .setThreadStackTrace(ThreadStackTrace.newBuilder().setNonce(nonce)));
+      } else if (command.hasVerifyMessageCommand()) {
+        String nonce = command.getVerifyMessageCommand().getNonce();
+        decline(
+            TelemetryCommand.newBuilder()
+                .setVerifyMessageResult(VerifyMessageResult.newBuilder().setNonce(nonce)));
+      } else if (command.hasStatus() && command.getStatus().getCode() != Code.OK) {
+        fail(Status.FAILED_PRECONDITION.withDescription(command.getStatus().getMessage()));
+      }
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      fail(status.isOk() ? Status.ABORTED.withDescription("the proxy ended the session") : status);
+    }
+
+    private void decline(TelemetryCommand.Builder reply) {
+      reply.getStatusBuilder().setCode(Code.NOT_IMPLEMENTED);
+      write(reply);
+    }
+
+    private void write(TelemetryCommand.Builder command) {
+      synchronized (ProxySessions.this) {
+        if (!ended) {
+          stream.sendMessage(command.build());
+        }
+      }
+    }
+
+    private void heartbeat() {
+      if (ended || !connection.isUsable()) {
+        end();
+        return;
+      }
+      HeartbeatRequest.Builder request =
+          HeartbeatRequest.newBuilder().setClientType(announced.getClientType());
+      if (announced.hasSubscription()) {
+        request.setGroup(announced.getSubscription().getGroup());
+      }
+      var unused =
+          calls
+              .call(proxy, Rpc.HEARTBEAT, request.build(), within)
+              .whenComplete(
+                  (answer, failure) -> {
+                    if (failure != null && RocketVerdicts.isUnregistered(failure)) {
+                      end();
+                    }
+                  });
+      workers.after(HEARTBEAT, this::heartbeat);
+    }
+
+    CompletableFuture<?> leave() {
+      end();
+      var request = NotifyClientTerminationRequest.newBuilder();
+      if (announced.hasSubscription()) {
+        request.setGroup(announced.getSubscription().getGroup());
+      }
+      return calls
+          .call(proxy, Rpc.LEAVE, request.build(), LEAVE_WITHIN)
+          .exceptionally(failure -> List.of());
+    }
+
+    private void fail(Status status) {
+      end();
+      registered.completeExceptionally(status.asRuntimeException());
+    }
+
+    /** A proxy logs a cancelled stream as an error, so it first gets the time to end it. */
+    void end() {
+      synchronized (ProxySessions.this) {
+        if (!ended) {
+          ended = true;
+          sessions.remove(proxy, this);
+          stream.halfClose();
+          workers.after(LEAVE_WITHIN, () -> stream.cancel("the session has ended", null));
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import apache.rocketmq.v2.ClientType;
+import apache.rocketmq.v2.QueryRouteRequest;
+import apache.rocketmq.v2.Resource;
+import apache.rocketmq.v2.Settings;
+import io.bowline.engine.Durations;
+import io.bowline.engine.Threads;
+import io.bowline.machine.Machine;
+import io.bowline.transport.KeyStoreFile;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.ClientServiceProvider;
+import org.apache.rocketmq.client.java.exception.NotFoundException;
+import org.apache.rocketmq.client.java.impl.UserAgent;
+import org.apache.rocketmq.client.java.route.Endpoints;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the senders and members of a transport share to reach the proxies: login, threads and
+ * connections. Look-ups use the connection of the sends, so that both meet the same proxy.
+ * Thread-safe.
+ */
+public final class RocketClient {
+  private static final Logger log = LoggerFactory.getLogger(RocketClient.class);
+
+  /** A topic that does not exist, requested only to see whether a proxy answers. */
+  private static final String NO_TOPIC = "bowline-is-anybody-there";
+
+  private static final Duration POLL = Duration.ofMillis(50);
+
+  private final RocketSettings settings;
+  private final ClientServiceProvider client = loaded();
+  private final Workers workers = new Workers();
+  private final Endpoints accessPoint;
+  private final Login login;
+  private final ProxyConnections sending;
+  private final SharedConnections consuming;
+  private final ProxyCalls calls;
+
+  public RocketClient(RocketSettings settings) {
+    this.settings = settings;
+    accessPoint = new Endpoints(settings.endpoints());
+    login = new Login(settings, workers);
+    Channels channels = new Channels(settings, workers);
+    sending = new ProxyConnections(channels);
+    consuming = new SharedConnections(channels);
+    calls = new ProxyCalls(settings, login, sending);
+  }
+
+  /** The client loads its own classes by the thread's context class loader, which may be any. */
+  private static ClientServiceProvider loaded() {
+    Thread thread = Thread.currentThread();
+    ClassLoader before = thread.getContextClassLoader();
+    thread.setContextClassLoader(RocketClient.class.getClassLoader());
+    try {
+      return ClientServiceProvider.loadService();
+    } finally {
+      thread.setContextClassLoader(before);
+    }
+  }
+
+  public ClientServiceProvider provider() {
+    return client;
+  }
+
+  public RocketSettings settings() {
+    return settings;
+  }
+
+  public Workers workers() {
+    return workers;
+  }
+
+  public Login login() {
+    return login;
+  }
+
+  /** For sends and look-ups. */
+  public ProxyCalls calls() {
+    return calls;
+  }
+
+  public SharedConnections consuming() {
+    return consuming;
+  }
+
+  /** A topic or a group in a request. */
+  public static Resource resource(RocketSettings settings, String name) {
+    return Resource.newBuilder().setResourceNamespace(settings.namespace()).setName(name).build();
+  }
+
+  /** What every client says about itself when it registers. */
+  public Settings.Builder announcement(ClientType type) {
+    Settings.Builder announced =
+        Settings.newBuilder()
+            .setClientType(type)
+            .setAccessPoint(accessPoint.toProtobuf())
+            .setUserAgent(UserAgent.INSTANCE.toProtoBuf());
+    announced.getRequestTimeoutBuilder().setSeconds(RocketSettings.CONSUMER_REQUEST.toSeconds());
+    return announced;
+  }
+
+  /**
+   * Checks that a proxy answers.
+   *
+   * @throws TransportException UNKNOWN if none does, REFUSED if it rejects the credentials, or its
+   *     certificate is not valid
+   */
+  public void reach() {
+    if (settings.verifiesCertificates()) {
+      settings.address().hosts(RocketSettings.DEFAULT_PORT).forEach(this::demandProof);
+    }
+    try {
+      exists(NO_TOPIC);
+    } catch (TransportException e) {
+      Throwable cause = RocketVerdicts.unwrapped(e.getCause() == null ? e : e.getCause());
+      if (cause instanceof LinkageError unfit) {
+        throw ClientJar.unfit(unfit);
+      }
+      if (RocketVerdicts.isLoginRefused(cause)) {
+        throw new TransportException(
+            Verdict.REFUSED,
+            "RocketMQ at %s does not accept these credentials: %s"
+                .formatted(settings.endpoints(), RocketVerdicts.described(cause)),
+            cause);
+      }
+      if (!(cause instanceof ClientException)) {
+        throw new TransportException(
+            Verdict.UNKNOWN,
+            "No RocketMQ proxy answered at %s within %s (%s, TLS %s); the address must name the"
+                    .formatted(
+                        settings.endpoints(),
+                        Durations.words(settings.connectTimeout()),
+                        RocketVerdicts.described(cause),
+                        settings.sslEnabled() ? "on: ssl=false turns it off" : "off")
+                + " gRPC port of a proxy, 8081 by default",
+            e);
+      }
+    }
+  }
+
+  /** Ignores hosts that do not answer, since another one may. */
+  private void demandProof(String host) {
+    CertificateCheck proof =
+        new CertificateCheck(
+            KeyStoreFile.trusting(settings.trustStore()), settings.connectTimeout());
+    Runnable handshake =
+        () -> {
+          try {
+            proof.demand(host);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        };
+    try {
+      await(
+          "asking " + host + " for its certificate",
+          () -> CompletableFuture.runAsync(handshake, workers.blocking));
+    } catch (TransportException e) {
+      Throwable cause = RocketVerdicts.unwrapped(e.getCause() == null ? e : e.getCause());
+      if (cause instanceof TransportException refused) {
+        throw refused;
+      }
+      log.debug("No certificate from {}: {}", host, e.toString());
+    }
+  }
+
+  /** Asks a proxy for the masters of a topic. */
+  public CompletableFuture<Route> route(String topic) {
+    QueryRouteRequest request =
+        QueryRouteRequest.newBuilder()
+            .setTopic(resource(settings, topic))
+            .setEndpoints(accessPoint.toProtobuf())
+            .build();
+    return calls
+        .call(accessPoint, Rpc.ROUTE, request, settings.lookupTimeout())
+        .thenApply(answers -> Route.of(answers.get(0).getMessageQueuesList()));
+  }
+
+  /** Whether a topic exists. Throws as {@link #await}. */
+  public boolean exists(String topic) {
+    try {
+      await("asking for topic " + topic, () -> route(topic));
+      return true;
+    } catch (TransportException e) {
+      if (e.getCause() != null
+          && RocketVerdicts.unwrapped(e.getCause()) instanceof NotFoundException) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Waits for a request up to the connect timeout, and repeats it when its own time is over.
+   *
+   * @throws TransportException with the verdict for its failure
+   */
+  public <T> T await(String what, Supplier<CompletableFuture<T>> request) {
+    long end = System.nanoTime() + settings.connectTimeout().toNanos();
+    while (true) {
+      try {
+        return request.get().get(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+      } catch (ExecutionException e) {
+        if (!RocketVerdicts.isDeadline(e) || System.nanoTime() - end >= 0) {
+          throw failed(what, e);
+        }
+        log.debug("No answer yet when {}, retrying", what, e);
+      } catch (TimeoutException e) {
+        throw failed(what, e);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw failed(what, e);
+      }
+    }
+  }
+
+  private TransportException failed(String what, Throwable cause) {
+    return new TransportException(
+        RocketVerdicts.of(cause, false),
+        "RocketMQ at %s: %s failed: %s"
+            .formatted(settings.endpoints(), what, RocketVerdicts.described(cause)),
+        cause);
+  }
+
+  /** Waits a moment, before something that has no signal is asked for again. */
+  public static void pause() {
+    try {
+      Threads.pause(Machine.REAL, POLL);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting for RocketMQ", e);
+    }
+  }
+
+  /** Ends sends and look-ups. The connections of members close with their last member. */
+  public void close() {
+    sending.close();
+  }
+}

@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import io.bowline.engine.Durations;
+import io.bowline.engine.TypedText;
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.BrokerEvents;
+import io.bowline.transport.Credentials;
+import io.bowline.transport.KeyStoreFile;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The checked settings of an address. Immutable. */
+public final class RocketSettings {
+  static final int DEFAULT_PORT = 8081;
+
+  /** The most messages that a proxy returns at once. */
+  public static final int MAX_BATCH = 32;
+
+  /** The time for a request of a member, besides its long polling; proxies require 5 s. */
+  public static final Duration CONSUMER_REQUEST = Duration.ofSeconds(5);
+
+  private static final int CONFIRM_TIMEOUTS_PER_REQUEST = 10;
+  private static final Duration LONGEST_LEASE = Duration.ofHours(12);
+  private static final List<String> LOOPBACK = List.of("127.0.0.1", "localhost", "[::1]", "::1");
+
+  /** Each option with its default; the documentation explains them. */
+  private static final Map<String, String> DEFAULTS =
+      Map.ofEntries(
+          Map.entry("namesrv", ""),
+          Map.entry("cluster", ""),
+          Map.entry("namespace", ""),
+          Map.entry("token", ""),
+          Map.entry("lanes", "64"),
+          Map.entry("queues", "8"),
+          Map.entry("invisible", "30s"),
+          Map.entry("await", "5s"),
+          Map.entry("receivers", "4"),
+          Map.entry("master.wait", "10m"),
+          Map.entry("ssl", "auto"),
+          Map.entry("ssl.verify", "true"),
+          Map.entry("ssl.trust.store", ""),
+          Map.entry("ssl.trust.store.password", ""),
+          Map.entry("ssl.trust.store.type", "PKCS12"));
+
+  private final TransportConfig config;
+  private final int lanes;
+  private final int queues;
+  private final int receivers;
+  private final Duration invisible;
+  private final Duration await;
+  private final Duration masterWait;
+  private final String endpoints;
+  private final boolean ssl;
+  private final boolean verified;
+
+  private RocketSettings(TransportConfig config) {
+    this.config = config;
+    lanes = number("lanes", TopicSpec.MAX_LANES);
+    queues = number("queues", TopicSpec.MAX_LANES);
+    receivers = number("receivers", 64);
+    invisible = duration("invisible", LONGEST_LEASE);
+    await = duration("await", Duration.ofSeconds(20));
+    masterWait = duration("master.wait", Duration.ofDays(365));
+    endpoints = String.join(";", config.address().hosts(DEFAULT_PORT));
+    ssl = ssl();
+    verified = ssl && choice("ssl.verify", "true", "false").equals("true");
+    if (!verified && trustStore() != null) {
+      throw refused("RocketMQ option 'ssl.trust.store' needs ssl=true and ssl.verify=true");
+    }
+    if (config.address().user().isPresent() && config.address().password().isEmpty()) {
+      throw refused(
+          "The address names an access key and no secret; expected rocketmq://key:secret@host");
+    }
+    if (config.credentials().isPresent() && text("token").isPresent()) {
+      throw refused(
+          "RocketMQ option 'token' cannot be combined with supplied credentials: supply it by"
+              + " Credentials.token");
+    }
+    if (config.address().user().isEmpty() && text("token").isPresent()) {
+      throw refused("RocketMQ option 'token' needs an access key and a secret in the address");
+    }
+  }
+
+  /**
+   * Reads the options.
+   *
+   * @throws TransportException REFUSED if one is unknown or invalid
+   */
+  public static RocketSettings of(TransportConfig config) {
+    for (String name : config.properties().keySet()) {
+      if (!DEFAULTS.containsKey(name)) {
+        throw refused(
+            "RocketMQ option '"
+                + name
+                + "' is not known; known are "
+                + new TreeSet<>(DEFAULTS.keySet()));
+      }
+    }
+    return new RocketSettings(config.properties(TypedText.values(config.properties())));
+  }
+
+  /** The proxies in the client's format: {@code host:port;host:port}. */
+  public String endpoints() {
+    return endpoints;
+  }
+
+  public BrokerAddress address() {
+    return config.address();
+  }
+
+  /** The name servers as {@code host:port;host:port}, if configured; the admin needs them. */
+  public Optional<String> namesrv() {
+    return text("namesrv").map(servers -> servers.replace(',', ';'));
+  }
+
+  /** The cluster in which topics are created; only needed if there are several. */
+  public Optional<String> cluster() {
+    return text("cluster");
+  }
+
+  String namespace() {
+    return text("namespace").orElse("");
+  }
+
+  /** The number of lanes of topics without a record. */
+  public int lanes() {
+    return lanes;
+  }
+
+  /** How many queues a new topic gets on each broker. */
+  public int queues() {
+    return queues;
+  }
+
+  /** How many receives a subscription may have open at each master. */
+  public int receivers() {
+    return receivers;
+  }
+
+  /** How long a received message is invisible to other members without a renewal. */
+  public Duration invisible() {
+    return invisible;
+  }
+
+  /** How long one receive waits for a first message. */
+  public Duration await() {
+    return await;
+  }
+
+  public boolean sslEnabled() {
+    return ssl;
+  }
+
+  /** Whether the certificate of a proxy is verified. */
+  public boolean verifiesCertificates() {
+    return verified;
+  }
+
+  /** The authorities for the proxies' certificates; null for those of the JVM. */
+  @Nullable KeyStoreFile trustStore() {
+    String name = "ssl.trust.store";
+    String password = text(name + ".password").orElse("");
+    return text(name)
+        .map(
+            file ->
+                new KeyStoreFile(
+                    name, file, choice(name + ".type", "PKCS12", "JKS", "PEM"), password))
+        .orElse(null);
+  }
+
+  /** The login in the address, with the option token. */
+  Optional<Credentials> fixedCredentials() {
+    return address()
+        .user()
+        .map(user -> Credentials.of(user, address().password().orElse("")))
+        .map(keys -> text("token").map(keys::token).orElse(keys));
+  }
+
+  Optional<Supplier<Credentials>> suppliedCredentials() {
+    return config.credentials();
+  }
+
+  /** How long lanes wait for an absent master, before they move to the others. */
+  public Duration masterWait() {
+    return masterWait;
+  }
+
+  /** The time for a request that shares its connection with sends, and may wait behind them. */
+  public Duration lookupTimeout() {
+    return Collections.max(List.of(CONSUMER_REQUEST, config.confirmTimeout()));
+  }
+
+  /** Describes the use of TLS, for the log. */
+  public String tls() {
+    if (!ssl) {
+      return "off";
+    }
+    return verified ? "on" : "on, certificates not verified";
+  }
+
+  public BrokerEvents events() {
+    return config.events();
+  }
+
+  public Duration connectTimeout() {
+    return config.connectTimeout();
+  }
+
+  public Duration confirmTimeout() {
+    return config.confirmTimeout();
+  }
+
+  /**
+   * The deadline that gRPC needs for a request. It only ends a send whose predecessors were
+   * answered all this time; others are cancelled when they are overdue.
+   */
+  public Duration sendRequestTimeout() {
+    return config.confirmTimeout().multipliedBy(CONFIRM_TIMEOUTS_PER_REQUEST);
+  }
+
+  private Optional<String> text(String option) {
+    String value = config.properties().getOrDefault(option, DEFAULTS.get(option));
+    return Optional.ofNullable(value).map(String::strip).filter(given -> !given.isEmpty());
+  }
+
+  private int number(String option, int most) {
+    String value = text(option).orElse("");
+    if (value.matches("\\d{1,9}")) {
+      int number = Integer.parseInt(value);
+      if (number >= 1 && number <= most) {
+        return number;
+      }
+    }
+    throw refused(
+        "RocketMQ option '" + option + "' must be 1 to " + most + ", but it was '" + value + "'");
+  }
+
+  private Duration duration(String option, Duration most) {
+    String value = text(option).orElse("");
+    Duration given = Durations.parse(value).orElse(null);
+    if (given != null && given.compareTo(most) <= 0) {
+      return given;
+    }
+    throw refused(
+        "RocketMQ option '%s' must be a time such as 500ms, 30s or 2m, at most %ds, but it was '%s'"
+            .formatted(option, most.toSeconds(), value));
+  }
+
+  /** The client's default is TLS, except for loopback addresses. */
+  private boolean ssl() {
+    return switch (choice("ssl", "true", "false", "auto")) {
+      case "true" -> true;
+      case "false" -> false;
+      default -> !config.address().hosts(DEFAULT_PORT).stream().allMatch(RocketSettings::local);
+    };
+  }
+
+  private String choice(String option, String... choices) {
+    String value = text(option).orElse("");
+    if (!List.of(choices).contains(value)) {
+      throw refused(
+          "RocketMQ option '%s' is one of %s, but it was '%s'"
+              .formatted(option, List.of(choices), value));
+    }
+    return value;
+  }
+
+  private static boolean local(String hostAndPort) {
+    return LOOPBACK.contains(hostAndPort.substring(0, hostAndPort.lastIndexOf(':')));
+  }
+
+  private static TransportException refused(String message) {
+    return new TransportException(Verdict.REFUSED, message);
+  }
+}

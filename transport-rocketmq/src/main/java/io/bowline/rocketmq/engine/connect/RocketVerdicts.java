@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import apache.rocketmq.v2.Code;
+import io.bowline.engine.Causes;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.UnknownHostException;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertificateException;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.java.exception.BadRequestException;
+import org.apache.rocketmq.client.java.exception.ForbiddenException;
+import org.apache.rocketmq.client.java.exception.InternalErrorException;
+import org.apache.rocketmq.client.java.exception.LiteSubscriptionQuotaExceededException;
+import org.apache.rocketmq.client.java.exception.LiteTopicQuotaExceededException;
+import org.apache.rocketmq.client.java.exception.NotFoundException;
+import org.apache.rocketmq.client.java.exception.PayloadEmptyException;
+import org.apache.rocketmq.client.java.exception.PayloadTooLargeException;
+import org.apache.rocketmq.client.java.exception.PaymentRequiredException;
+import org.apache.rocketmq.client.java.exception.RequestHeaderFieldsTooLargeException;
+import org.apache.rocketmq.client.java.exception.TooManyRequestsException;
+import org.apache.rocketmq.client.java.exception.UnauthorizedException;
+import org.apache.rocketmq.shaded.io.grpc.Status;
+import org.apache.rocketmq.shaded.io.grpc.StatusRuntimeException;
+
+/**
+ * What each failure of the client proves: see {@code docs/reference/brokers.md}.
+ *
+ * <p>Everything that is not listed is UNKNOWN. The most important of these are failures of messages
+ * that the broker counts as stored: {@code MASTER_PERSISTENCE_TIMEOUT} (FLUSH_DISK_TIMEOUT) and
+ * {@code SLAVE_PERSISTENCE_TIMEOUT} (FLUSH_SLAVE_TIMEOUT), both a ProxyTimeoutException, and {@code
+ * HA_NOT_AVAILABLE} (SLAVE_NOT_AVAILABLE), an InternalErrorException.
+ */
+public final class RocketVerdicts {
+  /** The refusal of a proxy, which comes before anything is stored. */
+  private static final Pattern WANTED_TYPE = Pattern.compile("the expected type is (NORMAL|FIFO),");
+
+  private static final Set<Code> MESSAGE_FAULTS =
+      Set.of(
+          Code.PAYLOAD_TOO_LARGE,
+          Code.MESSAGE_BODY_TOO_LARGE,
+          Code.MESSAGE_BODY_EMPTY,
+          Code.MESSAGE_PROPERTIES_TOO_LARGE,
+          Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
+          Code.ILLEGAL_MESSAGE_KEY,
+          Code.ILLEGAL_MESSAGE_TAG);
+
+  private RocketVerdicts() {}
+
+  /**
+   * The verdict.
+   *
+   * @param topicSeen whether the topic is known to have existed: then "not found" means that its
+   *     brokers are unavailable, since a restarted broker needs seconds to report its topics again
+   */
+  public static Verdict of(Throwable failure, boolean topicSeen) {
+    Throwable cause = unwrapped(failure);
+    if (cause instanceof TransportException ours) {
+      return ours.verdict();
+    }
+    if (isOfMessage(cause)) {
+      return Verdict.REFUSED;
+    }
+    // Client and proxy disagree for a while after the type of a topic was changed.
+    if (cause instanceof TooManyRequestsException || wantedType(cause).find()) {
+      return Verdict.NOT_STORED;
+    }
+    if (cause instanceof NotFoundException || speaksOfNoTopic(cause)) {
+      return topicSeen ? Verdict.NOT_STORED : Verdict.REFUSED;
+    }
+    if (cause instanceof ForbiddenException && says(cause, "no writable queue")) {
+      return Verdict.NOT_STORED;
+    }
+    if (cause instanceof ClientException) {
+      return isRefusal(cause) ? Verdict.REFUSED : Verdict.UNKNOWN;
+    }
+    return wasNeverSent(cause) ? Verdict.NOT_STORED : Verdict.UNKNOWN;
+  }
+
+  /**
+   * Whether a message was refused for a fault of its own. The proxy has no code for a message that
+   * passes its own limits and exceeds the broker's.
+   */
+  public static boolean isOfMessage(Throwable failure) {
+    Throwable cause = unwrapped(failure);
+    if (cause instanceof InternalErrorException) {
+      return says(cause, "the message is illegal, maybe msg body or properties length");
+    }
+    return cause instanceof ClientException
+        && MESSAGE_FAULTS.stream().anyMatch(code -> hasCode(cause, code));
+  }
+
+  /**
+   * A proxy cannot report the type of a topic whose brokers are unavailable; topics of Bowline have
+   * one.
+   */
+  private static boolean speaksOfNoTopic(Throwable cause) {
+    return cause instanceof BadRequestException && says(cause, "expected type is UNSPECIFIED");
+  }
+
+  private static boolean says(Throwable cause, String words) {
+    return String.valueOf(cause.getMessage()).contains(words);
+  }
+
+  /** Whether a proxy answered, with any result. */
+  public static boolean isAnswer(Throwable failure) {
+    Throwable cause = unwrapped(failure);
+    return cause instanceof ClientException && cause.getClass() != ClientException.class;
+  }
+
+  public static boolean isTooBusy(Throwable failure) {
+    return unwrapped(failure) instanceof TooManyRequestsException;
+  }
+
+  /** Whether the proxy did not find the group; it has no code for that. */
+  public static boolean isGroupMissing(Throwable failure) {
+    String text = String.valueOf(unwrapped(failure).getMessage());
+    return (text.contains("subscription group") && text.contains("does not exist"))
+        || text.contains("group not found")
+        || isUnregistered(failure);
+  }
+
+  /**
+   * Whether the proxy does not know the client. It has a code for that only for heartbeats; other
+   * requests fail on the missing entry, with a text that depends on its JVM.
+   */
+  public static boolean isUnregistered(Throwable failure) {
+    Throwable cause = unwrapped(failure);
+    return hasCode(cause, Code.UNRECOGNIZED_CLIENT_TYPE)
+        || says(cause, "\"settings\" is null")
+        || (cause instanceof InternalErrorException && says(cause, "NullPointerException"));
+  }
+
+  /** Whether a request of a member may succeed after a reconnect, or with renewed credentials. */
+  public static boolean isOfConnection(Throwable failure) {
+    return isCut(failure)
+        || isDeadline(failure)
+        || isUnregistered(failure)
+        || isLoginRefused(failure);
+  }
+
+  /** Whether the credentials are wrong, rather than valid without a permission. */
+  public static boolean isLoginRefused(Throwable failure) {
+    Throwable cause = unwrapped(failure);
+    return cause instanceof UnauthorizedException && !says(cause, "permission");
+  }
+
+  /**
+   * Whether no later receive can succeed. A request that waited so long in the proxy that too
+   * little of its time is left is refused as invalid, although the proxy is only slow.
+   */
+  public static boolean endsReceiving(Throwable cause) {
+    return (cause instanceof BadRequestException
+            && !hasCode(cause, Code.ILLEGAL_POLLING_TIME)
+            && !isUnregistered(cause))
+        || cause instanceof UnauthorizedException
+        || (cause instanceof ForbiddenException && !says(cause, "no readable queue"));
+  }
+
+  /** The client has the code of an answer only in the text of its exception. */
+  private static boolean hasCode(Throwable cause, Code code) {
+    return says(cause, "response-code=" + code.getNumber());
+  }
+
+  /** Whether a request timed out. */
+  static boolean isDeadline(Throwable failure) {
+    return unwrapped(failure) instanceof StatusRuntimeException status
+        && status.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED;
+  }
+
+  /** Whether there was no connection, or it broke. */
+  public static boolean isCut(Throwable failure) {
+    return unwrapped(failure) instanceof StatusRuntimeException status
+        && status.getStatus().getCode() == Status.Code.UNAVAILABLE;
+  }
+
+  /**
+   * Whether the request was never sent because there was no connection. gRPC reports the reason of
+   * a failed connection attempt only for requests that never had a connection; a request in flight
+   * gets the reason for which its connection broke, which is a different one.
+   */
+  private static boolean wasNeverSent(Throwable cause) {
+    return isCut(cause)
+        && (Causes.include(
+                cause,
+                ConnectException.class,
+                NoRouteToHostException.class,
+                UnknownHostException.class)
+            || provesNoTrust(cause));
+  }
+
+  /** The 4xx codes: the proxy or broker has read the request and refuses it. */
+  private static boolean isRefusal(Throwable cause) {
+    return cause instanceof BadRequestException
+        || cause instanceof UnauthorizedException
+        || cause instanceof ForbiddenException
+        || cause instanceof PaymentRequiredException
+        || cause instanceof PayloadTooLargeException
+        || cause instanceof PayloadEmptyException
+        || cause instanceof RequestHeaderFieldsTooLargeException
+        || cause instanceof LiteTopicQuotaExceededException
+        || cause instanceof LiteSubscriptionQuotaExceededException;
+  }
+
+  /** The original failure, without the exceptions of futures and of the client around it. */
+  public static Throwable unwrapped(Throwable failure) {
+    Throwable at = failure;
+    for (Throwable cause = at.getCause(); cause != null && wraps(at); cause = at.getCause()) {
+      at = cause;
+    }
+    return at;
+  }
+
+  /**
+   * Whether this side rejected the certificate: then nothing was sent to that server. A TLS alert
+   * of the other side proves nothing, because it may arrive after the first request.
+   */
+  public static boolean provesNoTrust(Throwable failure) {
+    return Causes.include(
+        failure,
+        CertificateException.class,
+        CertPathBuilderException.class,
+        CertPathValidatorException.class);
+  }
+
+  private static boolean wraps(Throwable failure) {
+    return failure instanceof CompletionException
+        || failure instanceof ExecutionException
+        || failure.getClass() == ClientException.class;
+  }
+
+  /** Class and first line, because the client's texts end with links and stack traces. */
+  public static String described(Throwable failure) {
+    Throwable cause = unwrapped(failure);
+    String text = cause.getMessage() == null ? "" : ": " + cause.getMessage();
+    int end = text.indexOf('\n');
+    return cause.getClass().getSimpleName() + (end < 0 ? text : text.substring(0, end));
+  }
+
+  /** Finds the type of the topic, if a send was refused only because it did not fit that type. */
+  public static Matcher wantedType(Throwable failure) {
+    return WANTED_TYPE.matcher(String.valueOf(unwrapped(failure).getMessage()));
+  }
+}

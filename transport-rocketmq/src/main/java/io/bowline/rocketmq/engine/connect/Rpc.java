@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import apache.rocketmq.v2.AckMessageRequest;
+import apache.rocketmq.v2.AckMessageResponse;
+import apache.rocketmq.v2.ChangeInvisibleDurationRequest;
+import apache.rocketmq.v2.ChangeInvisibleDurationResponse;
+import apache.rocketmq.v2.Code;
+import apache.rocketmq.v2.HeartbeatRequest;
+import apache.rocketmq.v2.HeartbeatResponse;
+import apache.rocketmq.v2.MessagingServiceGrpc;
+import apache.rocketmq.v2.NotifyClientTerminationRequest;
+import apache.rocketmq.v2.NotifyClientTerminationResponse;
+import apache.rocketmq.v2.QueryRouteRequest;
+import apache.rocketmq.v2.QueryRouteResponse;
+import apache.rocketmq.v2.ReceiveMessageRequest;
+import apache.rocketmq.v2.ReceiveMessageResponse;
+import apache.rocketmq.v2.SendMessageRequest;
+import apache.rocketmq.v2.SendMessageResponse;
+import apache.rocketmq.v2.SendResultEntry;
+import apache.rocketmq.v2.Status;
+import java.util.List;
+import java.util.function.Function;
+import org.apache.rocketmq.shaded.io.grpc.MethodDescriptor;
+
+/**
+ * A kind of request to a proxy.
+ *
+ * @param status finds the result of a request in its answers
+ * @param <Q> the request
+ * @param <A> an answer
+ */
+public record Rpc<Q, A>(MethodDescriptor<Q, A> method, Function<List<A>, Status> status) {
+  static final Rpc<QueryRouteRequest, QueryRouteResponse> ROUTE =
+      unary(MessagingServiceGrpc.getQueryRouteMethod(), QueryRouteResponse::getStatus);
+  static final Rpc<HeartbeatRequest, HeartbeatResponse> HEARTBEAT =
+      unary(MessagingServiceGrpc.getHeartbeatMethod(), HeartbeatResponse::getStatus);
+  public static final Rpc<SendMessageRequest, SendMessageResponse> SEND =
+      unary(MessagingServiceGrpc.getSendMessageMethod(), Rpc::ofSend);
+  public static final Rpc<AckMessageRequest, AckMessageResponse> ACKNOWLEDGE =
+      unary(MessagingServiceGrpc.getAckMessageMethod(), AckMessageResponse::getStatus);
+  public static final Rpc<ChangeInvisibleDurationRequest, ChangeInvisibleDurationResponse>
+      CHANGE_LEASE =
+          unary(
+              MessagingServiceGrpc.getChangeInvisibleDurationMethod(),
+              ChangeInvisibleDurationResponse::getStatus);
+  static final Rpc<NotifyClientTerminationRequest, NotifyClientTerminationResponse> LEAVE =
+      unary(
+          MessagingServiceGrpc.getNotifyClientTerminationMethod(),
+          NotifyClientTerminationResponse::getStatus);
+
+  public static final Rpc<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE =
+      new Rpc<>(MessagingServiceGrpc.getReceiveMessageMethod(), Rpc::ofReceive);
+
+  private static final Status MISSING =
+      Status.newBuilder()
+          .setCode(Code.INTERNAL_SERVER_ERROR)
+          .setMessage("the proxy's answer has no result")
+          .build();
+
+  private static <Q, A> Rpc<Q, A> unary(MethodDescriptor<Q, A> method, Function<A, Status> status) {
+    return new Rpc<>(method, answers -> answers.stream().findFirst().map(status).orElse(MISSING));
+  }
+
+  /** A send is confirmed only if both the request and its one message are OK. */
+  private static Status ofSend(SendMessageResponse answer) {
+    Status status =
+        answer.getEntriesList().stream()
+            .map(SendResultEntry::getStatus)
+            .filter(each -> each.getCode() != Code.OK)
+            .findFirst()
+            .orElse(answer.getStatus());
+    boolean empty = status.getCode() == Code.OK && answer.getEntriesCount() != 1;
+    return empty || status.getCode() == Code.MULTIPLE_RESULTS ? MISSING : status;
+  }
+
+  private static Status ofReceive(List<ReceiveMessageResponse> answers) {
+    return answers.stream()
+        .filter(ReceiveMessageResponse::hasStatus)
+        .map(ReceiveMessageResponse::getStatus)
+        .reduce(MISSING, (earlier, later) -> later);
+  }
+}

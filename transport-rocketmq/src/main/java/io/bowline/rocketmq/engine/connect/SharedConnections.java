@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Shares connections among the members of a transport, and closes unused ones. Thread-safe. */
+public final class SharedConnections {
+  /**
+   * A proxy would take any number. But each member keeps a few requests open, and load balancers
+   * often allow only 100 or 128 of them on a connection.
+   */
+  static final int MEMBERS_PER_CONNECTION = 16;
+
+  private final Channels channels;
+  private final Map<ProxyConnections, Integer> members = new LinkedHashMap<>();
+
+  SharedConnections(Channels channels) {
+    this.channels = channels;
+  }
+
+  public synchronized ProxyConnections take() {
+    ProxyConnections free =
+        members.entrySet().stream()
+            .filter(each -> each.getValue() < MEMBERS_PER_CONNECTION)
+            .map(Map.Entry::getKey)
+            .findFirst()
+            .orElseGet(() -> new ProxyConnections(channels));
+    members.merge(free, 1, Integer::sum);
+    return free;
+  }
+
+  public synchronized void release(ProxyConnections taken) {
+    if (members.merge(taken, -1, Integer::sum) == 0) {
+      members.remove(taken);
+      taken.close();
+    }
+  }
+}

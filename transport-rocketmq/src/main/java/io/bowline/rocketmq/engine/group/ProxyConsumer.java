@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.group;
+
+import apache.rocketmq.v2.AckMessageRequest;
+import apache.rocketmq.v2.AckMessageResponse;
+import apache.rocketmq.v2.AckMessageResultEntry;
+import apache.rocketmq.v2.ChangeInvisibleDurationRequest;
+import apache.rocketmq.v2.ClientType;
+import apache.rocketmq.v2.Code;
+import apache.rocketmq.v2.FilterExpression;
+import apache.rocketmq.v2.FilterType;
+import apache.rocketmq.v2.MessageQueue;
+import apache.rocketmq.v2.ReceiveMessageRequest;
+import apache.rocketmq.v2.ReceiveMessageResponse;
+import apache.rocketmq.v2.Resource;
+import apache.rocketmq.v2.Settings;
+import apache.rocketmq.v2.SubscriptionEntry;
+import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.connect.ProxyCalls;
+import io.bowline.rocketmq.engine.connect.ProxyConnections;
+import io.bowline.rocketmq.engine.connect.ProxySessions;
+import io.bowline.rocketmq.engine.connect.RocketClient;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
+import io.bowline.rocketmq.engine.connect.RocketVerdicts;
+import io.bowline.rocketmq.engine.connect.Route;
+import io.bowline.rocketmq.engine.connect.Rpc;
+import io.bowline.rocketmq.engine.message.MessagePosition;
+import io.bowline.rocketmq.engine.message.RocketTags;
+import io.bowline.transport.TagFilter;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.rocketmq.client.apis.message.MessageView;
+import org.apache.rocketmq.client.java.message.MessageViewImpl;
+import org.apache.rocketmq.client.java.route.Endpoints;
+import org.apache.rocketmq.client.java.route.MessageQueueImpl;
+import org.apache.rocketmq.shaded.com.google.protobuf.util.Durations;
+
+/**
+ * The requests of one member of a group. Unlike the client's SimpleConsumer, it has no threads or
+ * connections of its own, receives from a chosen master, and acknowledges in batches. Thread-safe.
+ */
+public final class ProxyConsumer {
+  private static final Duration WITHIN = RocketSettings.CONSUMER_REQUEST;
+
+  /** A proxy asks a random master for a group, and calls it missing if that master is down. */
+  private static final int GROUP_LOOKUPS = 20;
+
+  private final RocketClient client;
+  private final Resource topic;
+  private final Resource group;
+  private final FilterExpression filter;
+  private final ProxyConnections connections;
+  private final ProxyCalls calls;
+  private final ProxySessions sessions;
+
+  /** Takes RocketMQ's own names. Must be closed. */
+  public ProxyConsumer(RocketClient client, String topic, String group, TagFilter tags) {
+    this.client = client;
+    RocketSettings settings = client.settings();
+    this.topic = RocketClient.resource(settings, topic);
+    this.group = RocketClient.resource(settings, group);
+    filter =
+        FilterExpression.newBuilder()
+            .setType(FilterType.TAG)
+            .setExpression(RocketTags.expression(tags))
+            .build();
+    Settings.Builder announced = client.announcement(ClientType.SIMPLE_CONSUMER);
+    announced
+        .getSubscriptionBuilder()
+        .setGroup(this.group)
+        .setLongPollingTimeout(Durations.fromNanos(settings.await().toNanos()))
+        .addSubscriptions(
+            SubscriptionEntry.newBuilder().setTopic(this.topic).setExpression(filter));
+    // The group's own settings replace these two. But a proxy reads those from any one master, and
+    // if that is down, its defaults would deliver without order and with a limit of attempts.
+    announced.getSubscriptionBuilder().setFifo(true);
+    announced.getBackoffPolicyBuilder().setMaxAttempts(GroupSetup.NEVER_TO_DLQ);
+    connections = client.consuming().take();
+    calls = new ProxyCalls(settings, client.login(), connections);
+    sessions = new ProxySessions(calls, client.workers(), announced.build(), WITHIN);
+  }
+
+  /** Registers at the proxies of a route; one must accept. Throws as {@link RocketClient#await}. */
+  public void join(Route route) {
+    TransportException last = null;
+    for (Endpoints proxy : Set.copyOf(route.proxies().values())) {
+      try {
+        join(proxy);
+        return;
+      } catch (TransportException e) {
+        last = e;
+      }
+    }
+    if (last != null) {
+      throw last;
+    }
+  }
+
+  private void join(Endpoints proxy) {
+    for (int tried = 1; ; tried++) {
+      try {
+        client.await(
+            "joining group " + group.getName() + " for topic " + topic.getName(),
+            () -> sessions.at(proxy));
+        return;
+      } catch (TransportException e) {
+        if (tried == GROUP_LOOKUPS || !RocketVerdicts.isGroupMissing(e)) {
+          throw e;
+        }
+        RocketClient.pause();
+      }
+    }
+  }
+
+  /** Receives from all queues of this queue's master, and waits for a first message. */
+  public CompletableFuture<List<MessageView>> receive(MessageQueue from, int most) {
+    Duration await = client.settings().await();
+    MessageQueueImpl queue =
+        new MessageQueueImpl(from.toBuilder().clearAcceptMessageTypes().build());
+    Endpoints proxy = queue.getBroker().getEndpoints();
+    ReceiveMessageRequest request =
+        ReceiveMessageRequest.newBuilder()
+            .setGroup(group)
+            .setMessageQueue(from)
+            .setFilterExpression(filter)
+            .setBatchSize(most)
+            .setLongPollingTimeout(Durations.fromNanos(await.toNanos()))
+            .setInvisibleDuration(Durations.fromNanos(client.settings().invisible().toNanos()))
+            .build();
+    return call(proxy, Rpc.RECEIVE, request, await.plus(WITHIN))
+        .thenApply(
+            answers ->
+                answers.stream()
+                    .filter(ReceiveMessageResponse::hasMessage)
+                    .<MessageView>map(
+                        each -> MessageViewImpl.fromProtobuf(each.getMessage(), queue))
+                    .toList());
+  }
+
+  /**
+   * Acknowledges messages of one queue by one request, and returns the result for each. One that
+   * the answer does not confirm is acknowledged again alone, which gives it its own failure.
+   */
+  public List<CompletableFuture<Void>> acknowledge(List<MessageView> views) {
+    AckMessageRequest.Builder request =
+        AckMessageRequest.newBuilder().setGroup(group).setTopic(topic);
+    views.forEach(
+        view ->
+            request
+                .addEntriesBuilder()
+                .setMessageId(view.getMessageId().toString())
+                .setReceiptHandle(received(view).getReceiptHandle()));
+    var answered =
+        call(received(views.get(0)).getEndpoints(), Rpc.ACKNOWLEDGE, request.build(), WITHIN);
+    if (views.size() == 1) {
+      return List.of(answered.thenAccept(answers -> {}));
+    }
+    CompletableFuture<Set<String>> confirmed =
+        answered
+            .thenApply(answers -> confirmedHandles(answers.get(0)))
+            .exceptionallyCompose(
+                failure ->
+                    RocketVerdicts.isAnswer(failure)
+                        ? CompletableFuture.completedFuture(Set.of())
+                        : CompletableFuture.failedFuture(failure));
+    return views.stream()
+        .map(view -> confirmed.thenCompose(handles -> acknowledgeUnless(handles, view)))
+        .toList();
+  }
+
+  private static Set<String> confirmedHandles(AckMessageResponse answer) {
+    return answer.getEntriesList().stream()
+        .filter(entry -> entry.getStatus().getCode() == Code.OK)
+        .map(AckMessageResultEntry::getReceiptHandle)
+        .collect(Collectors.toSet());
+  }
+
+  private CompletableFuture<Void> acknowledgeUnless(Set<String> confirmed, MessageView view) {
+    return confirmed.contains(received(view).getReceiptHandle())
+        ? CompletableFuture.completedFuture(null)
+        : acknowledge(List.of(view)).get(0);
+  }
+
+  /** Lets the lease of a message end after this time, and gives it its new handle. */
+  public CompletableFuture<Void> changeInvisible(MessageView view, Duration span) {
+    MessageViewImpl message = received(view);
+    ChangeInvisibleDurationRequest request =
+        ChangeInvisibleDurationRequest.newBuilder()
+            .setGroup(group)
+            .setTopic(topic)
+            .setMessageId(view.getMessageId().toString())
+            .setReceiptHandle(message.getReceiptHandle())
+            .setInvisibleDuration(Durations.fromNanos(span.toNanos()))
+            .build();
+    return call(message.getEndpoints(), Rpc.CHANGE_LEASE, request, WITHIN)
+        .thenAccept(
+            answers ->
+                message.setReceiptHandle(
+                    MessagePosition.afterRenewal(answers.get(0).getReceiptHandle())));
+  }
+
+  /** A proxy serves no request of a member that it does not know, as after its restart. */
+  private <Q, A> CompletableFuture<List<A>> call(
+      Endpoints proxy, Rpc<Q, A> rpc, Q request, Duration within) {
+    return sessions
+        .at(proxy)
+        .exceptionallyCompose(ProxySessions::unlessRefused)
+        .thenCompose(registered -> calls.call(proxy, rpc, request, within))
+        .whenComplete(
+            (answers, failure) -> {
+              if (failure != null && RocketVerdicts.isUnregistered(failure)) {
+                sessions.forget(proxy);
+              }
+            });
+  }
+
+  private static MessageViewImpl received(MessageView view) {
+    return (MessageViewImpl) view;
+  }
+
+  /** Whether no later receive can succeed after this failure. */
+  public boolean isFatal(Throwable cause) {
+    return RocketVerdicts.endsReceiving(cause)
+        && !(RocketVerdicts.isLoginRefused(cause) && client.login().isRenewable());
+  }
+
+  /** Leaves the group. Called once. */
+  public void close() {
+    sessions.close().join();
+    client.consuming().release(connections);
+  }
+}

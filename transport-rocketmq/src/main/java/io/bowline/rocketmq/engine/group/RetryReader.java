@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.group;
+
+import io.bowline.gap.Gap.Cause;
+import io.bowline.rocketmq.engine.broker.Brokers;
+import io.bowline.rocketmq.engine.broker.GroupPositions;
+import io.bowline.rocketmq.engine.broker.GroupQueue;
+import io.bowline.rocketmq.engine.broker.GroupQueue.Page;
+import io.bowline.rocketmq.engine.broker.QueueLosses;
+import io.bowline.rocketmq.engine.broker.RetryTopics;
+import io.bowline.rocketmq.engine.broker.StoredMessages;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
+import io.bowline.rocketmq.engine.connect.RocketVerdicts;
+import io.bowline.rocketmq.engine.message.RocketDelivery;
+import io.bowline.rocketmq.engine.message.RocketMessages;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.apache.rocketmq.client.exception.MQBrokerException;
+import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
+
+/**
+ * Delivers the messages of {@link RetryTopics} that no proxy delivers. Members take turns by the
+ * broker's lock on a queue. The group's position only passes accepted messages, so a lost lock
+ * causes duplicates and no loss. For the thread of a {@link GroupWatch}.
+ */
+final class RetryReader {
+  private static final Duration RENEW_LOCK = Duration.ofSeconds(10);
+  private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
+
+  /** How many messages are searched for one of this topic; if there are more, one is assumed. */
+  private static final int SEARCHED = 1_000;
+
+  /**
+   * A position that has not changed since a time. Messages behind it are reported as STRANDED only
+   * after the time {@code invisible}.
+   *
+   * @param searched the end of the queue at the last search; the largest number after a report
+   */
+  private record Standstill(long position, long since, long searched) {}
+
+  private final RetryTopics topics;
+  private final RocketMember member;
+  private final RocketMessages messages;
+  private final GroupNews news;
+  private final String id = "bowline-" + UUID.randomUUID();
+  private final Map<String, Standstill> standstills = new HashMap<>();
+
+  RetryReader(RetryTopics topics, RocketMember member, RocketMessages messages, GroupNews news) {
+    this.topics = topics;
+    this.member = member;
+    this.messages = messages;
+    this.news = news;
+  }
+
+  /** Delivers what waits in a queue of a pop retry topic, unless its broker does that. */
+  void readPop(GroupQueue queue) throws Exception {
+    long position = queue.position().orElse(0);
+    if (position != queue.read(position, 1).end() && isOrdered(queue, position)) {
+      drain(queue);
+    }
+  }
+
+  /** Without the right to ask, a group counts as ordered if its position stands still. */
+  private boolean isOrdered(GroupQueue queue, long position) throws Exception {
+    try {
+      SubscriptionGroupConfig config =
+          new GroupPositions(topics.admin(), queue.master()).config(topics.group());
+      return config != null && config.isConsumeMessageOrderly();
+    } catch (MQBrokerException e) {
+      Brokers.rethrowUnlessForbidden(e);
+      return isLong(standstill(queue, position));
+    }
+  }
+
+  /**
+   * Delivers what waits in a queue of the classic retry topic, up to a message of another topic.
+   *
+   * @return whether the consumer of that topic is expected to take its turn soon
+   */
+  boolean readClassic(GroupQueue queue) throws Exception {
+    long position = queue.position().orElse(0);
+    Page page = queue.read(position, 1);
+    if (position == page.end()) {
+      return false;
+    }
+    if (page.messages().isEmpty() || topics.includes(page.messages().get(0))) {
+      return drain(queue);
+    }
+    Standstill standstill = standstill(queue, position);
+    if (!isLong(standstill)) {
+      return true;
+    }
+    if (standstill.searched < page.end()) {
+      boolean stranded = mayFollow(queue, position);
+      if (stranded) {
+        reportStranded(queue, page.messages().get(0), page.end());
+      }
+      long searched = stranded ? Long.MAX_VALUE : page.end();
+      standstills.put(queue.toString(), new Standstill(position, standstill.since, searched));
+    }
+    return false;
+  }
+
+  private Standstill standstill(GroupQueue queue, long position) {
+    return standstills.merge(
+        queue.toString(),
+        new Standstill(position, System.nanoTime(), 0),
+        (known, fresh) -> known.position == position ? known : fresh);
+  }
+
+  private boolean isLong(Standstill standstill) {
+    return System.nanoTime() - standstill.since >= member.invisible().toNanos();
+  }
+
+  private void reportStranded(GroupQueue queue, MessageExt blocking, long end) {
+    long position = blocking.getQueueOffset();
+    news.missed(
+        QueueLosses.of(
+            member.topic(),
+            Cause.STRANDED,
+            queue.toString(),
+            position,
+            end - position,
+            ("Retries of classic consumers wait in %s behind offset %d, a message of topic %s"
+                    + " that no consumer takes. Start a consumer of that topic in group %s, with"
+                    + " namesrv in its address: then they are delivered")
+                .formatted(queue, position, topics.origin(blocking), member.group())));
+  }
+
+  /** Whether a message of this topic may follow a position. */
+  private boolean mayFollow(GroupQueue queue, long position) throws Exception {
+    for (long next = position; next - position < SEARCHED; ) {
+      List<MessageExt> page = queue.read(next, RocketSettings.MAX_BATCH).messages();
+      if (page.isEmpty() || page.stream().anyMatch(topics::includes)) {
+        return !page.isEmpty();
+      }
+      next += page.size();
+    }
+    return true;
+  }
+
+  /** Returns whether it delivered anything. */
+  private boolean drain(GroupQueue queue) throws Exception {
+    news.locking(true);
+    try {
+      if (news.isClosed() || !queue.lock(id)) {
+        return false;
+      }
+      try {
+        boolean any = false;
+        while (!news.isClosed() && deliverBatch(queue)) {
+          any = true;
+        }
+        return any;
+      } finally {
+        queue.unlock(id);
+      }
+    } finally {
+      news.locking(false);
+    }
+  }
+
+  /** Returns whether the position was advanced, and the lock is still held. */
+  private boolean deliverBatch(GroupQueue queue) throws Exception {
+    long position = queue.position().orElse(-1);
+    Page page = queue.read(Math.max(0, position), RocketSettings.MAX_BATCH);
+    if (position < page.first() || position > page.end()) {
+      if (position >= 0 && position < page.first()) {
+        news.missed(
+            QueueLosses.retention(member.topic(), queue.toString(), position, page.first()));
+      }
+      queue.commit(page.first());
+      return true;
+    }
+    List<RocketDelivery> deliveries =
+        page.messages().stream()
+            .takeWhile(topics::includes)
+            .map(each -> delivery(queue, each))
+            .toList();
+    if (deliveries.isEmpty()) {
+      return false;
+    }
+    member.warn(
+        "retries",
+        "Up to {} messages of {} waited in {}, which proxies do not deliver to this group. They"
+            + " are delivered now, possibly after later messages of their keys",
+        page.end() - position,
+        member.who(),
+        queue);
+    return settle(queue, position, deliveries) && queue.lock(id);
+  }
+
+  private RocketDelivery delivery(GroupQueue queue, MessageExt message) {
+    return messages.read(
+        StoredMessages.content(message),
+        StoredMessages.place(queue, message),
+        message.getReconsumeTimes() + 1,
+        member.topic());
+  }
+
+  /** Hands the messages over, and commits them as they are accepted; false if the member closes. */
+  private boolean settle(GroupQueue queue, long start, List<RocketDelivery> deliveries)
+      throws InterruptedException {
+    RetryBatch batch = new RetryBatch(deliveries, System.nanoTime());
+    news.offer(batch);
+    int committed = 0;
+    boolean closed = false;
+    while (committed < deliveries.size() && !closed) {
+      closed = news.isClosed(); // first, so that the last round sees every acceptance
+      int accepted = batch.awaitAccepted(committed, RENEW_LOCK);
+      try {
+        if (accepted > committed) {
+          advance(queue, start, deliveries.get(accepted - 1).place().offset() + 1);
+          committed = accepted;
+        } else if (!closed) {
+          queue.lock(id);
+        }
+      } catch (InterruptedException e) {
+        throw e;
+      } catch (Exception e) {
+        member.warn(
+            "retry-position",
+            "Cannot keep the position of {} in {}, retrying. Its messages may be redelivered:"
+                + " {}",
+            member.who(),
+            queue,
+            RocketVerdicts.described(e));
+        news.pause(AFTER_FAILURE);
+      }
+    }
+    return !closed;
+  }
+
+  /** Keeps a position outside the batch: another member passed it, or an operator changed it. */
+  private static void advance(GroupQueue queue, long start, long next) throws Exception {
+    long position = queue.position().orElse(-1);
+    if (position >= start && position < next) {
+      queue.commit(next);
+    }
+  }
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.group;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
+import io.bowline.rocketmq.engine.message.RocketMessages.SubscribedTopic;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One member of a group, with the data of its subscription.
+ *
+ * @param consumer its requests
+ * @param topic the topic that it reads
+ * @param group the group's name, for messages
+ * @param filtered whether the broker leaves out unwanted tags
+ * @param settings the options
+ * @param warnings limits the warnings of all members of the transport
+ * @param prepareGroup creates or corrects the group at all masters, in the background
+ */
+public record RocketMember(
+    ProxyConsumer consumer,
+    SubscribedTopic topic,
+    String group,
+    boolean filtered,
+    RocketSettings settings,
+    OncePerMinute warnings,
+    Supplier<CompletableFuture<Void>> prepareGroup) {
+  private static final Logger log = LoggerFactory.getLogger(RocketMember.class);
+
+  /** Topic and group, for messages. */
+  public String who() {
+    return "topic " + topic.name() + " in group " + group;
+  }
+
+  /** Logs a warning, unless this cause was logged within the last minute. */
+  public void warn(String cause, String format, Object... arguments) {
+    if (warnings.allows(cause)) {
+      log.warn(format, arguments);
+    }
+  }
+
+  public Duration invisible() {
+    return settings.invisible();
+  }
+
+  public Duration closeWithin() {
+    return settings.connectTimeout();
+  }
+
+  /** For a group that was deleted, or that a new broker has created without order. */
+  public void correctGroup() {
+    var unused = prepareGroup.get();
+  }
+}

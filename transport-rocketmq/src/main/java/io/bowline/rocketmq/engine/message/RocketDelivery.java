@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.message;
+
+import io.bowline.message.RawMessage;
+import io.bowline.transport.Delivery;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One delivery of a message.
+ *
+ * @param topic as the subscription named it
+ * @param lane from the message group
+ * @param headers as the producer set them; unmodifiable
+ * @param properties what else the message has: see {@link RocketMessages}
+ * @param size of body, key and headers, in bytes
+ * @param orderKey the key, or the queue for {@link #inQueueOrder}
+ */
+public record RocketDelivery(
+    String topic,
+    int lane,
+    @Nullable String key,
+    Map<String, String> headers,
+    byte[] body,
+    Map<String, String> properties,
+    MessagePosition place,
+    int attempt,
+    int size,
+    @Nullable String orderKey)
+    implements Delivery {
+
+  /** A copy that is handled in order with the others of its queue. */
+  public RocketDelivery inQueueOrder() {
+    String queue = "queue " + place.queue();
+    return new RocketDelivery(
+        topic, lane, key, headers, body, properties, place, attempt, size, queue);
+  }
+
+  /** The next delivery of the same message. */
+  public RocketDelivery again() {
+    return withAttempt(attempt + 1);
+  }
+
+  /** A delivery of the same message with this number. */
+  public RocketDelivery withAttempt(int number) {
+    return number == attempt
+        ? this
+        : new RocketDelivery(
+            topic, lane, key, headers, body, properties, place, number, size, orderKey);
+  }
+
+  @Override
+  public RawMessage raw() {
+    RawMessage text = Delivery.super.raw();
+    return new RawMessage(text.key(), text.headers(), true, properties);
+  }
+
+  @Override
+  public String position() {
+    return place.toString();
+  }
+
+  @Override
+  public String nativeId() {
+    return place.messageId();
+  }
+
+  /**
+   * Makes the content part of the id: the producer selects the native id, and keeps it when a
+   * message is changed and sent again. No time, since a repeated send has another.
+   */
+  @Override
+  public OptionalLong logTimestamp() {
+    return OptionalLong.of(0);
+  }
+
+  @Override
+  public String toString() {
+    return "RocketDelivery[" + topic + " " + place + ", attempt=" + attempt + "]";
+  }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.message;
+
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.regex.Pattern;
+
+/**
+ * Converts names to those that RocketMQ allows: letters, digits, {@code _} and {@code -}. A dot
+ * becomes two dashes; other names are unchanged.
+ */
+public final class RocketNames {
+  private static final Pattern ALLOWED = Pattern.compile("[a-zA-Z0-9_-]+");
+  private static final int LONGEST_TOPIC = 127;
+  private static final int LONGEST_GROUP = 120;
+  private static final String DOT = "--";
+
+  private RocketNames() {}
+
+  /**
+   * The broker's name for a topic.
+   *
+   * @throws TransportException REFUSED if RocketMQ does not allow the name
+   */
+  public static String topic(String topic) {
+    return checked("topic", topic, LONGEST_TOPIC);
+  }
+
+  /**
+   * The broker's name for a group.
+   *
+   * @throws TransportException REFUSED if RocketMQ does not allow the name
+   */
+  public static String group(String group) {
+    return checked("group", group, LONGEST_GROUP);
+  }
+
+  /** The user's name for one of the broker. */
+  public static String withDots(String name) {
+    return name.replace(DOT, ".");
+  }
+
+  private static String checked(String what, String name, int longest) {
+    String allowed = name.replace(".", DOT);
+    if (!ALLOWED.matcher(allowed).matches() || allowed.length() > longest) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "RocketMQ has no %s named '%s': 1 to %d letters, digits, dots, '_' and '-' are allowed"
+                  .formatted(what, name, longest)
+              + " (a dot counts twice)");
+    }
+    return allowed;
+  }
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.message;
+
+import io.bowline.engine.UserText;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TagFilter;
+import io.bowline.transport.TransportException;
+import org.jspecify.annotations.Nullable;
+
+/** Converts tags and filters to RocketMQ's. */
+public final class RocketTags {
+  /** The tag at the broker of what every filter must pass; a header has the sender's tag. */
+  static final String FOR_ALL = "bowline-all";
+
+  private RocketTags() {}
+
+  /**
+   * The tag to write, or null.
+   *
+   * @throws TransportException REFUSED if RocketMQ cannot carry it
+   */
+  static @Nullable String written(Outgoing message) {
+    if (message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)) {
+      return FOR_ALL;
+    }
+    String tag = message.tag();
+    if (tag == null || isAllowed(tag)) {
+      return tag;
+    }
+    if (message.copiesTagHeader() || inherited(message)) {
+      return null; // it stays a header, since a dead letter must not be refused for it
+    }
+    throw TransportException.ofMessage(
+        "%s was not sent: RocketMQ allows no | and no control character in a tag, but it is '%s'; choose another"
+            .formatted(message, UserText.escaped(tag)),
+        null);
+  }
+
+  /** Whether a copy has its tag from the tag of its original, and not from a header. */
+  static boolean inherited(Outgoing message) {
+    return message.raw().filter(raw -> raw.properties().containsKey(RocketMessages.TAG)).isPresent()
+        && !message.copiesTagHeader();
+  }
+
+  /** Whether the broker applies a filter: its expressions have no wildcards. */
+  public static boolean areFiltered(TagFilter filter) {
+    return filter.atBroker() && filter.isExact();
+  }
+
+  public static String expression(TagFilter filter) {
+    return areFiltered(filter) ? String.join("||", filter.patterns()) + "||" + FOR_ALL : "*";
+  }
+
+  private static boolean isAllowed(String tag) {
+    return tag.chars().noneMatch(c -> c == '|' || Character.isISOControl(c));
+  }
+}

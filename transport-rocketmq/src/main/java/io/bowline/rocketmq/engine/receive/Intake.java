@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.receive;
+
+import io.bowline.rocketmq.engine.connect.RocketSettings;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * Decides how many more messages a member may receive. A receive cannot name a queue or a lane, so
+ * a member reads past the messages of stalled lanes, as far as it can keep and renew them.
+ *
+ * @param maxUnsettled the most messages to hold, besides those that wait in stalled lanes
+ * @param readAhead the most messages that wait for a poll, besides those of stalled lanes
+ * @param maxLeases the most messages to hold in all
+ */
+public record Intake(int maxUnsettled, int readAhead, int maxLeases) {
+  /** Nothing is received while the messages that wait for a poll take this much. */
+  static final long MAX_WAITING_BYTES = 32 << 20;
+
+  /** Each renewal is a request, and in an unordered group two writes of the broker. */
+  private static final int RENEWALS_PER_SECOND = 400;
+
+  private static final int FEWEST_LEASES = 1_000;
+  private static final int MOST_LEASES = 32_000;
+
+  /** The limits of a member with this lease and this many open receives. */
+  public static Intake of(int maxUnsettled, Duration invisible, int receives) {
+    long renewable = RENEWALS_PER_SECOND * InvisibleLeases.renewAfter(invisible).toMillis() / 1_000;
+    int maxLeases = (int) Math.max(FEWEST_LEASES, Math.min(MOST_LEASES, renewable));
+    return new Intake(maxUnsettled, 2 * receives * RocketSettings.MAX_BATCH, maxLeases);
+  }
+
+  /**
+   * How many more messages may be received.
+   *
+   * @param unsettled all messages that are held and not accepted
+   * @param waiting those of them that wait for a poll
+   * @param stalled how many of the waiting ones are in stalled lanes
+   */
+  int allowed(int unsettled, UndeliveredMessages waiting, int stalled) {
+    if (waiting.bytes() >= MAX_WAITING_BYTES) {
+      return 0;
+    }
+    int wanted = Math.min(maxUnsettled - unsettled, readAhead - waiting.size());
+    return (int) Math.max(0, Math.min(maxLeases - unsettled, (long) wanted + stalled));
+  }
+
+  /** The limit that keeps all lanes from receiving, as a clause; empty if there is none. */
+  Optional<String> limitReached(int unsettled, UndeliveredMessages waiting) {
+    if (unsettled >= maxLeases) {
+      return Optional.of(
+          String.format(
+              Locale.ROOT,
+              "this member holds the %,d RocketMQ leases that it can renew, and receives nothing"
+                  + " for any lane",
+              maxLeases));
+    }
+    if (waiting.bytes() >= MAX_WAITING_BYTES) {
+      return Optional.of(
+          "this member keeps %d MiB for lanes without room, and receives nothing for any lane"
+              .formatted(MAX_WAITING_BYTES >> 20));
+    }
+    return Optional.empty();
+  }
+}

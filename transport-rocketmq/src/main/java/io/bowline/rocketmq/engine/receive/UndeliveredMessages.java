@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.receive;
+
+import io.bowline.rocketmq.engine.receive.UnsettledMessages.Held;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * Received messages that wait until their lane has room. They stay leased, because returning one to
+ * the broker counts as a delivery attempt. Pure, for one thread.
+ */
+final class UndeliveredMessages {
+  /** A lane without room is stalled if it has handed out nothing for this long. */
+  static final Duration STALLED_AFTER = Duration.ofSeconds(1);
+
+  private static final class Lane {
+    private final int number;
+    private final Deque<Held> released = new ArrayDeque<>();
+    private final Deque<Held> fresh = new ArrayDeque<>();
+    private long movedAt;
+
+    /** Its room in the current call of {@link #next}. */
+    private int room;
+
+    private Lane(int number) {
+      this.number = number;
+    }
+
+    private int size() {
+      return released.size() + fresh.size();
+    }
+  }
+
+  private final Map<Integer, Lane> lanes = new HashMap<>();
+
+  /** The lanes with messages, in the order of their turns. */
+  private final Deque<Lane> turns = new ArrayDeque<>();
+
+  private int size;
+  private long bytes;
+
+  /** Adds a message behind the others of its lane. */
+  void addFresh(Held one, long now) {
+    laneFor(one, now).fresh.add(one);
+  }
+
+  /** Adds a released message that is due, ahead of those that were never handed out. */
+  void addReleased(Held one, long now) {
+    laneFor(one, now).released.add(one);
+  }
+
+  private Lane laneFor(Held one, long now) {
+    Lane lane = lanes.computeIfAbsent(one.delivery.lane(), Lane::new);
+    if (lane.size() == 0) {
+      lane.movedAt = now;
+      turns.add(lane);
+    }
+    size++;
+    bytes += one.delivery.size();
+    return lane;
+  }
+
+  /** Removes a message, if it is here. */
+  void remove(Held one) {
+    Lane lane = lanes.get(one.delivery.lane());
+    if (lane != null && (lane.released.remove(one) || lane.fresh.remove(one))) {
+      uncount(one);
+      if (lane.size() == 0) {
+        turns.remove(lane);
+      }
+    }
+  }
+
+  private void uncount(Held one) {
+    size--;
+    bytes -= one.delivery.size();
+  }
+
+  /** Removes and returns messages: one of each lane with room in turn, those of a lane in order. */
+  List<Held> next(int max, IntUnaryOperator room, long now) {
+    if (max == 0 || turns.isEmpty()) {
+      return List.of();
+    }
+    turns.forEach(lane -> lane.room = room.applyAsInt(lane.number));
+    List<Held> next = new ArrayList<>();
+    List<Lane> full = new ArrayList<>();
+    while (next.size() < max && !turns.isEmpty()) {
+      Lane lane = turns.remove();
+      if (lane.room-- <= 0) {
+        full.add(lane);
+        continue;
+      }
+      Held one = lane.released.isEmpty() ? lane.fresh.remove() : lane.released.remove();
+      uncount(one);
+      next.add(one);
+      lane.movedAt = now;
+      if (lane.size() > 0) {
+        turns.add(lane);
+      }
+    }
+    turns.addAll(full);
+    return next;
+  }
+
+  int size() {
+    return size;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  /** How many messages wait in stalled lanes. */
+  int stalled(IntUnaryOperator room, long now) {
+    int stalled = 0;
+    for (Lane lane : turns) {
+      if (now - lane.movedAt >= STALLED_AFTER.toNanos() && room.applyAsInt(lane.number) == 0) {
+        stalled += lane.size();
+      }
+    }
+    return stalled;
+  }
+}

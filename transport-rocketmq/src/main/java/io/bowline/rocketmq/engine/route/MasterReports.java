@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.route;
+
+import io.bowline.engine.Durations;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports lanes that wait for a master or have moved to other queues: in the log, and as the lost
+ * connection {@value #NAME}, which shows in metrics and health. Thread-safe.
+ */
+final class MasterReports {
+  private static final Logger log = LoggerFactory.getLogger(MasterReports.class);
+
+  static final String NAME = "masters";
+
+  /** How long a move stays reported, so that a health check sees it. */
+  private static final Duration AFTER_MOVE = Duration.ofMinutes(1);
+
+  private final RocketSettings settings;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /** The reported topics, each with the earliest end of its report. */
+  private final Map<String, Long> open = new HashMap<>();
+
+  private boolean closed;
+
+  MasterReports(RocketSettings settings) {
+    this.settings = settings;
+  }
+
+  synchronized void observe(String topic, Placement before, Placement next) {
+    if (closed) {
+      return;
+    }
+    long now = System.nanoTime();
+    if (next.hasMovedFrom(before)) {
+      end(topic);
+      report(
+          topic,
+          now + AFTER_MOVE.toNanos(),
+          ("the queues of topic %s changed from %s to %s, so its lanes moved: new messages can"
+                  + " overtake those of their key that a group has not read yet")
+              .formatted(topic, before.home(), next.home()));
+    } else if (!next.awaited().isEmpty()) {
+      report(
+          topic,
+          open.getOrDefault(topic, now),
+          ("the masters %s of topic %s are absent or read-only. To keep their order, lanes wait for"
+                  + " them up to %s (master.wait); a message sent just as they left may be out of"
+                  + " order")
+              .formatted(next.awaited(), topic, Durations.words(settings.masterWait())));
+    } else if (now - open.getOrDefault(topic, now) >= 0) {
+      end(topic);
+    }
+  }
+
+  private void report(String topic, long until, String what) {
+    if (warnings.allows(what)) {
+      log.warn("RocketMQ at {}: {}", settings.endpoints(), what);
+    }
+    if (open.put(topic, until) == null && open.size() == 1) {
+      settings.events().lost(NAME, what);
+    }
+  }
+
+  synchronized void nameServerFailed(String topic, TransportException failure) {
+    if (!closed && warnings.allows("name server")) {
+      log.warn(
+          "{}. An absent master of topic {} may be noticed too late to keep the order of its keys",
+          failure.getMessage(),
+          topic);
+    }
+  }
+
+  synchronized boolean isOpen(String topic) {
+    return open.containsKey(topic);
+  }
+
+  synchronized void end(String topic) {
+    if (open.remove(topic) != null && open.isEmpty()) {
+      settings.events().restored(NAME);
+    }
+  }
+
+  synchronized void close() {
+    closed = true;
+    open.clear();
+  }
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.send;
+
+import io.bowline.transport.Outgoing;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends one message at a time for each key, and for each lane for messages without a key; others in
+ * parallel. Neither client nor proxy keeps the order of concurrent sends (of 3,000 in one message
+ * group about 250 overtook another). The producer limits the waiting sends, and each ends at its
+ * own deadline. Thread-safe.
+ */
+final class KeySends {
+
+  /** A send that can be started. */
+  interface Send {
+    /**
+     * Starts it without waiting for its end.
+     *
+     * @param ended to be called once when it has ended, by any thread, also before this returns
+     */
+    void start(Runnable ended);
+  }
+
+  private record Key(String topic, int lane, @Nullable String key) {}
+
+  private final ConcurrentMap<Key, Line> lines = new ConcurrentHashMap<>();
+
+  /** The sends behind the one in flight; most keys have none. */
+  private final class Line implements Runnable {
+    private final Key key;
+    private @Nullable Deque<Send> waiting;
+    private boolean over;
+
+    /** Set by whichever comes first: the end of the send in flight, or the return of its start. */
+    private final AtomicBoolean met = new AtomicBoolean();
+
+    Line(Key key) {
+      this.key = key;
+    }
+
+    synchronized boolean joined(Send send) {
+      if (over) {
+        return false;
+      }
+      if (waiting == null) {
+        waiting = new ArrayDeque<>();
+      }
+      waiting.add(send);
+      return true;
+    }
+
+    private synchronized @Nullable Send next() {
+      Send next = waiting == null ? null : waiting.poll();
+      over = next == null;
+      return next;
+    }
+
+    /** The send in flight has ended. If its start still runs, that thread continues. */
+    @Override
+    public void run() {
+      if (!met.compareAndSet(false, true)) {
+        start(next());
+      }
+    }
+
+    /** Starts a send, and those behind it that end while they are started: without recursion. */
+    void start(@Nullable Send first) {
+      for (Send send = first; send != null; send = next()) {
+        met.set(false);
+        send.start(this);
+        if (met.compareAndSet(false, true)) {
+          return;
+        }
+      }
+      lines.remove(key, this);
+    }
+  }
+
+  /**
+   * Starts a send now, or when all earlier ones of its key have ended, on the thread that ends the
+   * last one.
+   */
+  void add(Outgoing message, Send send) {
+    Key key = new Key(message.topic(), message.lane(), message.key());
+    Line mine = new Line(key);
+    for (Line there = lines.putIfAbsent(key, mine);
+        there != null;
+        there = lines.putIfAbsent(key, mine)) {
+      if (there.joined(send)) {
+        return;
+      }
+      // It has just ended.
+      lines.remove(key, there);
+    }
+    mine.start(send);
+  }
+
+  /** The number of keys with sends in flight. */
+  int size() {
+    return lines.size();
+  }
+}

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.send;
+
+import apache.rocketmq.v2.ClientType;
+import apache.rocketmq.v2.Encoding;
+import apache.rocketmq.v2.MessageType;
+import apache.rocketmq.v2.Publishing;
+import apache.rocketmq.v2.SendMessageRequest;
+import apache.rocketmq.v2.SendMessageResponse;
+import apache.rocketmq.v2.Settings;
+import apache.rocketmq.v2.SystemProperties;
+import io.bowline.engine.Durations;
+import io.bowline.rocketmq.engine.connect.ProxyCalls;
+import io.bowline.rocketmq.engine.connect.ProxySessions;
+import io.bowline.rocketmq.engine.connect.RocketClient;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
+import io.bowline.rocketmq.engine.connect.RocketVerdicts;
+import io.bowline.rocketmq.engine.connect.Rpc;
+import io.bowline.rocketmq.engine.message.RocketMessages;
+import io.bowline.rocketmq.engine.route.Placement;
+import io.bowline.rocketmq.engine.route.TopicRoute;
+import io.bowline.rocketmq.engine.route.TopicRoutes;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.rocketmq.client.apis.message.Message;
+import org.apache.rocketmq.client.java.message.MessageIdCodec;
+import org.apache.rocketmq.client.java.misc.Utilities;
+import org.apache.rocketmq.client.java.route.Endpoints;
+import org.apache.rocketmq.shaded.com.google.protobuf.ByteString;
+import org.apache.rocketmq.shaded.com.google.protobuf.util.Timestamps;
+import org.jspecify.annotations.Nullable;
+
+/** Sends each message by one request, to the proxy of its lane. Thread-safe. */
+public final class ProxyProducer {
+  private final RocketSettings settings;
+  private final TopicRoutes routes;
+  private final ProxyCalls calls;
+  private final ProxySessions sessions;
+  private final ConnectionState connection;
+  private volatile long answeredAt = System.nanoTime();
+
+  public ProxyProducer(RocketClient client, TopicRoutes routes) {
+    this.routes = routes;
+    settings = client.settings();
+    calls = client.calls();
+    connection = new ConnectionState(settings.events());
+    // Without topics: a proxy refuses the whole session if one of them is not permitted, and only
+    // transactional messages need them.
+    Settings announced =
+        client
+            .announcement(ClientType.PRODUCER)
+            .setPublishing(Publishing.newBuilder().setValidateMessageType(true))
+            .build();
+    sessions = new ProxySessions(calls, client.workers(), announced, settings.lookupTimeout());
+  }
+
+  /** Prepares the request for a message of a lane. */
+  Request request(Message message, int lane) {
+    return new Request(message, lane);
+  }
+
+  /** One request; it is never repeated. */
+  final class Request {
+    private final Message message;
+    private final int lane;
+    private final long sentAt = System.nanoTime();
+    private @Nullable CompletableFuture<?> call;
+    private boolean abandoned;
+
+    private Request(Message message, int lane) {
+      this.message = message;
+      this.lane = lane;
+    }
+
+    /**
+     * Sends it, unless its lane has to wait.
+     *
+     * @param confirmed receives the broker's id of the message, on any thread
+     * @param failed receives the failure instead
+     */
+    void send(Consumer<String> confirmed, Consumer<Throwable> failed) {
+      TopicRoute route = routes.of(message.getTopic());
+      var unused =
+          route
+              .forSending()
+              .thenCompose(placement -> sendTo(proxy(placement), route))
+              .whenComplete(
+                  (answers, failure) -> {
+                    if (failure == null || RocketVerdicts.isAnswer(failure)) {
+                      answeredAt = System.nanoTime();
+                    }
+                    connection.ended(failure);
+                    if (failure == null) {
+                      confirmed.accept(answers.get(0).getEntries(0).getMessageId());
+                      return;
+                    }
+                    if (!(RocketVerdicts.unwrapped(failure) instanceof TransportException)) {
+                      route.doubt();
+                    }
+                    failed.accept(failure);
+                  });
+    }
+
+    private Endpoints proxy(Placement placement) {
+      return placement.proxyFor(RocketMessages.groupOf(lane)).orElseThrow(() -> waits(placement));
+    }
+
+    private TransportException waits(Placement placement) {
+      String why =
+          placement.awaited().isEmpty()
+              ? "its queue is not writable at present"
+              : "to keep its order, it waits for the masters %s, for up to %s (master.wait)"
+                  .formatted(placement.awaited(), Durations.words(settings.masterWait()));
+      return new TransportException(
+          Verdict.NOT_STORED,
+          "Nothing was sent to lane %d of topic %s: %s".formatted(lane, message.getTopic(), why));
+    }
+
+    /** A refused session is no reason to hold it back: the answer to a send says more. */
+    private CompletableFuture<List<SendMessageResponse>> sendTo(Endpoints proxy, TopicRoute route) {
+      CompletableFuture<Integer> limit =
+          sessions
+              .at(proxy)
+              .exceptionallyCompose(ProxySessions::unlessRefused)
+              .thenApply(given -> given.getPublishing().getMaxBodySize());
+      if (limit.isDone()) {
+        return limit.thenCompose(bytes -> start(proxy, bytes));
+      }
+      // A master may leave while the producer registers.
+      return limit.thenCompose(
+          bytes -> route.forSending().thenCompose(later -> start(proxy(later), bytes)));
+    }
+
+    /** Nothing may start after it was abandoned, since the next message of its key has then. */
+    private synchronized CompletableFuture<List<SendMessageResponse>> start(
+        Endpoints proxy, int maxBodyBytes) {
+      if (abandoned) {
+        throw new CancellationException();
+      }
+      int bytes = message.getBody().remaining();
+      if (maxBodyBytes > 0 && bytes > maxBodyBytes) {
+        throw TransportException.ofMessage(
+            "A message to topic %s was not sent: its body size of %d bytes exceeds the proxy's maxMessageSize of %d"
+                .formatted(message.getTopic(), bytes, maxBodyBytes),
+            null);
+      }
+      var started = calls.call(proxy, Rpc.SEND, encoded(message), settings.sendRequestTimeout());
+      call = started;
+      return started;
+    }
+
+    /** Its answer is no longer awaited. */
+    void abandon() {
+      CompletableFuture<?> started;
+      synchronized (this) {
+        abandoned = true;
+        started = call;
+      }
+      if (started != null) {
+        started.cancel(false);
+      }
+      long now = System.nanoTime();
+      long timeout = settings.confirmTimeout().toNanos();
+      // A send that waited for most of its time shows nothing about its connection.
+      if (now - answeredAt >= timeout && now - sentAt >= timeout / 2) {
+        connection.lost("no answer for " + settings.confirmTimeout());
+      }
+    }
+  }
+
+  private SendMessageRequest encoded(Message message) {
+    SystemProperties.Builder properties =
+        SystemProperties.newBuilder()
+            .addAllKeys(message.getKeys())
+            .setMessageId(MessageIdCodec.getInstance().nextMessageId().toString())
+            .setBornTimestamp(Timestamps.fromMillis(System.currentTimeMillis()))
+            .setBornHost(Utilities.hostName())
+            .setBodyEncoding(Encoding.IDENTITY)
+            .setMessageType(
+                message.getMessageGroup().isPresent() ? MessageType.FIFO : MessageType.NORMAL);
+    message.getTag().ifPresent(properties::setTag);
+    message.getMessageGroup().ifPresent(properties::setMessageGroup);
+    SendMessageRequest.Builder request = SendMessageRequest.newBuilder();
+    request
+        .addMessagesBuilder()
+        .setTopic(RocketClient.resource(settings, message.getTopic()))
+        .setSystemProperties(properties)
+        .putAllUserProperties(message.getProperties())
+        .setBody(ByteString.copyFrom(message.getBody()));
+    return request.build();
+  }
+
+  /** Sends that are abandoned from now on report no lost connection. */
+  void close() {
+    connection.close();
+    sessions.close().join();
+  }
+}

@@ -1,0 +1,499 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.admin;
+
+import static io.bowline.rocketmq.SecuredRocket.BOSS;
+import static io.bowline.rocketmq.SecuredRocket.CERTIFICATES;
+import static io.bowline.rocketmq.SecuredRocket.PASSWORD;
+import static io.bowline.rocketmq.SecuredRocket.assertSays;
+import static io.bowline.rocketmq.SecuredRocket.openAt;
+import static io.bowline.rocketmq.SecuredRocket.refusal;
+import static io.bowline.rocketmq.SecuredRocket.trusting;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.bowline.audit.Durability;
+import io.bowline.audit.Finding.Status;
+import io.bowline.audit.TopicAudit;
+import io.bowline.rocketmq.ClassicRocket;
+import io.bowline.rocketmq.FakeProxy;
+import io.bowline.rocketmq.Reading;
+import io.bowline.rocketmq.RocketTransportProvider;
+import io.bowline.rocketmq.SecuredRocket;
+import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.connect.RocketVerdicts;
+import io.bowline.rocketmq.engine.message.RocketNames;
+import io.bowline.testkit.Disclosure;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.LocalRocket;
+import io.bowline.testkit.tls.TestCertificates;
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.Credentials;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.rocketmq.acl.common.AclClientRPCHook;
+import org.apache.rocketmq.acl.common.SessionCredentials;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** On a RocketMQ that asks who calls and that shows a certificate. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("long")
+final class RocketSecurityIT {
+  @TempDir static Path shown;
+  private static SecuredRocket secured;
+  private static LocalRocket server;
+
+  private final String topic = "secure." + UUID.randomUUID();
+
+  @BeforeAll
+  static void start() throws Exception {
+    secured = new SecuredRocket(shown);
+    server = secured.server();
+  }
+
+  @AfterAll
+  static void stop() {
+    secured.close();
+  }
+
+  private static Outgoing message(String topic, String text) {
+    return new Outgoing(text, topic, 0, "k", Map.of(), text.getBytes(UTF_8));
+  }
+
+  @Test
+  @Order(1)
+  void aKnownUserSendsAndReceivesOverTls() {
+    try (Transport transport = secured.open()) {
+      transport.admin().ensure(TopicSpec.of(topic).groups("g"));
+      transport.send(message(topic, "hello")).join();
+      try (Subscription reader =
+          transport.subscribe(new SubscriptionSpec(topic, "g", 10), Reading.ANY_LANE)) {
+        List<Delivery> got = Reading.receive(reader, some -> !some.isEmpty());
+        assertEquals("hello", Reading.text(got.get(0)));
+      }
+    }
+  }
+
+  @Test
+  @Order(1)
+  void authoritiesMayBeNamedAsPem() {
+    Map<String, String> pem =
+        Map.of(
+            "ssl", "true",
+            "ssl.trust.store", CERTIFICATES.authority().toString(),
+            "ssl.trust.store.type", "PEM");
+    secured.open(BOSS + ":" + PASSWORD + "@", pem).close();
+  }
+
+  @Test
+  @Order(1)
+  void wrongCredentialsAreRefusedAtOnce() {
+    Map<String, String> tls = trusting(CERTIFICATES.trustStore());
+    assertSays(
+        secured.refusal(BOSS + ":wrong@", tls), "does not accept these credentials", "signature");
+    assertSays(
+        secured.refusal("nobody:wrong@", tls), "does not accept these credentials", "nobody");
+    assertSays(secured.refusal("", tls), "does not accept these credentials");
+    assertSays(secured.refusal("", Map.of("ssl", "false")), "does not accept these credentials");
+  }
+
+  @Test
+  @Order(1)
+  void anUntrustedCertificateIsRefusedAtOnce() {
+    String credentials = BOSS + ":" + PASSWORD + "@";
+    assertSays(
+        secured.refusal(credentials, trusting(CERTIFICATES.otherTrustStore())),
+        "not trusted",
+        "ssl.trust.store");
+    assertSays(
+        secured.refusal(credentials, Map.of("ssl", "true")), "not trusted", "ssl.trust.store");
+  }
+
+  @Test
+  @Order(1)
+  void aCertificateForAnotherHostIsRefusedAtOnce() throws IOException {
+    try (FakeProxy other = new FakeProxy("127.0.0.2", CERTIFICATES.server())) {
+      String elsewhere = "rocketmq://127.0.0.2:" + other.port();
+      assertSays(
+          refusal(elsewhere, "", trusting(CERTIFICATES.trustStore())),
+          "127.0.0.2",
+          "not for this host");
+    }
+  }
+
+  @Test
+  @Order(1)
+  void aPortWithoutTlsIsRefusedAtOnce() throws Exception {
+    try (ServerSocket plain = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+      Thread answering = new Thread(() -> answerInTheClear(plain), "answering-in-the-clear");
+      answering.setDaemon(true);
+      answering.start();
+      String at = "rocketmq://127.0.0.1:" + plain.getLocalPort();
+      Map<String, String> tls = trusting(CERTIFICATES.trustStore());
+      assertSays(refusal(at, BOSS + ":" + PASSWORD + "@", tls), "does not speak TLS", "ssl=false");
+    }
+  }
+
+  private static void answerInTheClear(ServerSocket server) {
+    try (Socket client = server.accept()) {
+      client.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(UTF_8));
+      client.getInputStream().readAllBytes();
+    } catch (IOException e) {
+      // It ends with the test.
+    }
+  }
+
+  @Test
+  @Order(1)
+  void anyCertificateIsAcceptedOnlyIfAskedFor() {
+    Map<String, String> any = Map.of("ssl", "true", "ssl.verify", "false");
+    secured.open(BOSS + ":" + PASSWORD + "@", any).close();
+  }
+
+  @Test
+  @Order(1)
+  void aSendWithoutPermissionIsRefused() throws Exception {
+    String other = topic + ".other";
+    try (Transport boss = secured.open()) {
+      boss.admin().ensure(TopicSpec.of(topic));
+      boss.admin().ensure(TopicSpec.of(other));
+    }
+    String user = "writer" + UUID.randomUUID().toString().substring(0, 8);
+    allow(user, "Topic:" + RocketNames.topic(topic));
+    String proxyOnly = server.address().substring(0, server.address().indexOf('?'));
+    Map<String, String> tls = trusting(CERTIFICATES.trustStore());
+    try (Transport writer = openAt(proxyOnly, user + ":" + PASSWORD + "@", tls)) {
+      writer.send(message(topic, "allowed")).join();
+      TransportException refused = failure(writer, other);
+      assertEquals(Verdict.REFUSED, refused.verdict());
+      assertSays(String.valueOf(refused.getMessage()), "permission", user);
+    }
+  }
+
+  @Test
+  @Order(1)
+  void aForbiddenTopicKeepsNoOtherFromBeingWritten() throws Exception {
+    String forbidden = topic + ".other";
+    try (Transport boss = secured.open()) {
+      boss.admin().ensure(TopicSpec.of(topic));
+      boss.admin().ensure(TopicSpec.of(forbidden));
+    }
+    String user = "writer" + UUID.randomUUID().toString().substring(0, 8);
+    allow(user, "Topic:" + RocketNames.topic(topic));
+    try (Transport writer = openAtProxy(user)) {
+      TransportException refused = failure(writer, forbidden);
+      assertEquals(Verdict.REFUSED, refused.verdict());
+      assertFalse(refused.isOfMessage());
+      writer.send(message(topic, "allowed")).join();
+    }
+  }
+
+  @Test
+  @Order(1)
+  void sendingRecoversWhenARefusedLoginIsCorrected() throws Exception {
+    try (Transport boss = secured.open()) {
+      boss.admin().ensure(TopicSpec.of(topic));
+    }
+    String user = "writer" + UUID.randomUUID().toString().substring(0, 8);
+    allow(user, "Topic:" + RocketNames.topic(topic));
+    DefaultMQAdminExt tools = bossTools();
+    try (Transport used = openAtProxy(user);
+        Transport unused = openAtProxy(user)) {
+      used.send(message(topic, "before")).join();
+      tools.updateUser(server.broker(), user, "another" + PASSWORD, "Normal", "enable");
+      Patience.until("the login is refused", () -> !isConfirmed(used));
+      for (Transport each : List.of(used, unused)) {
+        TransportException refused = failure(each, topic);
+        assertEquals(Verdict.REFUSED, refused.verdict());
+        assertFalse(refused.isOfMessage());
+      }
+      tools.updateUser(server.broker(), user, PASSWORD, "Normal", "enable");
+      Patience.until("both send again", () -> isConfirmed(used) && isConfirmed(unused));
+    } finally {
+      close(tools);
+    }
+  }
+
+  @Test
+  @Order(1)
+  void aChangedPasswordIsTakenFromTheSupplier() throws Exception {
+    String user = "rotating" + UUID.randomUUID().toString().substring(0, 8);
+    allow(
+        user,
+        List.of("Create", "Get", "Update", "Pub", "Sub"),
+        "Topic:" + RocketNames.topic(topic),
+        "Group:g");
+    AtomicReference<String> password = new AtomicReference<>(PASSWORD);
+    TransportConfig config =
+        Patience.config(server.address())
+            .credentials(() -> Credentials.of(user, String.valueOf(password.get())));
+    DefaultMQAdminExt tools = bossTools();
+    try (Transport service = new RocketTransportProvider().open(config);
+        Transport watcher = new RocketTransportProvider().open(config);
+        Transport fixed = openAtProxy(user)) {
+      service.admin().ensure(TopicSpec.of(topic).groups("g"));
+      try (Subscription reader =
+          service.subscribe(new SubscriptionSpec(topic, "g", 10), Reading.ANY_LANE)) {
+        tools.updateUser(server.broker(), user, "another" + PASSWORD, "Normal", "enable");
+        Patience.until("the old password is refused", () -> !isConfirmed(fixed));
+        password.set("another" + PASSWORD);
+        service.send(message(topic, "after")).join();
+        assertTrue(watcher.admin().backlog(topic, "g").messages() > 0);
+        Reading.receive(reader, got -> got.stream().map(Reading::text).anyMatch("after"::equals));
+      }
+    } finally {
+      close(tools);
+    }
+  }
+
+  private static Transport openAtProxy(String user) {
+    String proxyOnly = server.address().substring(0, server.address().indexOf('?'));
+    return openAt(proxyOnly, user + ":" + PASSWORD + "@", Map.of("ssl", "false"));
+  }
+
+  private boolean isConfirmed(Transport by) {
+    return by.send(message(topic, "text")).handle((receipt, failure) -> failure == null).join();
+  }
+
+  @Test
+  @Order(1)
+  void anAuditWithoutPermissionDoesNotPass() throws Exception {
+    try (Transport boss = secured.open()) {
+      boss.admin().ensure(TopicSpec.of(topic));
+      assertEquals(Durability.LOCAL_SYNC, boss.admin().audit(topic).durability());
+    }
+    String user = "writer" + UUID.randomUUID().toString().substring(0, 8);
+    allow(user, "Topic:" + RocketNames.topic(topic));
+    Map<String, String> tls = trusting(CERTIFICATES.trustStore());
+    try (Transport writer = openAt(server.address(), user + ":" + PASSWORD + "@", tls)) {
+      TopicAudit audit = writer.admin().audit(topic);
+      assertEquals(Durability.UNVERIFIED, audit.durability());
+      assertEquals(audit.findings(), audit.findings(Status.UNVERIFIABLE));
+      assertSays(audit.findings().get(0).toString(), "refuses to report", "grant this user");
+    }
+  }
+
+  private static TransportException failure(Transport transport, String topic) {
+    CompletionException failed =
+        assertThrows(
+            CompletionException.class, () -> transport.send(message(topic, "text")).join());
+    return assertInstanceOf(TransportException.class, failed.getCause());
+  }
+
+  @Test
+  @Order(1)
+  void theRightsToSendAndReceiveSufficeToSubscribeWithANameServer() throws Exception {
+    try (Transport boss = secured.open()) {
+      boss.admin().ensure(TopicSpec.of(topic).groups("g"));
+    }
+    String user = "service" + UUID.randomUUID().toString().substring(0, 8);
+    allow(user, "Topic:" + RocketNames.topic(topic), "Group:g");
+    Map<String, String> tls = trusting(CERTIFICATES.trustStore());
+    try (Transport service = openAt(server.address(), user + ":" + PASSWORD + "@", tls)) {
+      service.send(message(topic, "hello")).join();
+      try (Subscription reader =
+          service.subscribe(new SubscriptionSpec(topic, "g", 10), Reading.ANY_LANE)) {
+        List<Delivery> got = Reading.receive(reader, some -> !some.isEmpty());
+        assertEquals("hello", Reading.text(got.get(0)));
+      }
+    }
+  }
+
+  @Test
+  @Order(1)
+  void retriesAreDeliveredWithTheRightToReceiveAlone() throws Exception {
+    String onTopic = "Topic:" + RocketNames.topic(topic);
+    String user = "service" + UUID.randomUUID().toString().substring(0, 8);
+    allow(user, onTopic, "Group:switched");
+    Map<String, String> options = new HashMap<>(trusting(CERTIFICATES.trustStore()));
+    options.put("invisible", "5s");
+    DefaultMQAdminExt tools = bossTools();
+    ClassicRocket operator = new ClassicRocket(tools, server.broker());
+    SubscriptionSpec spec = new SubscriptionSpec(topic, "switched", 10);
+    operator.group("switched", false, 16);
+    try (Transport boss = secured.open();
+        Transport service = openAt(server.address(), user + ":" + PASSWORD + "@", options);
+        Transport counter = openWith(List.of("Get", "Sub"), onTopic, "Group:switched");
+        Transport watcher = openWith(List.of("Get"), onTopic, "Group:switched")) {
+      boss.admin().ensure(TopicSpec.of(topic));
+      boss.send(message(topic, "returned")).join();
+      try (Subscription first = boss.subscribe(spec, Reading.ANY_LANE)) {
+        Patience.until("it came", () -> !first.poll(1, Duration.ofMillis(200)).isEmpty());
+      }
+      operator.group("switched", true, GroupSetup.NEVER_TO_DLQ);
+      Patience.until(
+          "it is counted",
+          () -> counter.admin().backlog(topic, "switched").heldBack().contains("up to 1 wait"));
+      assertSays(watcher.admin().backlog(topic, "switched").heldBack(), "grant Get on group");
+
+      try (Subscription second = service.subscribe(spec, Reading.ANY_LANE)) {
+        assertEquals(
+            "returned", Reading.text(Reading.receive(second, got -> !got.isEmpty()).get(0)));
+      }
+      Patience.until(
+          "it is committed", () -> counter.admin().backlog(topic, "switched").messages() == 0);
+    } finally {
+      close(tools);
+    }
+  }
+
+  @Test
+  @Order(1)
+  void ensureTheAuditAndTheBacklogNeedNoMoreThanTheManualSays() throws Exception {
+    String onTopic = "Topic:" + RocketNames.topic(topic);
+    ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+    Logger log = (Logger) LoggerFactory.getLogger(RocketAdmin.class);
+    log.addAppender(warnings);
+    warnings.start();
+    List<String> making = List.of("Create", "Get", "Update", "Pub");
+    try (Transport maker = openWith(making, onTopic, "Group:g")) {
+      Provisioning made = maker.admin().ensure(TopicSpec.of(topic).lanes(3).groups("g"));
+      assertTrue(made.isAsAsked(), made::toString);
+    } finally {
+      log.detachAppender(warnings);
+    }
+    assertEquals(List.of(), warnings.list);
+    try (Transport auditor = openWith(List.of("Get"), onTopic)) {
+      assertEquals(Durability.LOCAL_SYNC, auditor.admin().audit(topic).durability());
+    }
+    try (Transport watcher = openWith(List.of("Get"), onTopic, "Group:g")) {
+      assertEquals(0, watcher.admin().backlog(topic, "g").messages());
+    }
+  }
+
+  /** As a user who may do this to these topics and groups, and nothing else. */
+  private static Transport openWith(List<String> actions, String... resources) throws Exception {
+    String user = "user" + UUID.randomUUID().toString().substring(0, 8);
+    allow(user, actions, resources);
+    return openAt(
+        server.address(), user + ":" + PASSWORD + "@", trusting(CERTIFICATES.trustStore()));
+  }
+
+  /** Sending to these topics and receiving from them in these groups, and nothing else. */
+  private static void allow(String user, String... resources) throws Exception {
+    allow(user, List.of("Pub", "Sub"), resources);
+  }
+
+  private static void allow(String user, List<String> actions, String... resources)
+      throws Exception {
+    DefaultMQAdminExt tools = bossTools();
+    tools.createUser(server.broker(), user, PASSWORD, "Normal");
+    tools.createAcl(
+        server.broker(), "User:" + user, List.of(resources), actions, List.of(), "Allow");
+    close(tools);
+  }
+
+  private static DefaultMQAdminExt bossTools() throws Exception {
+    DefaultMQAdminExt tools =
+        new DefaultMQAdminExt(new AclClientRPCHook(new SessionCredentials(BOSS, PASSWORD)));
+    tools.setNamesrvAddr(BrokerAddress.parse(server.address()).query().get("namesrv"));
+    tools.setInstanceName("boss-" + UUID.randomUUID()); // or it shares what the last one closes
+    tools.start();
+    return tools;
+  }
+
+  private static void close(DefaultMQAdminExt tools) {
+    Thread closing = new Thread(tools::shutdown, "closing-the-tools");
+    closing.setDaemon(true);
+    closing.start();
+  }
+
+  @Test
+  @Order(1)
+  void noErrorContainsASecret() {
+    List<ILoggingEvent> reported = new ArrayList<>();
+    ListAppender<ILoggingEvent> ear = new ListAppender<>();
+    Logger root = (Logger) LoggerFactory.getLogger("io.bowline");
+    root.setLevel(Level.TRACE);
+    root.addAppender(ear);
+    ear.start();
+    Map<String, String> options = new HashMap<>(trusting(CERTIFICATES.trustStore()));
+    options.put("token", "Token5ecretIndeed");
+    StringBuilder all = new StringBuilder();
+    try {
+      for (String password : List.of(PASSWORD, PASSWORD + "x")) {
+        try (Transport transport = secured.open(BOSS + ":" + password + "@", options)) {
+          all.append(transport).append(failure(transport, "nowhere"));
+        } catch (TransportException e) {
+          all.append(Disclosure.of(e));
+        }
+      }
+    } finally {
+      root.detachAppender(ear);
+      root.setLevel(null);
+      reported.addAll(ear.list);
+    }
+    reported.forEach(each -> all.append(each.getFormattedMessage()).append('\n'));
+    assertSays(all.toString(), "Connected to", "check signature failed");
+    for (String secret : List.of(PASSWORD, "Token5ecret", CERTIFICATES.password())) {
+      assertFalse(all.toString().contains(secret), () -> "a secret is in: " + all);
+    }
+  }
+
+  /** At first the client knows only of a refused connection; it asks again within some seconds. */
+  private void awaitDistrust(Transport transport) {
+    Patience.until(
+        "a send fails for lack of trust",
+        () -> {
+          TransportException failed = failure(transport, topic);
+          assertEquals(Verdict.NOT_STORED, failed.verdict(), failed.getMessage());
+          return RocketVerdicts.provesNoTrust(failed);
+        });
+  }
+
+  @Test
+  @Order(2)
+  void aProxyThatComesBackWithABadCertificateGetsNothing() throws Exception {
+    try (Transport transport = secured.open()) {
+      transport.admin().ensure(TopicSpec.of(topic));
+      transport.send(message(topic, "before")).join();
+      for (TestCertificates.Identity bad :
+          List.of(CERTIFICATES.expired(), CERTIFICATES.untrusted())) {
+        server.kill();
+        secured.show(bad);
+        server.start();
+        awaitDistrust(transport);
+        String said =
+            secured.refusal(BOSS + ":" + PASSWORD + "@", trusting(CERTIFICATES.trustStore()));
+        assertSays(said, bad.equals(CERTIFICATES.expired()) ? "expired" : "not trusted");
+      }
+    }
+  }
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Which versions of RocketMQ's client are accepted. */
+final class ClientJarTest {
+  @ParameterizedTest
+  @ValueSource(strings = {"5.0.7", "5.1.0", "6.2.0-SNAPSHOT"})
+  void anUnfitVersionIsRefusedWithTheRemedy(String version) {
+    TransportException refused =
+        assertThrows(TransportException.class, () -> ClientJar.checkVersion(version));
+    assertEquals(Verdict.REFUSED, refused.verdict());
+    assertTrue(refused.toString().contains(version + ". Use "), refused::toString);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"5.2.0", "5.2.2", "5.10.0", "null"})
+  void aLaterOrUnknownVersionPasses(String version) {
+    assertDoesNotThrow(() -> ClientJar.checkVersion(version));
+  }
+}

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import apache.rocketmq.v2.Code;
+import io.bowline.rocketmq.FakeProxy;
+import io.bowline.rocketmq.Reading;
+import io.bowline.rocketmq.RocketTransportProvider;
+import io.bowline.rocketmq.SecuredRocket;
+import io.bowline.rocketmq.engine.group.WatchSchedule;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.faults.FaultProxy;
+import io.bowline.testkit.tls.TestCertificates;
+import io.bowline.transport.Credentials;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.apache.rocketmq.client.java.rpc.Signature;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Connections are shared, and replaced with the present certificates and credentials. */
+final class RocketConnectionsTest {
+  private static final SubscriptionSpec SPEC = new SubscriptionSpec("topic", "group", 10);
+
+  private final FakeProxy fake = new FakeProxy();
+  private final FaultProxy way = FaultProxy.to("127.0.0.1", fake.port());
+  private final TransportConfig config = Patience.config("rocketmq://127.0.0.1:" + way.port());
+
+  RocketConnectionsTest() throws IOException {}
+
+  @AfterEach
+  void close() {
+    way.close();
+    fake.close();
+  }
+
+  private static Transport open(TransportConfig config) {
+    return new RocketTransportProvider().open(config);
+  }
+
+  private static boolean isConfirmed(Transport by) {
+    return by.send(new Outgoing("id", "topic", 0, "k", Map.of(), new byte[1]))
+        .handle((receipt, failure) -> failure == null)
+        .join();
+  }
+
+  @Test
+  void aMemberReplacesASilentlyDroppedConnection() throws IOException {
+    try (FakeProxy next = new FakeProxy();
+        Transport transport = open(config.properties(Map.of("await", "1ms")));
+        Subscription member = transport.subscribe(SPEC, Reading.ANY_LANE)) {
+      fake.deliversTo(member, 0);
+      way.freezePresent();
+      way.leadTo("127.0.0.1", next.port());
+      next.deliversTo(member, 1);
+    }
+  }
+
+  @Test
+  void aMemberRegistersAgainAtAProxyThatForgotIt() {
+    try (Transport transport = open(config);
+        Subscription member = transport.subscribe(SPEC, Reading.ANY_LANE)) {
+      fake.holdsReceivesOf("broker-a");
+      Patience.until("its receive waits", () -> fake.heldReceives() > 0);
+      fake.forgetsClients();
+      fake.holdsReceivesOf("");
+      fake.deliversTo(member, 0);
+    }
+  }
+
+  @Test
+  void aSilentProxyIsLeftForTheNextAddress() {
+    String both = "rocketmq://127.0.0.1:%d,127.0.0.1:%d".formatted(way.port(), fake.port());
+    try (Transport transport = open(Patience.config(both).confirmTimeout(Duration.ofSeconds(2)))) {
+      Patience.until("a send is confirmed", () -> isConfirmed(transport));
+      way.freeze();
+      Patience.until("the other proxy confirms", () -> isConfirmed(transport));
+    }
+  }
+
+  @Test
+  void idleMembersShareAConnectionAndOpenOneReceiveEach() {
+    fake.holdsReceivesOf("broker-a");
+    int count = SharedConnections.MEMBERS_PER_CONNECTION;
+    try (Transport transport = open(config.properties(Map.of("await", "20s")))) {
+      List<Subscription> members =
+          Stream.generate(() -> transport.subscribe(SPEC, Reading.ANY_LANE)).limit(count).toList();
+      Patience.until("all members receive", () -> fake.heldReceives() >= count);
+      assertEquals(count, fake.heldReceives());
+      way.awaitOpenAtMost(2, Patience.limit());
+      fake.holdsReceivesOf("");
+      members.forEach(Subscription::close);
+    }
+    way.awaitOpenAtMost(0, Patience.limit());
+  }
+
+  @Test
+  void rotatedKeysFailNoSendAndEndNoMember() {
+    AtomicReference<Credentials> keys = new AtomicReference<>(Credentials.of("old", "secret"));
+    fake.acceptsOnly("old");
+    try (Transport transport = open(config.credentials(keys::get))) {
+      assertTrue(isConfirmed(transport));
+      keys.set(Credentials.of("new", "secret").token("temporary"));
+      fake.acceptsOnly("new");
+      fake.answers(
+          request ->
+              Optional.of(
+                  FakeProxy.header(Signature.SESSION_TOKEN_KEY).equals("temporary")
+                      ? Code.OK
+                      : Code.FORBIDDEN));
+      assertTrue(isConfirmed(transport));
+      assertEquals(2, fake.sends().size());
+      try (Subscription member = transport.subscribe(SPEC, Reading.ANY_LANE)) {
+        fake.acceptsOnly("late");
+        Patience.until("the refusal is reported", () -> member.readFailure().isPresent());
+        keys.set(Credentials.of("late", "secret"));
+        fake.deliversTo(member, 0);
+      }
+    }
+  }
+
+  @Test
+  void expiringKeysAreRenewedWithoutARefusal() {
+    AtomicReference<Credentials> keys =
+        new AtomicReference<>(Credentials.of("old", "secret").expiry(Instant.now().plusSeconds(2)));
+    Login login = new Login(RocketSettings.of(config.credentials(keys::get)), new Workers());
+    keys.set(Credentials.of("new", "secret"));
+    Patience.until(
+        "the new keys are used", () -> Credentials.of("new", "secret").equals(login.current()));
+  }
+
+  @Test
+  void aTokenInTheAddressIsRefusedBesideASupplier() {
+    TransportConfig both =
+        config.properties(Map.of("token", "t")).credentials(() -> Credentials.of("key", "secret"));
+    SecuredRocket.assertSays(
+        assertThrows(TransportException.class, () -> open(both)).toString(), "Credentials.token");
+  }
+
+  @Test
+  void aNewConnectionReadsTheTrustStoreAgain(@TempDir Path folder) throws IOException {
+    TestCertificates certificates = TestCertificates.get();
+    Path store = Files.copy(certificates.trustStore(), folder.resolve("trusted"));
+    try (FakeProxy before = new FakeProxy("127.0.0.1", certificates.server());
+        FakeProxy renewed = new FakeProxy("127.0.0.1", certificates.untrusted())) {
+      way.leadTo("127.0.0.1", before.port());
+      try (Transport transport = open(config.properties(SecuredRocket.trusting(store)));
+          Subscription member = transport.subscribe(SPEC, Reading.ANY_LANE)) {
+        way.leadTo("127.0.0.1", renewed.port());
+        way.cutAll();
+        assertFalse(isConfirmed(transport));
+        assertFalse(isConfirmed(transport));
+        Files.copy(certificates.otherTrustStore(), store, StandardCopyOption.REPLACE_EXISTING);
+        Patience.until("a send is confirmed", () -> isConfirmed(transport));
+        renewed.deliversTo(member, 0);
+      }
+    }
+  }
+
+  @Test
+  void theRoutineChecksOfManyMembersTakeTurns() {
+    WatchSchedule schedule = new WatchSchedule(new Workers());
+    long now = System.nanoTime();
+    List<Long> millis = Stream.generate(() -> schedule.takeTurn(now) / 1_000_000).limit(3).toList();
+    assertEquals(List.of(5_000L, 5_500L, 6_000L), millis);
+  }
+}

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.receive;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.rocketmq.Views;
+import io.bowline.rocketmq.engine.message.MessagePosition;
+import io.bowline.rocketmq.engine.message.RocketDelivery;
+import io.bowline.rocketmq.engine.receive.UnsettledMessages.Arrival;
+import io.bowline.rocketmq.engine.receive.UnsettledMessages.Held;
+import io.bowline.rocketmq.engine.receive.UnsettledMessages.State;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.IntUnaryOperator;
+import org.apache.rocketmq.client.apis.ClientServiceProvider;
+import org.apache.rocketmq.client.apis.message.Message;
+import org.apache.rocketmq.client.apis.message.MessageId;
+import org.apache.rocketmq.client.apis.message.MessageView;
+import org.junit.jupiter.api.Test;
+
+final class UnsettledMessagesTest {
+  private final UnsettledMessages heldMessages = new UnsettledMessages();
+  private final List<MessageId> ids =
+      List.of(Views.newId(), Views.newId(), Views.newId(), Views.newId());
+
+  private Arrival arrive(int offset, long popTime) {
+    MessageView view = Views.popped(ids.get(offset), offset, popTime);
+    return arrive(view);
+  }
+
+  private Held at(int offset) {
+    return Objects.requireNonNull(
+        heldMessages.at(new MessagePosition("broker-a/3", offset, ids.get(offset).toString())));
+  }
+
+  /** All arrive together and are handed out. */
+  private void handOut(int many) {
+    for (int i = 0; i < many; i++) {
+      assertEquals(Arrival.NEW, arrive(i, 1));
+    }
+    assertEquals(many, heldMessages.next(many, lane -> 99, 0).size());
+  }
+
+  private Arrival arrive(MessageView view) {
+    return arrive(view, 0);
+  }
+
+  private Arrival arrive(MessageView view, int lane) {
+    MessagePosition.Popped popped = MessagePosition.of(view);
+    RocketDelivery read =
+        new RocketDelivery(
+            "topic", lane, null, Map.of(), new byte[0], Map.of(), popped.place(), 1, 10, null);
+    return heldMessages.arrived(popped, view, read, 0);
+  }
+
+  private static List<Long> offsets(List<Held> some) {
+    List<Long> offsets = new ArrayList<>();
+    some.forEach(each -> offsets.add(each.place.offset()));
+    return offsets;
+  }
+
+  @Test
+  void theHandleNamesThePosition() {
+    MessagePosition.Popped popped = MessagePosition.of(Views.popped(ids.get(0), 17, 99));
+    assertEquals("broker-a/3", popped.place().queue());
+    assertEquals(17, popped.place().offset());
+    assertEquals("99", popped.popTime());
+    assertTrue(popped.ordered());
+  }
+
+  @Test
+  void aLaterOneWaitsForTheEarlierOnesOfItsQueue() {
+    handOut(3);
+    heldMessages.accept(at(2));
+    assertEquals(List.of(), offsets(heldMessages.acknowledgeable(at(2))));
+    heldMessages.accept(at(0));
+    assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
+    heldMessages.end(at(0));
+    heldMessages.accept(at(1));
+    assertEquals(List.of(1L, 2L), offsets(heldMessages.acknowledgeable(at(1))));
+  }
+
+  @Test
+  void aHeldMessageContinuesUnderItsNewHandle() {
+    handOut(2);
+    RocketDelivery first = at(0).delivery;
+    assertEquals(Arrival.KNOWN, arrive(0, 2));
+    assertEquals(Arrival.KNOWN, arrive(1, 2));
+    assertEquals(List.of(), heldMessages.leftOut());
+    assertNotNull(heldMessages.out(first), "the same delivery settles it");
+    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 0), "it is not delivered twice");
+    heldMessages.accept(at(0));
+    assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
+  }
+
+  @Test
+  void aRedeliveryOfAnAcceptedMessageIsSuppressed() {
+    handOut(2);
+    heldMessages.accept(at(1));
+    assertEquals(List.of(1L), offsets(heldMessages.lose(at(0))), "it would keep the queue closed");
+    assertEquals(Arrival.KNOWN, arrive(0, 2));
+    assertEquals(Arrival.DONE, arrive(1, 2));
+    assertEquals(State.ACCEPTED, at(1).state);
+    assertEquals(List.of(), offsets(heldMessages.acknowledgeable(at(1))), "0 is still at work");
+    heldMessages.accept(at(0));
+    assertEquals(List.of(0L, 1L), offsets(heldMessages.acknowledgeable(at(0))));
+  }
+
+  @Test
+  void anotherMessageAtTheSameOffsetIsNew() {
+    handOut(1);
+    heldMessages.accept(at(0));
+    heldMessages.end(at(0));
+    MessageView other = Views.popped(Views.newId(), 0, 2);
+    assertEquals(Arrival.NEW, arrive(other));
+  }
+
+  @Test
+  void nothingBehindALostOneIsAcknowledged() {
+    handOut(3);
+    heldMessages.accept(at(0));
+    assertEquals(List.of(), offsets(heldMessages.lose(at(1))), "the core has it still");
+    assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
+    heldMessages.accept(at(2));
+    assertTrue(heldMessages.behindLost(at(2)));
+    assertFalse(heldMessages.behindLost(at(0)));
+    heldMessages.end(at(1));
+    heldMessages.end(at(0));
+    assertEquals(
+        List.of(), offsets(heldMessages.acknowledgeable(at(2))), "not even when it is gone");
+  }
+
+  @Test
+  void aMessageMissingFromARedeliveryIsLost() {
+    handOut(3);
+    assertEquals(Arrival.KNOWN, arrive(0, 2));
+    assertEquals(List.of(), heldMessages.leftOut());
+    assertEquals(State.OUT, at(0).state);
+    assertEquals(State.LOST, at(1).state);
+    assertEquals(State.LOST, at(2).state);
+    assertEquals(Arrival.KNOWN, arrive(1, 3));
+    assertEquals(State.OUT, at(1).state, "it is ours again, and no loss was reported");
+  }
+
+  @Test
+  void aLostMessageThatWasNeverPolledIsForgotten() {
+    assertEquals(Arrival.NEW, arrive(0, 1));
+    assertEquals(List.of(0L), offsets(heldMessages.lose(at(0))));
+    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 0));
+    assertEquals(Arrival.NEW, arrive(0, 2));
+    assertEquals(1, heldMessages.next(10, lane -> 99, 0).size());
+  }
+
+  @Test
+  void waitingOnesDoNotOvertakeALostOne() {
+    for (int i = 0; i < 3; i++) {
+      arrive(i, 1);
+    }
+    heldMessages.lose(at(1));
+    assertEquals(List.of(0L), offsets(heldMessages.next(10, lane -> 99, 0)));
+    assertEquals(0, heldMessages.waiting().bytes());
+  }
+
+  @Test
+  void lanesTakeTurnsWithinTheirRoom() {
+    for (int i = 0; i < 9; i++) {
+      arrive(Views.popped(Views.newId(), i, 1), i / 3);
+    }
+    IntUnaryOperator room = lane -> lane; // 0, 1 and 2
+    assertEquals(List.of(3L), offsets(heldMessages.next(1, room, 0)));
+    assertEquals(List.of(6L, 4L, 7L), offsets(heldMessages.next(10, room, 0)));
+    assertEquals(List.of(0L, 1L, 2L), offsets(heldMessages.next(10, lane -> lane == 0 ? 9 : 0, 0)));
+  }
+
+  @Test
+  void onlyStalledLanesAreReadPast() {
+    for (int i = 0; i < 300; i++) {
+      arrive(Views.popped(Views.newId(), i, 1));
+    }
+    UndeliveredMessages waiting = heldMessages.waiting();
+    long later = UndeliveredMessages.STALLED_AFTER.toNanos();
+    assertEquals(0, waiting.stalled(lane -> 0, later - 1));
+    assertEquals(0, waiting.stalled(lane -> 1, later));
+    assertEquals(300, waiting.stalled(lane -> 0, later));
+    Intake intake = Intake.of(32_000, Duration.ofSeconds(30), 4);
+    assertEquals(0, intake.allowed(300, waiting, 0));
+    assertEquals(256, intake.allowed(300, waiting, 300));
+    assertEquals(1, intake.allowed(3_999, waiting, 300));
+  }
+
+  @Test
+  void aReleasedOneWaitsForItsTime() {
+    handOut(2);
+    RocketDelivery first = at(0).delivery;
+    heldMessages.release(at(0), 500);
+    assertNull(heldMessages.out(first), "it is settled");
+    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 499));
+    assertEquals(1, heldMessages.untilReady(499));
+    List<Held> again = heldMessages.next(10, lane -> 99, 500);
+    assertEquals(List.of(0L), offsets(again));
+    assertEquals(2, again.get(0).attempt);
+  }
+
+  @Test
+  void attemptsDoNotFallWhenTheBrokerCountsLess() {
+    handOut(1);
+    for (int i = 0; i < 4; i++) {
+      heldMessages.release(at(0), 0);
+      assertEquals(1, heldMessages.next(1, lane -> 99, 0).size());
+    }
+    heldMessages.release(at(0), 0);
+    assertEquals(6, at(0).attempt);
+    assertEquals(List.of(0L), offsets(heldMessages.lose(at(0))));
+    MessageView again = Views.popped(ids.get(0), 0, 2, 2);
+    assertEquals(Arrival.NEW, arrive(again));
+    assertEquals(7, at(0).attempt);
+  }
+
+  @Test
+  void outsideOrderEachIsAcknowledgedByItself() {
+    MessageView plain = Views.of(message());
+    MessageView other = Views.of(message());
+    arrive(plain);
+    arrive(other);
+    assertEquals(2, heldMessages.next(10, lane -> 99, 0).size());
+    Held later = Objects.requireNonNull(heldMessages.at(MessagePosition.of(other).place()));
+    heldMessages.accept(later);
+    assertEquals(List.of(later), heldMessages.acknowledgeable(later));
+  }
+
+  private static Message message() {
+    return ClientServiceProvider.loadService()
+        .newMessageBuilder()
+        .setTopic("t")
+        .setBody(new byte[] {1})
+        .build();
+  }
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.send;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.rocketmq.engine.send.SendPacing.Ticket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class SendPacingTest {
+  /** Two of these fill the first limit. */
+  private static final int BODY = SendPacing.FIRST_BYTES / 2 - SendPacing.REQUEST_BYTES;
+
+  private final SendPacing<String> pacing = new SendPacing<>(Duration.ofSeconds(30), 0);
+
+  private static long at(int seconds) {
+    return Duration.ofSeconds(seconds).toNanos();
+  }
+
+  private Ticket<String> add(int lane, int seconds) {
+    return pacing.add("send", "topic", lane, BODY, at(seconds));
+  }
+
+  private List<Ticket<String>> ready(int count, int lane, int seconds) {
+    List<Ticket<String>> tickets = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      tickets.add(add(lane, seconds));
+      pacing.ready(tickets.get(i), at(seconds));
+    }
+    return tickets;
+  }
+
+  @Test
+  void noSendIsOverdueWhileEarlierOnesAreAnswered() {
+    List<Ticket<String>> sends = ready(10, 0, 0);
+    sends.addAll(ready(1, 1, 0));
+    sends.add(2, sends.remove(10)); // it started third
+    for (int i = 0; i < sends.size(); i++) {
+      long now = at(29 * (i + 1));
+      assertEquals(List.of(), pacing.overdue(now));
+      pacing.ended(sends.get(i), true, now);
+    }
+    assertEquals(List.of(), pacing.all());
+  }
+
+  @Test
+  void aLaneThatIsPassedOverIsOverdueWithItsWaitingSendsFirst() {
+    List<Ticket<String>> dead = ready(3, 0, 0);
+    Ticket<String> behindItsKey = add(0, 0);
+    Ticket<String> healthy = add(1, 1);
+    assertTrue(pacing.ready(healthy, at(1)), "the limit is used up by another lane");
+    assertEquals(List.of(), pacing.ended(healthy, true, at(20)));
+    assertEquals(List.of(), pacing.overdue(at(29)));
+    assertEquals(
+        List.of(dead.get(2), behindItsKey, dead.get(0), dead.get(1)), pacing.overdue(at(30)));
+  }
+
+  @Test
+  void laterStartsInALaneWithoutAnswersDoNotKeepItsOtherSendsWaiting() {
+    List<Ticket<String>> dead = ready(5, 0, 0);
+    Ticket<String> healthy = ready(1, 1, 0).get(0);
+    assertEquals(List.of(dead.get(2)), pacing.ended(healthy, true, at(5)));
+    assertEquals(
+        List.of(dead.get(3), dead.get(4), dead.get(0), dead.get(1)), pacing.overdue(at(30)));
+  }
+
+  @Test
+  void aFailureWithoutAnAnswerIsNoProgress() {
+    List<Ticket<String>> sends = ready(2, 0, 0);
+    pacing.ended(sends.get(0), false, at(20));
+    assertEquals(List.of(sends.get(1)), pacing.overdue(at(30)));
+  }
+
+  @Test
+  void quickAnswersRaiseTheLimitAndSlowOnesLowerIt() {
+    List<Ticket<String>> sends = ready(10, 0, 0);
+    assertEquals(sends.subList(2, 4), pacing.ended(sends.get(0), true, at(1)));
+    assertEquals(sends.subList(4, 5), pacing.ended(sends.get(1), true, at(10)));
+    assertEquals(sends.subList(5, 6), pacing.ended(sends.get(2), true, at(20)));
+    assertEquals(List.of(), pacing.ended(sends.get(3), true, at(20)));
+  }
+
+  @Test
+  void theLimitStartsAgainAfterAPause() {
+    ready(10, 0, 0).forEach(each -> pacing.ended(each, true, at(1)));
+    ready(2, 0, 5);
+    assertFalse(pacing.ready(add(0, 5), at(5)));
+  }
+}
