@@ -31,6 +31,8 @@ public final class HeaderValues {
   }
 
   /**
+   * Converts the value of a header.
+   *
    * @throws IllegalArgumentException if the bytes are no encoded value
    */
   public static Object decode(byte[] encoded) {
