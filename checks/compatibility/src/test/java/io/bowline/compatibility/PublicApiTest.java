@@ -93,7 +93,7 @@ final class PublicApiTest {
     String folder =
         module
             .replaceFirst("^(store|codec)-", "$1s/")
-            .replaceFirst("^(testkit|transport-memory)$", "testing/$1");
+            .replaceFirst("^(testkit|transport-memory|servers/.*)$", "testing/$1");
     return ReleasedJars.ROOT.resolve(folder).resolve("target/classes").toString();
   }
 

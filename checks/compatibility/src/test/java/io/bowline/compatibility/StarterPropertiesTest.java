@@ -62,7 +62,8 @@ final class StarterPropertiesTest {
           "%s: %s, default %s"
               .formatted(
                   property.path("name").asString(),
-                  property.path("type").asString(),
+                  // Users do not name the internal types.
+                  property.path("type").asString().replaceAll("engine\\.\\w+\\.", ""),
                   property.get("defaultValue")));
     }
     assertFalse(lines.isEmpty(), () -> "No properties in " + classes.toUri());

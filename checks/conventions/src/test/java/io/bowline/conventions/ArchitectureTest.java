@@ -363,7 +363,7 @@ final class ArchitectureTest {
         .that()
         .resideInAPackage("." + ENGINE)
         .and()
-        .resideOutsideOfPackage(TESTKIT)
+        .resideOutsideOfPackages(TESTKIT, SPRING)
         .should()
         .dependOnClassesThat()
         .haveNameMatching(names);

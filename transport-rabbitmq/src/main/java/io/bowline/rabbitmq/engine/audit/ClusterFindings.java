@@ -4,7 +4,7 @@ package io.bowline.rabbitmq.engine.audit;
 import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Check;
-import io.bowline.rabbitmq.engine.audit.KnownBug.Version;
+import io.bowline.rabbitmq.engine.connect.Version;
 import io.bowline.rabbitmq.engine.topology.QueueFacts;
 import java.time.Duration;
 import java.util.Comparator;

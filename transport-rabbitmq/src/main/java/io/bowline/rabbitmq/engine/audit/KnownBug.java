@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.audit;
 
-import java.util.Arrays;
+import io.bowline.rabbitmq.engine.connect.Version;
 import java.util.List;
-import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * A bug of RabbitMQ that is fixed in a later version. Pure.
@@ -14,7 +11,7 @@ import java.util.regex.Pattern;
  * @param fixed the first version without it
  * @param what happens, in one sentence, with the number of its issue at rabbitmq-server
  */
-public record KnownBug(Version from, Version fixed, String what) {
+record KnownBug(Version from, Version fixed, String what) {
   /** Known bugs that lose messages or stop a quorum queue. */
   static final List<KnownBug> ALL =
       List.of(
@@ -39,35 +36,5 @@ public record KnownBug(Version from, Version fixed, String what) {
     return ALL.stream()
         .filter(bug -> version.compareTo(bug.from) >= 0 && version.compareTo(bug.fixed) < 0)
         .toList();
-  }
-
-  /** A server's version without a suffix. */
-  public record Version(int major, int minor, int patch) implements Comparable<Version> {
-    private static final Pattern NUMBERS = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})");
-
-    /** Reads a version such as {@code 4.0.5+3}; empty if it does not begin with three numbers. */
-    public static Optional<Version> parse(String text) {
-      Matcher numbers = NUMBERS.matcher(text);
-      return numbers.lookingAt() ? Optional.of(of(numbers)) : Optional.empty();
-    }
-
-    private static Version of(Matcher numbers) {
-      return new Version(number(numbers, 1), number(numbers, 2), number(numbers, 3));
-    }
-
-    private static int number(Matcher numbers, int group) {
-      return Integer.parseInt(numbers.group(group));
-    }
-
-    @Override
-    public int compareTo(Version other) {
-      return Arrays.compare(
-          new int[] {major, minor, patch}, new int[] {other.major, other.minor, other.patch});
-    }
-
-    @Override
-    public String toString() {
-      return major + "." + minor + "." + patch;
-    }
   }
 }

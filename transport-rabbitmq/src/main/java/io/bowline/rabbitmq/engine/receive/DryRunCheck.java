@@ -2,7 +2,7 @@
 package io.bowline.rabbitmq.engine.receive;
 
 import io.bowline.audit.Fact;
-import io.bowline.rabbitmq.engine.audit.KnownBug.Version;
+import io.bowline.rabbitmq.engine.connect.Version;
 import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
 import io.bowline.rabbitmq.engine.topology.QueueFacts;

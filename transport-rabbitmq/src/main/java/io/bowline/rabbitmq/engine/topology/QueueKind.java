@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.topology;
 
-import io.bowline.rabbitmq.engine.audit.KnownBug.Version;
+import io.bowline.rabbitmq.engine.connect.Version;
 import java.util.Map;
 import java.util.OptionalLong;
 

@@ -18,6 +18,7 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
 import io.bowline.rabbitmq.RabbitManagement;
+import io.bowline.rabbitmq.engine.connect.Version;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
 import io.bowline.testkit.Patience;
@@ -249,7 +250,7 @@ final class RabbitAuditIT {
     Finding version = audit(topic).finding("version");
     String number = server.origin().replaceFirst(".* ", "");
     assertEquals("RabbitMQ " + number, version.read());
-    boolean known = !KnownBug.of(KnownBug.Version.parse(number).orElseThrow()).isEmpty();
+    boolean known = !KnownBug.of(Version.parse(number).orElseThrow()).isEmpty();
     assertEquals(known ? Status.FAIL : Status.PASS, version.status());
   }
 

@@ -11,7 +11,7 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.impl.LongStringHelper;
-import io.bowline.rabbitmq.engine.audit.KnownBug.Version;
+import io.bowline.rabbitmq.engine.connect.Version;
 import io.bowline.transport.Outgoing;
 import java.time.Instant;
 import java.util.Date;
