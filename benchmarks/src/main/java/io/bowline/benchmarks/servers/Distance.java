@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.servers;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A proxy that puts a local server at a distance: it adds a round trip, and counts requests. Unlike
+ * the testkit's {@code FaultProxy}, it has many packets on their way at once, as a network has.
+ * Thread-safe.
+ */
+public final class Distance implements AutoCloseable {
+  /** The name of its threads, whose processor time is not that of a contestant. */
+  public static final String THREADS = "distance";
+
+  private static final Pattern LOCAL = Pattern.compile("(127\\.0\\.0\\.1|localhost):(\\d+)");
+  private static final int PACKET_BYTES = 256 << 10;
+  private static final int MOST_PACKETS = 4_096;
+
+  /** Kafka names its own address within so many bytes of a response. */
+  private static final int ADDRESS_WITHIN_BYTES = 8 << 10;
+
+  private record Packet(long due, byte[] bytes) {}
+
+  private final ServerSocket listener;
+  private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private final AtomicLong roundTrips = new AtomicLong();
+  private final String address;
+  private final boolean kafka;
+  private final int port;
+  private final long oneWayNanos;
+
+  /**
+   * Starts a proxy.
+   *
+   * @param server the address of Kafka, RabbitMQ or a database on this machine
+   */
+  public Distance(String server, Duration roundTrip) throws IOException {
+    Matcher host = LOCAL.matcher(server);
+    if (!host.find()) {
+      throw new IllegalArgumentException("A round trip can only be added to a local server");
+    }
+    listener = new ServerSocket(0, 200, InetAddress.getLoopbackAddress());
+    port = Integer.parseInt(host.group(2));
+    address = host.replaceFirst("$1:" + listener.getLocalPort());
+    kafka = server.startsWith("kafka");
+    oneWayNanos = roundTrip.toNanos() / 2;
+    start(this::acceptAll);
+  }
+
+  /** The server's address, by way of this proxy. */
+  public String address() {
+    return address;
+  }
+
+  /** How often a client has written after a response; pipelined requests count once. */
+  public long roundTrips() {
+    return roundTrips.get();
+  }
+
+  private void acceptAll() throws IOException {
+    while (!listener.isClosed()) {
+      Socket client = listener.accept();
+      Socket server = new Socket(InetAddress.getLoopbackAddress(), port);
+      AtomicBoolean answered = new AtomicBoolean(true);
+      forward(client, server, request -> roundTrips.addAndGet(answered.getAndSet(false) ? 1 : 0));
+      forward(
+          server,
+          client,
+          response -> {
+            answered.set(true);
+            if (kafka) {
+              advertiseProxy(response);
+            }
+          });
+    }
+  }
+
+  private void forward(Socket from, Socket to, Consumer<byte[]> inspect) throws IOException {
+    sockets.add(to);
+    to.setTcpNoDelay(true);
+    BlockingQueue<Packet> packets = new LinkedBlockingQueue<>(MOST_PACKETS);
+    start(() -> read(from, packets, inspect));
+    start(() -> write(packets, to));
+  }
+
+  private void read(Socket from, BlockingQueue<Packet> packets, Consumer<byte[]> inspect)
+      throws IOException, InterruptedException {
+    try {
+      InputStream in = from.getInputStream();
+      byte[] buffer = new byte[PACKET_BYTES];
+      for (int read = in.read(buffer); read > 0; read = in.read(buffer)) {
+        Packet packet = new Packet(System.nanoTime() + oneWayNanos, Arrays.copyOf(buffer, read));
+        inspect.accept(packet.bytes);
+        packets.put(packet);
+      }
+    } finally {
+      packets.put(new Packet(0, new byte[0]));
+    }
+  }
+
+  private void write(BlockingQueue<Packet> packets, Socket to)
+      throws IOException, InterruptedException {
+    try (to) {
+      for (Packet next = packets.take(); next.bytes.length > 0; next = packets.take()) {
+        while (next.due - System.nanoTime() > 0) {
+          LockSupport.parkNanos(next.due - System.nanoTime());
+        }
+        to.getOutputStream().write(next.bytes);
+      }
+    } finally {
+      sockets.remove(to);
+    }
+  }
+
+  /** Replaces the port that follows the broker's host, or clients would bypass the proxy. */
+  private void advertiseProxy(byte[] bytes) {
+    ByteBuffer response = ByteBuffer.wrap(bytes);
+    for (int at = 4; at + 4 <= Math.min(response.limit(), ADDRESS_WITHIN_BYTES); at++) {
+      if (response.getInt(at) == port
+          && Set.of(".0.1", "host").contains(new String(bytes, at - 4, 4, US_ASCII))) {
+        response.putInt(at, listener.getLocalPort());
+      }
+    }
+  }
+
+  private interface Loop {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private static void start(Loop loop) {
+    Thread thread =
+        new Thread(
+            () -> {
+              try {
+                loop.run();
+              } catch (IOException | InterruptedException closed) {
+                // Each loop ends with its socket.
+              }
+            },
+            THREADS);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  @Override
+  public void close() throws IOException {
+    listener.close();
+    for (Socket socket : sockets) {
+      socket.close();
+    }
+  }
+}
