@@ -47,6 +47,7 @@ public final class ProducerBuilder {
   private Duration maxBlock = DEFAULT_MAX_BLOCK;
   private Window window = new Window(DEFAULT_WINDOW_MESSAGES, DEFAULT_WINDOW_BYTES);
   private Order order = Order.STRICT;
+  private boolean orderPerLane;
   private Duration watermarks = Duration.ZERO;
   private EpochStore epochs = new RecentEpochs();
   private @Nullable SentTo sent;
@@ -169,6 +170,17 @@ public final class ProducerBuilder {
   }
 
   /**
+   * Sends the messages of each lane in the order of the calls, with or without keys, as a broker's
+   * plain client does. The default is off. A message that waits for its key, or for a retry, then
+   * holds up its lane. Messages of other keys that were already in flight when it failed can still
+   * be stored before it. This does not order the keys of an outbox.
+   */
+  public ProducerBuilder orderPerLane() {
+    this.orderPerLane = true;
+    return this;
+  }
+
+  /**
    * Writes watermarks, which are small records that say how many messages this producer has sent to
    * a lane. With them, consumers also detect the loss of the last messages of a lane, and report a
    * producer that stopped without being closed. The default is off.
@@ -283,6 +295,7 @@ public final class ProducerBuilder {
             maxBlock,
             window,
             order,
+            orderPerLane,
             watermarks,
             sent,
             sequences);

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final LaneLock lock = new LaneLock();
   private final WaitingLine line = new WaitingLine();
   private final LanePause pause = new LanePause();
+
+  /** Null if only the messages of one key keep their order. */
+  private final @Nullable LaneOrder order;
 
   final LaneFlow flow;
   final WindowShare share;
@@ -72,6 +76,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     this.laneId = laneId;
     this.dispatcher = dispatcher;
     this.queues = queues;
+    this.order = dispatcher.ordersLanes ? new LaneOrder() : null;
     this.chain = new LaneChain(laneId.lane(), dispatcher.stamping.instance.previous());
     this.digests = new Digest(laneId.topic());
     this.watermarks = new LaneWatermarks(laneId, this, chain, dispatcher);
@@ -108,8 +113,10 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    */
   void leave() {
     if (lock.getHoldCount() == 1) {
+      admitInOrder();
       while (showsAwaiting() && chain.isBehind()) {
         settle();
+        admitInOrder();
       }
       if (lineChanged) {
         lineChanged = false;
@@ -205,6 +212,29 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
     send.attempts.accepted(now);
     send.arrival = ++arrivals;
+    if (order == null) {
+      admit(send, now);
+    } else {
+      order.add(send);
+    }
+  }
+
+  private void admitInOrder() {
+    if (order == null) {
+      return;
+    }
+    long now = dispatcher.clock.nanos();
+    Predicate<LaneSend> late = send -> isLate(send, now);
+    for (LaneSend next = order.next(late); next != null; next = order.next(late)) {
+      if (late.test(next)) {
+        drop(next);
+      } else {
+        admit(next, now);
+      }
+    }
+  }
+
+  private void admit(LaneSend send, long now) {
     KeySendQueue queue = send.key == null ? null : queues.queue(send.key);
     send.queue = queue;
     if (queue != null && send.binaryKey) {
@@ -561,6 +591,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     if (next instanceof Next.TryAgain later) {
       send.state = State.FAILED;
       chain.failed(send);
+      if (order != null) {
+        order.retries(send);
+      }
       dispatcher.retrying(send, failure);
       if (queue == null) {
         dispatcher.threads.again(later.delay(), () -> resend(send));

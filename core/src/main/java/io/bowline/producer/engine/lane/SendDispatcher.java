@@ -38,6 +38,7 @@ final class SendDispatcher {
   final SendThreads threads;
   final SteadyClock clock;
   final SendTimes times;
+  final boolean ordersLanes;
   final ProducerFlow flow;
 
   /** Thread-safe. */
@@ -65,6 +66,7 @@ final class SendDispatcher {
     this.threads = threads;
     this.notStored = notStored;
     this.retry = settings.retry();
+    this.ordersLanes = settings.orderPerLane();
     this.times = SendTimes.of(settings);
     long timeout = SteadyClock.nanos(settings.confirmTimeout());
     this.flow = new ProducerFlow(settings.window(), timeout, clock, threads::soon);

@@ -30,6 +30,7 @@ public record ProducerSettings(
     Duration maxBlock,
     Window window,
     Order order,
+    boolean orderPerLane,
     Duration watermarks,
     @Nullable SentTo sent,
     @Nullable KeySequences sequences) {
