@@ -66,7 +66,11 @@ public interface BrokerAdmin {
   }
 
   private Provisioning withDeadLetters(TopicSpec topic, Provisioning own, Mode mode) {
-    return topic.ofDeadLetters().map(dead -> own.and(anyLanes(dead, mode))).orElse(own);
+    Provisioning whole = own.withUnapplied(topic.storage());
+    return topic
+        .ofDeadLetters()
+        .map(dead -> whole.and(anyLanes(dead, mode).withUnapplied(dead.storage())))
+        .orElse(whole);
   }
 
   /** The dead-letter topic may exist with another number of lanes. */

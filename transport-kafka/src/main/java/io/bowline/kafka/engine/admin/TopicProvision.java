@@ -49,6 +49,7 @@ import org.slf4j.LoggerFactory;
 public final class TopicProvision {
   private static final Logger LOG = LoggerFactory.getLogger(TopicProvision.class);
   private static final String LARGEST = "max.message.bytes";
+  private static final String RETENTION = "retention.ms";
 
   private final Supplier<Admin> admin;
   private final Lookups lookups;
@@ -90,14 +91,14 @@ public final class TopicProvision {
     /** The settings of new topics; {@code min.insync.replicas} only if one broker may fail. */
     static Safe of(TopicSpec spec, int replicas) {
       Map<String, String> settings = new TreeMap<>(Map.of(UNCLEAN, "false"));
-      if (replicas == TopicFindings.REPLICAS) {
+      if (replicas >= TopicFindings.REPLICAS) {
         settings.put(MIN_IN_SYNC, Integer.toString(inSync(replicas)));
       }
       return new Safe(spec, replicas, settings);
     }
 
     static int inSync(int replicas) {
-      return Math.max(1, replicas - 1);
+      return replicas < TopicFindings.REPLICAS ? 1 : replicas / 2 + 1;
     }
 
     /**
@@ -125,7 +126,9 @@ public final class TopicProvision {
     }
 
     NewTopic topic() {
-      return new NewTopic(spec.topic(), spec.lanes(), (short) replicas).configs(settings);
+      Map<String, String> all = new TreeMap<>(settings);
+      spec.storage().retention().ifPresent(time -> all.put(RETENTION, "" + time.toMillis()));
+      return new NewTopic(spec.topic(), spec.lanes(), (short) replicas).configs(all);
     }
 
     @Override
@@ -150,6 +153,14 @@ public final class TopicProvision {
     if (made.isPresent() || found.isEmpty()) {
       Safe safe = made.orElseGet(() -> Safe.of(spec, replicas(spec)));
       parts.add(Part.absent(mode, "topic " + spec.topic(), safe.toString()));
+      String of = " of topic " + spec.topic();
+      spec.storage()
+          .replicas()
+          .ifPresent(count -> parts.add(Part.absent(mode, "replication factor" + of, "" + count)));
+      spec.storage()
+          .retention()
+          .ifPresent(
+              time -> parts.add(Part.absent(mode, "retention" + of, time.toMillis() + " ms")));
       if (made.isPresent() && !safe.covers(Safe.of(spec, safe.replicas))) {
         parts.addAll(comparedSettings(spec.topic(), safe.replicas));
       }
@@ -169,7 +180,19 @@ public final class TopicProvision {
     int replicas = TopicFindings.replicas(found);
     parts.add(atLeast("replication factor of " + topic, wanted, replicas));
     parts.addAll(comparedSettings(spec.topic(), wanted));
+    spec.storage().retention().ifPresent(time -> parts.add(comparedRetention(spec.topic(), time)));
     return parts;
+  }
+
+  private Part comparedRetention(String topic, Duration time) {
+    String what = "retention of topic " + topic;
+    String wanted = time.toMillis() + " ms";
+    return settings
+        .apply(topic)
+        .value()
+        .flatMap(all -> all.text(RETENTION))
+        .map(found -> Part.compared(what, wanted, found + " ms"))
+        .orElseGet(() -> unreported(what, wanted));
   }
 
   private List<Part> comparedSettings(String name, int replicas) {
@@ -199,6 +222,10 @@ public final class TopicProvision {
   }
 
   private int replicas(TopicSpec spec) {
+    return spec.storage().replicas().orElseGet(() -> possibleReplicas(spec));
+  }
+
+  private int possibleReplicas(TopicSpec spec) {
     Collection<Node> brokers =
         KafkaAnswers.await(
             admin.get().describeCluster().nodes(), patience, tried("Asking for the brokers", spec));
@@ -237,6 +264,10 @@ public final class TopicProvision {
    * @return what was created; empty if another client created it at the same time
    */
   private Optional<Safe> create(TopicSpec spec) {
+    Optional<Integer> requested = spec.storage().replicas();
+    if (requested.isPresent()) {
+      return create(Safe.of(spec, requested.get()));
+    }
     for (int replicas = TopicFindings.REPLICAS; ; replicas--) {
       try {
         return create(Safe.of(spec, replicas));
