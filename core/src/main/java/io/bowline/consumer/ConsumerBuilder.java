@@ -85,6 +85,7 @@ public final class ConsumerBuilder {
   private final String group;
   private final List<HandlerInterceptor> interceptors = new ArrayList<>();
   private boolean orderPerLane;
+  private boolean needsOwnLanes;
   private TagFilter tags = TagFilter.ALL;
   private @Nullable GroupStart from;
   private int concurrency = DEFAULT_CONCURRENCY;
@@ -200,7 +201,31 @@ public final class ConsumerBuilder {
    * <p>The start fails with a {@link #retryStore}, and where members share a lane, as on RocketMQ.
    */
   public ConsumerBuilder orderPerLane() {
+    this.needsOwnLanes = true;
+    return orderAsReceived();
+  }
+
+  /**
+   * Keeps the {@linkplain #orderPerLane order of each lane} among the messages that this member
+   * receives, also where members share a lane.
+   *
+   * @hidden for ported Spring services
+   */
+  @SuppressWarnings("InvalidBlockTag")
+  public ConsumerBuilder orderAsReceived() {
     this.orderPerLane = true;
+    return this;
+  }
+
+  /**
+   * Without a dead-letter topic, leaves a message that has failed for good with such a failure to
+   * the broker's own dead-lettering, if its queue has that.
+   *
+   * @hidden for ported Spring services
+   */
+  @SuppressWarnings("InvalidBlockTag")
+  public ConsumerBuilder rejectOn(Predicate<Throwable> failure) {
+    this.failures = failures.rejecting(failure);
     return this;
   }
 
@@ -687,6 +712,7 @@ public final class ConsumerBuilder {
         alarm,
         shedding,
         List.copyOf(interceptors),
-        orderPerLane);
+        orderPerLane,
+        needsOwnLanes);
   }
 }

@@ -62,6 +62,14 @@ public interface Delivery {
    */
   int attempt();
 
+  /**
+   * Whether its queue is known to have a dead-letter route of the broker's own, which {@link
+   * Subscription#reject} uses. False by default.
+   */
+  default boolean isRejectable() {
+    return false;
+  }
+
   /** The broker's name for the position: an offset, a delivery tag, a message id. For people. */
   String position();
 

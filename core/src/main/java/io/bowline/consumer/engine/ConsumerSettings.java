@@ -66,7 +66,8 @@ public record ConsumerSettings(
     @Nullable Alarm alarm,
     @Nullable Shedding shedding,
     List<HandlerInterceptor> interceptors,
-    boolean orderPerLane) {
+    boolean orderPerLane,
+    boolean needsOwnLanes) {
 
   /** Who is notified of a high backlog. */
   public record Alarm(BacklogPolicy policy, BacklogListener listener) {

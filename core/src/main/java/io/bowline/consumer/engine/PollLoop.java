@@ -138,7 +138,7 @@ final class PollLoop implements LaneAssignments.Settler {
   }
 
   private void requireOwnLanes() {
-    if (settings.orderPerLane() && !holdsLanesAlone) {
+    if (settings.needsOwnLanes() && !holdsLanesAlone) {
       closed = true;
       close();
       throw new IllegalStateException(
@@ -289,8 +289,8 @@ final class PollLoop implements LaneAssignments.Settler {
   private void accept(InFlightMessage inFlight) {
     if (inFlight.isControlRecord()) {
       // If the lane is no longer ours, its next owner skips it.
-      acknowledge(inFlight.delivery);
-    } else if (acknowledge(inFlight.delivery)) {
+      acknowledge(inFlight);
+    } else if (acknowledge(inFlight)) {
       inFlight.acknowledged = true;
       settled++;
       meters.acknowledged(inFlight);
@@ -310,8 +310,13 @@ final class PollLoop implements LaneAssignments.Settler {
    * An abandoned subscription still takes acknowledgements while it closes. But its claims in the
    * gap store are gone by then, and a number that is acknowledged unsaved becomes a false gap.
    */
-  private boolean acknowledge(Delivery delivery) {
-    return !(abandoned && gaps.saves()) && subscription.accept(delivery);
+  private boolean acknowledge(InFlightMessage inFlight) {
+    if (abandoned && gaps.saves()) {
+      return false;
+    }
+    return inFlight.ending() == Ending.REJECTED
+        ? subscription.reject(inFlight.delivery)
+        : subscription.accept(inFlight.delivery);
   }
 
   @Override

@@ -137,6 +137,10 @@ public final class FailureHandler {
                   inFlight.about(),
                   words(later.delay()),
                   failure));
+    } else if (next instanceof Next.Hold
+        && inFlight.delivery.isRejectable()
+        && rules.policy.rejects(failure)) {
+      endAsDeadLetter(queue, inFlight, failure, Ending.REJECTED);
     } else if (next instanceof Next.Hold later) {
       retryAfter(queue, inFlight, later.delay(), failure);
       SafeLogging.run(
@@ -337,13 +341,11 @@ public final class FailureHandler {
   private void deadLettered(
       KeyQueue queue, InFlightMessage inFlight, Throwable failure, @Nullable Throwable refused) {
     if (refused == null) {
-
-      if (rules.attempts != null) {
-        rules.attempts.done(inFlight);
-      }
-      inFlight.finish(failure instanceof KeyParked ? Ending.KEY_PARKED : Ending.DEAD_LETTERED);
-      steps.schedule(queue);
-      SafeLogging.run(() -> logDeadLetter(inFlight, failure));
+      endAsDeadLetter(
+          queue,
+          inFlight,
+          failure,
+          failure instanceof KeyParked ? Ending.KEY_PARKED : Ending.DEAD_LETTERED);
       return;
     }
     inFlight.deadLetterSends++;
@@ -362,6 +364,16 @@ public final class FailureHandler {
                   words(delay),
                   refused));
     }
+  }
+
+  private void endAsDeadLetter(
+      KeyQueue queue, InFlightMessage inFlight, Throwable failure, Ending ending) {
+    if (rules.attempts != null) {
+      rules.attempts.done(inFlight);
+    }
+    inFlight.finish(ending);
+    steps.schedule(queue);
+    SafeLogging.run(() -> logDeadLetter(inFlight, failure));
   }
 
   private void logDeadLetter(InFlightMessage inFlight, Throwable failure) {

@@ -63,4 +63,9 @@ public final class FailurePolicy {
   Duration deadLetterDelay(int sends, RandomGenerator random) {
     return retry.delayAfter(sends, random);
   }
+
+  /** Whether the broker's own dead-lettering may take a message that would be held. */
+  boolean rejects(Throwable failure) {
+    return failures.isRejected(failure);
+  }
 }

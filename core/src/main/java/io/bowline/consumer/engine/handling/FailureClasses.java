@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Which failures are retried: the closest superclass of the thrown exception that is named decides.
@@ -15,11 +16,14 @@ import java.util.Map;
 public final class FailureClasses {
   /** Only failures that no retry can fix are fatal. */
   public static final FailureClasses DEFAULT =
-      new FailureClasses(Map.of(Unprocessable.class, true, Undecodable.class, true));
+      new FailureClasses(
+          Map.of(Unprocessable.class, true, Undecodable.class, true), failure -> false);
 
   private final Map<Class<?>, Boolean> fatal;
+  private final Predicate<Throwable> rejected;
 
-  private FailureClasses(Map<Class<?>, Boolean> fatal) {
+  private FailureClasses(Map<Class<?>, Boolean> fatal, Predicate<Throwable> rejected) {
+    this.rejected = rejected;
     this.fatal = fatal;
   }
 
@@ -40,7 +44,7 @@ public final class FailureClasses {
             type.getName() + " cannot be both fatal and retryable: name it once");
       }
     }
-    return new FailureClasses(Collections.unmodifiableMap(all));
+    return new FailureClasses(Collections.unmodifiableMap(all), rejected);
   }
 
   /** Whether a retry cannot help. */
@@ -52,5 +56,14 @@ public final class FailureClasses {
       }
     }
     return false;
+  }
+
+  /** A copy in which these failures may end in the broker's own dead-lettering. */
+  public FailureClasses rejecting(Predicate<Throwable> failures) {
+    return new FailureClasses(fatal, failures);
+  }
+
+  public boolean isRejected(Throwable failure) {
+    return rejected.test(failure);
   }
 }

@@ -198,6 +198,7 @@ public final class ConsumeChannel {
             RabbitMessages.headers(properties),
             message.getBody(),
             RabbitMessages.id(properties),
+            target.queues.get(lane).deadLetters(),
             () -> RabbitMessages.raw(target.topic, namedFor, lane, message));
     int returns = RabbitMessages.returns(properties, message.getEnvelope().isRedeliver(), counter);
     return new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
@@ -433,13 +434,30 @@ public final class ConsumeChannel {
     return true;
   }
 
+  /** Settles a delivery so that the next flush sends it to its queue's dead-letter exchange. */
+  boolean reject(RabbitDelivery delivery) {
+    boolean settled = accept(delivery);
+    if (settled) {
+      tags.rejectInstead(delivery.tag());
+    }
+    return settled;
+  }
+
+  private void sendSettlements() throws IOException {
+    // First, since an acknowledgement of several tags would cover them.
+    for (long tag : tags.takeRejected()) {
+      channel.basicReject(tag, false);
+    }
+    tags.flush(channel::basicAck);
+  }
+
   /** Acknowledges all accepted messages. */
   private void flush() {
     if (ended() != null) {
       return;
     }
     try {
-      tags.flush(channel::basicAck);
+      sendSettlements();
       long now = System.nanoTime();
       consumers.values().forEach(consumer -> consumer.acknowledged(now));
     } catch (IOException | AlreadyClosedException e) {
@@ -515,7 +533,7 @@ public final class ConsumeChannel {
     consumers.values().forEach(consumer -> consumer.window().discard());
     try {
       if (channel.isOpen()) {
-        tags.flush(channel::basicAck);
+        sendSettlements();
       }
     } catch (IOException | AlreadyClosedException e) {
       // Then accepted messages are redelivered, as after every cut.

@@ -17,6 +17,7 @@ final class DeliveryTags {
   private final Set<Long> unsettled = new LinkedHashSet<>();
 
   private final List<Long> accepted = new ArrayList<>();
+  private final List<Long> rejected = new ArrayList<>();
 
   /** Sends acknowledgements. */
   interface Acks {
@@ -35,6 +36,22 @@ final class DeliveryTags {
       accepted.add(tag);
     }
     return ours;
+  }
+
+  /** Marks a tag that was just accepted as rejected. */
+  void rejectInstead(long tag) {
+    accepted.remove(accepted.lastIndexOf(tag));
+    rejected.add(tag);
+  }
+
+  /** Removes and returns the rejected tags. */
+  List<Long> takeRejected() {
+    if (rejected.isEmpty()) {
+      return List.of();
+    }
+    List<Long> all = List.copyOf(rejected);
+    rejected.clear();
+    return all;
   }
 
   /** Whether every tag was accepted. */

@@ -30,6 +30,7 @@ final class RabbitDelivery implements Delivery {
       Map<String, String> headers,
       byte[] body,
       @Nullable String messageId,
+      boolean rejectable,
       Supplier<RawMessage> raw) {
 
     /** Key and headers count twice: they are kept as text, and as they arrived. */
@@ -64,7 +65,7 @@ final class RabbitDelivery implements Delivery {
     return new RabbitDelivery(
         channel,
         tag,
-        new Content(content.topic, content.lane, null, Map.of(), SPILLED, null, none),
+        new Content(content.topic, content.lane, null, Map.of(), SPILLED, null, false, none),
         returns);
   }
 
@@ -144,6 +145,11 @@ final class RabbitDelivery implements Delivery {
   @Override
   public RawMessage raw() {
     return content.raw.get();
+  }
+
+  @Override
+  public boolean isRejectable() {
+    return content.rejectable;
   }
 
   @Override

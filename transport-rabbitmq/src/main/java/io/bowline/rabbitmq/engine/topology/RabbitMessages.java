@@ -21,7 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +83,17 @@ public final class RabbitMessages {
   private static final List<String> ACTED_ON =
       List.of("priority", "expiration", "user-id", EXCHANGE, ROUTING_KEY, QUEUE_OF);
 
+  /** Headers by which a sender sets a property. As headers they also pass through an outbox. */
+  private static final Map<String, BiConsumer<AMQP.BasicProperties.Builder, String>> SETTERS =
+      Map.of(
+          CARRIED + CONTENT_TYPE, AMQP.BasicProperties.Builder::contentType,
+          CARRIED + CONTENT_ENCODING, AMQP.BasicProperties.Builder::contentEncoding,
+          CARRIED + CORRELATION_ID, AMQP.BasicProperties.Builder::correlationId);
+
+  /** Headers that are not written as they are. */
+  private static final List<String> SPECIAL =
+      Stream.concat(ESCAPED.stream(), SETTERS.keySet().stream()).toList();
+
   private RabbitMessages() {}
 
   /** The reason why a message can never be written, or null if it can. */
@@ -90,12 +103,18 @@ public final class RabbitMessages {
         return "has a header '" + name + "', which this transport or RabbitMQ writes itself";
       }
     }
+    for (String name : SETTERS.keySet()) {
+      if (message.headers().containsKey(name)
+          && !RabbitNames.fits(message.headers().getOrDefault(name, ""))) {
+        return "has more than the 255 bytes of an AMQP property in header '" + name + "'";
+      }
+    }
     return null;
   }
 
-  /** Whether it is no copy, and none of its headers has to be escaped. */
+  /** Whether it is no copy, and all of its headers are written as they are. */
   public static boolean isOrdinary(Outgoing message) {
-    for (String name : ESCAPED) {
+    for (String name : SPECIAL) {
       if (message.headers().containsKey(name)) {
         return false;
       }
@@ -122,6 +141,12 @@ public final class RabbitMessages {
         headers.put(ESCAPED_NAME + name, headers.remove(name));
       }
     }
+    SETTERS.forEach(
+        (name, setter) -> {
+          if (headers.remove(name) instanceof String value) {
+            setter.accept(properties, value);
+          }
+        });
     headers.putAll(ofRoute);
     if (message.key() != null) {
       headers.put(KEY, message.key());
