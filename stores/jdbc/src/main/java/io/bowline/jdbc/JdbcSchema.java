@@ -25,22 +25,65 @@ import javax.sql.DataSource;
  * MariaDB) and {@code schema-h2.sql}; {@link JdbcRetryStore} has {@code retry-….sql}, and {@link
  * JdbcOutbox#scheduling} has {@code scheduled-….sql}. They can be run repeatedly and do not change
  * existing tables, so the files can be used as migrations of Flyway. With Liquibase, include {@code
- * bowline/liquibase.xml}. Only the features in use need their tables. Thread-safe.
+ * bowline/liquibase.xml}. Only the features in use need their tables: see {@link #only}.
+ * Thread-safe.
  */
 public final class JdbcSchema {
+  static final List<String> FEATURES =
+      List.of(
+          "outbox",
+          "inbox",
+          "version-guard",
+          "dedupe",
+          "attempts",
+          "gaps",
+          "locks",
+          "ids",
+          "retry",
+          "scheduled");
+
   private final DataSource database;
 
-  private JdbcSchema(DataSource database) {
+  /** Empty for all. */
+  private final List<String> features;
+
+  private JdbcSchema(DataSource database, List<String> features) {
+    this.features = features;
     this.database = database;
   }
 
   /** The tables in this database, which is not used yet. */
   public static JdbcSchema of(DataSource database) {
-    return new JdbcSchema(CallersTransaction.bypassed(database));
+    return new JdbcSchema(CallersTransaction.bypassed(database), List.of());
   }
 
   /**
-   * The statements that create all tables in this database.
+   * Returns a copy with only the tables of these features. Each has a script of its name, such as
+   * {@code bowline/outbox-postgresql.sql}. The default is all.
+   *
+   * @param features of outbox, inbox, version-guard, dedupe, attempts, gaps, locks, ids, retry,
+   *     scheduled
+   * @throws IllegalArgumentException if there is none, or one is unknown
+   */
+  public JdbcSchema only(String... features) {
+    List<String> named = List.of(features);
+    if (named.isEmpty() || !FEATURES.containsAll(named)) {
+      throw new IllegalArgumentException(
+          "Cannot choose the tables of %s: name some of %s".formatted(named, FEATURES));
+    }
+    return new JdbcSchema(database, named);
+  }
+
+  private String chosen(Dialect dialect) {
+    return features.isEmpty()
+        ? ddl(dialect)
+        : features.stream()
+            .map(feature -> text(Script.file(feature, dialect)))
+            .collect(Collectors.joining("\n"));
+  }
+
+  /**
+   * The statements that create the tables in this database.
    *
    * @throws JdbcStoreException if the database cannot be reached
    * @throws IllegalArgumentException if the database is not supported
@@ -52,7 +95,7 @@ public final class JdbcSchema {
           connection.isWrapperFor(Connection.class)
               ? connection.unwrap(Connection.class)
               : connection;
-      return ddl(Dialects.of(own.getMetaData()));
+      return chosen(Dialects.of(own.getMetaData()));
     } catch (SQLException failure) {
       throw new JdbcStoreException(
           "Cannot identify the database: " + failure.getMessage(), failure, false);
@@ -105,7 +148,7 @@ public final class JdbcSchema {
       }
       connection.setAutoCommit(true);
       try (Statement statement = connection.createStatement()) {
-        for (String sql : statements(ddl(dialect))) {
+        for (String sql : statements(chosen(dialect))) {
           dialect.createIfMissing(statement, sql);
         }
       } finally {

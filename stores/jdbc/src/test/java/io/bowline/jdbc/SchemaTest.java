@@ -12,6 +12,7 @@ import io.bowline.jdbc.engine.sql.Script;
 import io.bowline.jdbc.engine.sql.Transactions;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -74,5 +75,23 @@ final class SchemaTest {
     assertEquals(
         "jdbc:mariadb://host/db", RedactedAddress.bare("jdbc:mariadb://me:secret@host/db"));
     assertEquals("jdbc:h2:mem:x", RedactedAddress.bare("jdbc:h2:mem:x;PASSWORD=secret"));
+  }
+
+  @Test
+  void theScriptsOfTheFeaturesAddUpToTheWholeOnes() {
+    for (String dialect : List.of("postgresql", "mysql", "h2")) {
+      assertEquals(
+          statementsOf(List.of("schema", "retry", "scheduled"), dialect),
+          statementsOf(JdbcSchema.FEATURES, dialect));
+    }
+  }
+
+  private static List<String> statementsOf(List<String> scripts, String dialect) {
+    return scripts.stream()
+        .map(name -> JdbcSchema.text("bowline/" + name + "-" + dialect + ".sql"))
+        .flatMap(text -> JdbcSchema.statements(text).stream())
+        .map(sql -> sql.replaceAll("\\s+", " "))
+        .sorted()
+        .toList();
   }
 }

@@ -17,6 +17,11 @@ public enum Script {
 
   /** The name of the resource for a database. */
   public String file(Dialect dialect) {
-    return "bowline/" + name().toLowerCase(Locale.ROOT) + "-" + dialect.name() + ".sql";
+    return file(name().toLowerCase(Locale.ROOT), dialect);
+  }
+
+  /** The name of the resource with the tables of one feature. */
+  public static String file(String feature, Dialect dialect) {
+    return "bowline/" + feature + "-" + dialect.name() + ".sql";
   }
 }

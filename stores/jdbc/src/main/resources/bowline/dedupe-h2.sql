@@ -1,0 +1,14 @@
+-- The part of schema-h2.sql for the dedupe store.
+-- Each statement may be run again.
+
+create table if not exists bowline_dedupe (
+  message_key binary(16) not null,
+  topic varchar(255) not null,
+  group_name varchar(255) not null,
+  message_id varchar(255) not null,
+  token varchar(64) not null,
+  done smallint not null,
+  until_at bigint not null,
+  primary key (message_key)
+);
+create index if not exists bowline_dedupe_until on bowline_dedupe (until_at);

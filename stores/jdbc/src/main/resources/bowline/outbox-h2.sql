@@ -1,0 +1,73 @@
+-- The part of schema-h2.sql for the outbox and its relay.
+-- Each statement may be run again.
+
+create table if not exists bowline_key_sequence (
+  sequence_key binary(16) not null,
+  source varchar(255) not null,
+  topic varchar(255) not null,
+  key_name varchar(255) not null,
+  last_number bigint not null,
+  drawn_at timestamp(6) with time zone not null,
+  primary key (sequence_key)
+);
+
+create table if not exists bowline_outbox (
+  id bigint not null generated always as identity,
+  outbox varchar(64) not null,
+  lane integer not null,
+  line_key binary(16) not null,
+  key_number bigint not null,
+  topic varchar(255) not null,
+  key_name varchar(255) not null,
+  message_id varchar(255) not null,
+  message blob not null,
+  appended_at bigint not null,
+  primary key (id)
+);
+create index if not exists bowline_outbox_next on bowline_outbox (outbox, lane, id);
+
+create table if not exists bowline_outbox_lane (
+  outbox varchar(64) not null,
+  lane integer not null,
+  owner varchar(64) not null,
+  epoch bigint not null,
+  free_at bigint not null,
+  primary key (outbox, lane)
+);
+
+create table if not exists bowline_outbox_relay (
+  outbox varchar(64) not null,
+  relay varchar(64) not null,
+  alive_until bigint not null,
+  primary key (outbox, relay)
+);
+
+create table if not exists bowline_outbox_parked (
+  outbox varchar(64) not null,
+  line_key binary(16) not null,
+  lane integer not null,
+  topic varchar(255) not null,
+  key_name varchar(255) not null,
+  message_id varchar(255) not null,
+  reason varchar(1000) not null,
+  parked_at bigint not null,
+  primary key (outbox, line_key)
+);
+
+create table if not exists bowline_outbox_sent (
+  id bigint not null generated always as identity,
+  outbox varchar(64) not null,
+  lane integer not null,
+  line_key binary(16) not null,
+  key_number bigint not null,
+  topic varchar(255) not null,
+  key_name varchar(255) not null,
+  message_id varchar(255) not null,
+  message blob not null,
+  appended_at bigint not null,
+  sent_at bigint not null,
+  primary key (id)
+);
+create index if not exists bowline_outbox_sent_key on bowline_outbox_sent (outbox, line_key, key_number);
+create index if not exists bowline_outbox_sent_message on bowline_outbox_sent (outbox, message_id);
+create index if not exists bowline_outbox_sent_old on bowline_outbox_sent (outbox, sent_at);

@@ -1,0 +1,20 @@
+-- The part of schema-mysql.sql for the version guard.
+-- Each statement may be run again.
+
+create table if not exists bowline_version (
+  version_key binary(16) not null,
+  group_key binary(16) not null,
+  topic varchar(255) not null,
+  group_name varchar(255) not null,
+  source varchar(255) not null,
+  epoch bigint not null,
+  key_name varchar(255) not null,
+  last_number bigint not null,
+  skipped varchar(1300) character set ascii collate ascii_bin not null,
+  waits_first bigint not null,
+  waits_last bigint not null,
+  waits_since bigint not null,
+  touched_at bigint not null,
+  primary key (version_key),
+  index bowline_version_waits (group_key, waits_since)
+) character set utf8mb4;

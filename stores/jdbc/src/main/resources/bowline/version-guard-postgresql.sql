@@ -1,0 +1,21 @@
+-- The part of schema-postgresql.sql for the version guard.
+-- Each statement may be run again.
+
+create table if not exists bowline_version (
+  version_key bytea not null,
+  group_key bytea not null,
+  topic varchar(255) not null,
+  group_name varchar(255) not null,
+  source varchar(255) not null,
+  epoch bigint not null,
+  key_name varchar(255) not null,
+  last_number bigint not null,
+  skipped varchar(1300) not null,
+  waits_first bigint not null,
+  waits_last bigint not null,
+  waits_since bigint not null,
+  touched_at bigint not null,
+  primary key (version_key)
+);
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_version_waits'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_version_waits on bowline_version (group_key, waits_since); end if; end';
