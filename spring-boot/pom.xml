@@ -18,6 +18,7 @@
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
     <spring.version>6.2.19</spring.version>
+    <spring-amqp-3.version>3.2.12</spring-amqp-3.version>
     <hibernate.version>6.6.53.Final</hibernate.version>
   </properties>
 
@@ -102,6 +103,13 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- For the message converters of a ported service. -->
+    <dependency>
+      <groupId>org.springframework.amqp</groupId>
+      <artifactId>spring-amqp</artifactId>
+      <version>${spring-amqp-3.version}</version>
+      <optional>true</optional>
+    </dependency>
     <!-- For bowline.values. -->
     <dependency>
       <groupId>io.bowline</groupId>
@@ -165,6 +173,18 @@
       <groupId>org.apache.tomcat.embed</groupId>
       <artifactId>tomcat-embed-el</artifactId>
       <version>10.1.46</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.amqp</groupId>
+      <artifactId>spring-rabbit</artifactId>
+      <version>${spring-amqp-3.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka</artifactId>
+      <version>3.3.16</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -23,6 +23,7 @@
     <!-- Set for another version of Boot 4, with those that it brings: the long tier does. -->
     <boot-4.version>4.2.0</boot-4.version>
     <boot-4.spring>7.1.0</boot-4.spring>
+    <boot-4.rabbitmq>spring-boot-rabbitmq</boot-4.rabbitmq>
     <boot-4.hibernate>7.4.15.Final</boot-4.hibernate>
     <spring.version>${boot-4.spring}</spring.version>
   </properties>
@@ -133,6 +134,18 @@
       <groupId>org.apache.tomcat.embed</groupId>
       <artifactId>tomcat-embed-el</artifactId>
       <version>11.0.13</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-kafka</artifactId>
+      <version>${boot-4.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>${boot-4.rabbitmq}</artifactId>
+      <version>${boot-4.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -7,32 +7,44 @@ import io.bowline.spring.BowlineProperties.Topic;
 import io.bowline.spring.engine.access.BrokerAccess;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
 import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.listener.IgnoredProperties;
+import io.bowline.spring.engine.ported.Leftovers;
+import io.bowline.spring.engine.ported.Translation;
 import io.bowline.transport.Credentials;
 import io.bowline.transport.Provisioning;
+import io.bowline.transport.TopicSpec;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.ResolvableType;
+import org.springframework.core.env.Environment;
 
 /**
  * The connection to the broker, by the properties {@code bowline.*}, {@code spring.kafka.*} and
  * {@code spring.rabbitmq.*}, or by a service connection.
  */
 @AutoConfiguration
-@EnableConfigurationProperties(BowlineProperties.class)
+@EnableConfigurationProperties({BowlineProperties.class, ProducerProperties.class})
 public final class BowlineAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineAutoConfiguration.class);
 
@@ -40,6 +52,14 @@ public final class BowlineAutoConfiguration {
   Brokers bowlineBrokers(
       BeanFactory beans, BrokerConnection connection, BowlineProperties settings) {
     return new Brokers(beans, connection, settings.topics());
+  }
+
+  @Bean
+  Translation bowlineTranslation(
+      Environment environment, BrokerConnection connection, ConfigurableListableBeanFactory beans) {
+    Translation translation = Translation.of(environment, connection.system());
+    Leftovers.report(translation, beans);
+    return translation;
   }
 
   @Bean
@@ -60,7 +80,10 @@ public final class BowlineAutoConfiguration {
     Runnable connect =
         () -> {
           if (!settings.topics().isEmpty()) {
-            prepare(declared.getIfUnique(BowlineAutoConfiguration::ambiguous), settings);
+            prepare(
+                declared.getIfUnique(BowlineAutoConfiguration::ambiguous),
+                settings,
+                context.getEnvironment());
           }
         };
     return new BrokerConnection(declared::getObject, "", connect, () -> {});
@@ -93,11 +116,16 @@ public final class BowlineAutoConfiguration {
   }
 
   private static BrokerConnection connection(
-      BrokerAccess access, BowlineProperties settings, BeanFactory beans) {
+      BrokerAccess access, BowlineProperties settings, ApplicationContext beans) {
+    beans.getBean(ProducerProperties.class).requireTimeFor(settings.confirmTimeout());
     Bowline.Builder builder =
         Bowline.at(access.address())
             .connectTimeout(settings.connectTimeout())
             .confirmTimeout(settings.confirmTimeout());
+    Map<String, String> translated =
+        new HashMap<>(Translation.of(beans.getEnvironment(), access.system()).client());
+    translated.keySet().removeAll(access.allProperties().keySet());
+    translated.forEach(builder::property);
     access.properties().forEach(builder::property);
     beans.getBeanProvider(MeterRegistry.class).ifUnique(builder::metrics);
     beans.getBeanProvider(ObservationRegistry.class).ifUnique(builder::observations);
@@ -105,7 +133,8 @@ public final class BowlineAutoConfiguration {
         .<Supplier<Credentials>>getBeanProvider(
             ResolvableType.forClassWithGenerics(Supplier.class, Credentials.class))
         .ifAvailable(builder::credentials);
-    Bowline broker = builder.connectLazily(reached -> prepare(reached, settings));
+    Bowline broker =
+        builder.connectLazily(reached -> prepare(reached, settings, beans.getEnvironment()));
     return new BrokerConnection(
         () -> broker,
         access.system(),
@@ -116,9 +145,20 @@ public final class BowlineAutoConfiguration {
         });
   }
 
-  private static void prepare(Bowline broker, BowlineProperties settings) {
+  /** Shows whether the lanes of a topic are set, which the default of {@link Topic} hides. */
+  record GivenLanes(String name, @Nullable Integer lanes) {}
+
+  private static void prepare(Bowline broker, BowlineProperties settings, Environment environment) {
+    List<GivenLanes> given =
+        Binder.get(environment)
+            .bind("bowline.topics", Bindable.listOf(GivenLanes.class))
+            .orElse(List.of());
     for (Topic topic : settings.topics()) {
-      Provisioning found = broker.admin().ensure(topic.spec());
+      TopicSpec spec = topic.spec();
+      if (given.contains(new GivenLanes(topic.name(), null))) {
+        spec = spec.lanes(broker.admin().plan(spec).lanes());
+      }
+      Provisioning found = broker.admin().ensure(spec);
       if (!found.isAsAsked()) {
         log.warn("Topic {} is not as bowline.topics says, and was not changed:\n{}", topic, found);
       }

@@ -3,19 +3,25 @@ package io.bowline.spring;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.jdbc.JdbcSentLog;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.message.MessageInterceptor;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.engine.codec.ValueMessages;
 import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.spring.engine.listener.ListenerInboxes;
+import io.bowline.spring.engine.listener.ListenerStores;
 import io.bowline.spring.engine.listener.ListenerTransactions;
 import io.bowline.spring.engine.listener.PoolShares;
 import io.bowline.spring.engine.transaction.BowlineTables;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
+import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.bowline.spring.engine.transaction.PlatformTransactions;
 import io.bowline.spring.engine.transaction.SpringConnections;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -63,8 +69,9 @@ public final class BowlineJdbcAutoConfiguration {
   /** After Flyway and Liquibase: Flyway refuses a schema that has tables and no history. */
   @Bean
   @DependsOnDatabaseInitialization
-  BowlineTables bowlineTables(DataSource database, BowlineProperties settings) {
-    return new BowlineTables(database, settings.createTables());
+  BowlineTables bowlineTables(
+      DataSource database, BowlineProperties settings, DatabaseProperties chosen) {
+    return new BowlineTables(database, settings.createTables(), chosen.tables());
   }
 
   @Bean
@@ -111,9 +118,37 @@ public final class BowlineJdbcAutoConfiguration {
     return JdbcRetryStore.in(SpringConnections.target(database));
   }
 
+  /**
+   * The sent log.
+   *
+   * @param tables are created before
+   */
+  @Bean
+  @ConditionalOnMissingBean
+  @ConditionalOnProperty("bowline.producer.sent-log")
+  SentLog bowlineSentLog(DataSource database, BowlineTables tables, DatabaseProperties routing) {
+    routing.requireOne(
+        database,
+        "The sent log",
+        "its own thread chooses no target. Declare a bean JdbcSentLog.in(target) for one of them");
+    return JdbcSentLog.in(SpringConnections.target(database));
+  }
+
+  /**
+   * The stores that listeners turn on by properties.
+   *
+   * @param tables are created before
+   */
+  @Bean
+  ListenerStores bowlineListenerStores(
+      DataSource database, BowlineTables tables, DatabaseProperties routing) {
+    return new ListenerStores(database, routing);
+  }
+
   /** Where there is an outbox. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnProperty("bowline.outbox.name")
+  @EnableConfigurationProperties(OutboxProperties.class)
   static class OutboxConfiguration {
 
     /**
@@ -130,6 +165,7 @@ public final class BowlineJdbcAutoConfiguration {
         Environment environment,
         PlatformTransactionManager transactions,
         KeySequenceProperties sequences,
+        OutboxProperties limits,
         DatabaseProperties routing,
         ObjectProvider<ObservationRegistry> observations,
         ObjectProvider<MessageInterceptor> interceptors) {
@@ -143,7 +179,7 @@ public final class BowlineJdbcAutoConfiguration {
       }
       requireOneDatabase(routing, database, outbox);
       return sequences.applyTo(
-          settings.outbox().scheduling() ? outbox.scheduling() : outbox,
+          limits.applyTo(settings.outbox().scheduling() ? outbox.scheduling() : outbox),
           settings.source(environment));
     }
 
@@ -175,8 +211,18 @@ public final class BowlineJdbcAutoConfiguration {
         Brokers brokers,
         BowlineProperties settings,
         Environment environment,
+        OutboxProperties relay,
+        ProducerProperties producer,
+        ObjectProvider<SentLog> logs,
         ObjectProvider<MeterRegistry> meters) {
-      return new RelayLifecycle(outbox, brokers, settings.source(environment), meters);
+      String source = settings.source(environment);
+      return new RelayLifecycle(
+          outbox,
+          brokers,
+          broker ->
+              relay.applyTo(
+                  OutboxRelay.of(outbox, producer.applyToAny(broker.producer(source), logs))),
+          meters);
     }
   }
 }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.MessageInterceptor;
+import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.engine.codec.ApplicationMappers;
 import io.bowline.spring.engine.codec.Jackson2Codec;
@@ -13,6 +14,7 @@ import io.bowline.spring.engine.codec.SerializerCodecs;
 import io.bowline.spring.engine.codec.SerializerProperties;
 import io.bowline.spring.engine.codec.ValueMessages;
 import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
 import io.bowline.spring.engine.listener.Listener;
 import io.bowline.spring.engine.listener.ListenerArguments;
@@ -21,8 +23,11 @@ import io.bowline.spring.engine.listener.ListenerInboxes;
 import io.bowline.spring.engine.listener.ListenerProperties;
 import io.bowline.spring.engine.listener.ListenerRetryStore;
 import io.bowline.spring.engine.listener.ListenerScan;
+import io.bowline.spring.engine.listener.ListenerStores;
 import io.bowline.spring.engine.listener.ListenerTexts;
 import io.bowline.spring.engine.listener.ListenerValues;
+import io.bowline.spring.engine.ported.PortedCodecs;
+import io.bowline.spring.engine.ported.Translation;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -35,6 +40,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Primary;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 import org.springframework.core.io.ResourceLoader;
@@ -63,14 +69,19 @@ public final class BowlineListenerAutoConfiguration {
   ListenerRegistry bowlineListeners(
       ListenerScan scan,
       Brokers brokers,
-      ListenerProperties properties,
+      ListenerProperties bound,
+      Translation translation,
       ConfigurableListableBeanFactory beans,
       Environment environment) {
     ListenerProperties.requireKnown(environment);
+    ListenerProperties properties =
+        translation.completed("bowline", ListenerProperties.class, bound);
     ListenerRetryStore.requireValid(properties);
     ListenerValues values =
         new ListenerValues(
-            beans.getBeanProvider(ValueCodecs.class), beans.getBeanProvider(Validator.class));
+            beans.getBeanProvider(ValueCodecs.class),
+            beans.getBeanProvider(Validator.class),
+            properties.ported());
     ObjectProvider<HandlerMethodArgumentResolver> resolvers =
         beans.getBeanProvider(HandlerMethodArgumentResolver.class);
     return new ListenerRegistry(
@@ -83,6 +94,7 @@ public final class BowlineListenerAutoConfiguration {
             brokers,
             beans.getBeanProvider(ListenerInboxes.class),
             beans.getBeanProvider(RetryStore.class),
+            beans.getBeanProvider(ListenerStores.class),
             beans.getBeanProvider(ConsumerCustomizer.class),
             beans.getBeanProvider(HandlerInterceptor.class),
             environment));
@@ -96,14 +108,19 @@ public final class BowlineListenerAutoConfiguration {
   @Bean
   SharedProducer bowlineSharedProducer(
       Brokers brokers,
+      ProducerProperties bound,
+      Translation translation,
       BowlineProperties settings,
       Environment environment,
       ConfigurableListableBeanFactory beans) {
     // The numbers of an outbox's keys belong to its source across all producers: a version guard
     // would take a message that is counted in memory for one of them.
     boolean outbox = beans.getBeanNamesForType(JdbcOutbox.class, true, false).length > 0;
+    ProducerProperties producer =
+        translation.completed("bowline.producer", ProducerProperties.class, bound);
     return new SharedProducer(
         brokers,
+        builder -> producer.applyToSender(builder, beans.getBeanProvider(SentLog.class)),
         beans.getBeanProvider(MessageInterceptor.class),
         () -> settings.source(environment) + (outbox ? ".direct" : ""),
         () -> beans.getDependentBeans(SENDER).length > 0);
@@ -113,6 +130,21 @@ public final class BowlineListenerAutoConfiguration {
   @ConditionalOnMissingBean
   BowlineSender bowlineSender(SharedProducer producer, ValueMessages values) {
     return new BowlineSender(producer, values);
+  }
+
+  /** With the serializers or converters of a ported service, and else one of the mappers below. */
+  @Configuration(proxyBeanMethods = false)
+  @Order(-1)
+  @Conditional(PortedCodecs.Wanted.class)
+  @ConditionalOnMissingBean(ValueCodecs.class)
+  @EnableConfigurationProperties(SerializerProperties.class)
+  static class PortedConfiguration {
+    @Bean
+    @Primary
+    PortedCodecs bowlinePortedValues(
+        Translation translation, SerializerProperties own, ConfigurableListableBeanFactory beans) {
+      return new PortedCodecs(translation, own, beans);
+    }
   }
 
   /** With Kafka's serializers. Beside an own bean their properties are reported as unused. */
@@ -135,7 +167,7 @@ public final class BowlineListenerAutoConfiguration {
   @ConditionalOnBean(JsonMapper.class)
   static class Jackson3Configuration {
     @Bean
-    @ConditionalOnMissingBean
+    @ConditionalOnMissingBean(ignored = PortedCodecs.class)
     ValueCodecs bowlineValues(ObjectProvider<JsonMapper> mappers, ResourceLoader classes) {
       return new Jackson3Codecs(
           () -> ApplicationMappers.chosen(mappers, any -> true).orElseThrow(), classes);
@@ -148,7 +180,7 @@ public final class BowlineListenerAutoConfiguration {
   @ConditionalOnClass(ObjectMapper.class)
   static class Jackson2Configuration {
     @Bean
-    @ConditionalOnMissingBean
+    @ConditionalOnMissingBean(ignored = PortedCodecs.class)
     ValueCodecs bowlineValues(ListableBeanFactory beans, Environment environment) {
       Supplier<ObjectMapper> mapper =
           SingletonSupplier.of(() -> Jackson2Codec.mapper(beans, environment));
@@ -162,7 +194,7 @@ public final class BowlineListenerAutoConfiguration {
   @ConditionalOnClass(JsonMapper.class)
   static class PlainJackson3Configuration {
     @Bean
-    @ConditionalOnMissingBean
+    @ConditionalOnMissingBean(ignored = PortedCodecs.class)
     ValueCodecs bowlineValues(Environment environment, ResourceLoader classes) {
       return new Jackson3Codecs(
           () -> {

@@ -19,7 +19,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** Unlike with Boot's FilteredClassLoader, the starter's own classes cannot see the jars either. */
 final class OptionalDependenciesTest {
   /** Boot would configure these, which the other tests need. */
-  private static final String OF_TESTS = "spring-orm|hibernate-|jakarta.validation|HikariCP|h2-";
+  private static final String OF_TESTS =
+      "spring-orm|hibernate-|jakarta.validation|HikariCP|h2-"
+          + "|spring-(boot-)?(kafka|rabbit|amqp)";
 
   private static final String JDBC = "spring-jdbc|spring-tx";
   private static final String ACTUATOR = "spring-boot-actuator|spring-boot-health";
@@ -34,17 +36,19 @@ final class OptionalDependenciesTest {
     }
 
     @Override
-    public String apply(String order) {
+    public String apply(String portedFrom) {
       SpringApplication application = new SpringApplication(Shop.class);
       application.setRegisterShutdownHook(false);
       try (ConfigurableApplicationContext context =
           application.run(
               "--bowline.address=memory://optional",
+              "--bowline.ported=" + !portedFrom.isEmpty(),
+              "--bowline.ported-from=" + portedFrom,
               "--bowline.topics[0].name=orders",
               "--bowline.topics[0].groups=billing",
               "--bowline.topics[0].dead-letters=dead",
               "--spring.application.name=shop")) {
-        context.getBean(BowlineSender.class).send("orders", "7", order).join();
+        context.getBean(BowlineSender.class).send("orders", "7", "beans").join();
         return context
             .getBean(Shop.class)
             .received
@@ -75,7 +79,15 @@ final class OptionalDependenciesTest {
     sendsAndReceivesWithout(jars);
   }
 
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(strings = {"kafka", "rabbitmq"})
+  void aPortedServiceNeedsNoneOfThemEither(String project) throws Exception {
+    String jars = String.join("|", JDBC, ACTUATOR, OF_TESTS, "jackson-|bowline-codec-kafka");
+    assertEquals("beans", WithoutJars.run(jars, Shop.class, project));
+  }
+
   private static void sendsAndReceivesWithout(String jars) throws Exception {
-    assertEquals("beans", WithoutJars.run(jars + "|" + OF_TESTS, Shop.class, "beans"));
+    assertEquals("beans", WithoutJars.run(jars + "|" + OF_TESTS, Shop.class, ""));
   }
 }

@@ -95,7 +95,7 @@ final class SpringSessionsIT {
     pool.setAutoCommit(false);
     pool.setConnectionInitSql("set time zone 'Asia/Tokyo'");
 
-    new BowlineTables(pool, CreateTables.EMBEDDED).afterPropertiesSet();
+    new BowlineTables(pool, CreateTables.EMBEDDED, List.of()).afterPropertiesSet();
 
     ask("show timezone");
     assertEquals(List.of("Asia/Tokyo"), seen);

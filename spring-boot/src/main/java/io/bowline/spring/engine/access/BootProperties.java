@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
@@ -19,7 +18,6 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.core.env.Environment;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
@@ -41,7 +39,7 @@ public final class BootProperties {
   }
 
   /** The whole name of a property. */
-  String name(String name) {
+  public String name(String name) {
     return prefix + "." + name;
   }
 
@@ -50,7 +48,7 @@ public final class BootProperties {
     return bound(name, Bindable.of(String.class)).filter(StringUtils::hasLength);
   }
 
-  Optional<Boolean> flag(String name) {
+  public Optional<Boolean> flag(String name) {
     return bound(name, Bindable.of(Boolean.class));
   }
 
@@ -59,8 +57,12 @@ public final class BootProperties {
   }
 
   /** Its entries count as unused until they are passed to {@link #used}. */
-  Map<String, String> map(String name) {
+  public Map<String, String> map(String name) {
     return bound(name, Bindable.mapOf(String.class, String.class)).orElse(Map.of());
+  }
+
+  public <T> Optional<T> value(String name, Class<T> type) {
+    return bound(name, Bindable.of(type));
   }
 
   private <T> Optional<T> bound(String name, Bindable<T> type) {
@@ -96,25 +98,21 @@ public final class BootProperties {
     return property != null && !"".equals(property.getValue());
   }
 
-  /**
-   * Logs those that were not used.
-   *
-   * @param owner a class of the Spring project that reads them; without it they have no effect
-   */
-  void logUnused(String owner) {
+  /** Warns of those that were not used, unless the service says whether it is ported. */
+  void logUnused() {
     Set<String> names = unused();
-    if (!names.isEmpty()) {
-      log.atLevel(ClassUtils.isPresent(owner, null) ? Level.INFO : Level.WARN)
-          .log(
-              "Bowline takes address, login and TLS from {}.*, and does not use {}. Settings of its"
-                  + " client belong in bowline.properties, those of listeners in bowline.listener",
-              prefix,
-              names);
+    if (!names.isEmpty() && !binder.bind(SpringProject.PORTED, Boolean.class).isBound()) {
+      log.warn(
+          "Bowline takes address, login and TLS from {}.*, and does not use {}. Set"
+              + " bowline.ported=true to keep their effect, or false if they are not meant for"
+              + " Bowline",
+          prefix,
+          names);
     }
   }
 
   /** One key for all spellings of a name, and for all elements of a list. */
-  private static String relaxed(String name) {
+  public static String relaxed(String name) {
     return name.toLowerCase(Locale.ROOT).replaceAll("\\[\\d+]|[^a-z0-9]", "");
   }
 }

@@ -86,7 +86,13 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
     if (settings.address() != null) {
       throw new IllegalStateException("bowline.address is empty. " + BrokerConnection.ADVICE);
     }
-    return Optional.empty();
+    // A ported service may rely on Boot's default, which is localhost.
+    return SpringProject.of(context.getEnvironment(), "")
+        .map(
+            project ->
+                project == SpringProject.KAFKA
+                    ? kafka.alone(settings.properties())
+                    : rabbit.alone(settings.properties()));
   }
 
   private static boolean is(@Nullable BrokerAccess own, String system) {
@@ -115,7 +121,7 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
   }
 
   /** The properties, with those of the address's query. */
-  Map<String, String> allProperties() {
+  public Map<String, String> allProperties() {
     Map<String, String> all = new HashMap<>(parsed().query());
     all.putAll(properties);
     return all;

@@ -133,7 +133,7 @@ final class KafkaAccess {
 
   /** The cluster that Boot's properties name. */
   BrokerAccess alone(Map<String, String> own) {
-    String servers = one(SERVERS, "bowline.address").value;
+    String servers = hasHosts() ? one(SERVERS, "bowline.address").value : "localhost:" + PORT;
     return checked(address(servers), merged(own, Optional.empty()), askingForTls());
   }
 
@@ -207,7 +207,7 @@ final class KafkaAccess {
                   + " security.protocol in bowline.address or bowline.properties")
               .formatted(asking.get()));
     }
-    boot.logUnused("org.springframework.kafka.core.KafkaTemplate");
+    boot.logUnused();
     return new BrokerAccess(address, all, copies::delete);
   }
 

@@ -155,7 +155,7 @@ final class RabbitAccess {
         all.putAll(copies.add(KEY, KEY, stores, TlsStores::writeKey));
       }
     }
-    boot.logUnused("org.springframework.amqp.rabbit.core.RabbitTemplate");
+    boot.logUnused();
     return new BrokerAccess(address, all, copies::delete);
   }
 

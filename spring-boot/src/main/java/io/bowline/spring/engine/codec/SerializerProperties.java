@@ -43,7 +43,7 @@ public record SerializerProperties(
   }
 
   /** Under the names of Kafka's clients. */
-  Map<String, String> ofClient() {
+  public Map<String, String> ofClient() {
     Map<String, String> all = new HashMap<>(properties);
     if (serializer != null) {
       all.put("value.serializer", serializer);

@@ -12,13 +12,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 /** Writes values into messages and reads them back, with the application's mapper. Thread-safe. */
 public final class ValueMessages {
   private final ObjectProvider<ValueCodecs> codecs;
+  private final Supplier<Boolean> convertsText;
 
   /** One per class of the application that was sent: creating a codec copies the mapper. */
   private final Map<Class<?>, Codec<Object>> known = new ConcurrentHashMap<>();
@@ -28,6 +31,7 @@ public final class ValueMessages {
 
   public ValueMessages(ObjectProvider<ValueCodecs> codecs) {
     this.codecs = codecs;
+    this.convertsText = SingletonSupplier.of(() -> codecs.getIfUnique() instanceof ConvertsText);
   }
 
   /**
@@ -44,6 +48,9 @@ public final class ValueMessages {
         () ->
             "The value for topic %s is null. For an empty body, pass a Message without a value"
                 .formatted(message.topic()));
+    if ((value instanceof String || value instanceof byte[]) && convertsText.get()) {
+      return message.body(value, known.computeIfAbsent(value.getClass(), this::codec));
+    }
     if (value instanceof String text) {
       return message.text(text);
     }
@@ -75,7 +82,7 @@ public final class ValueMessages {
 
   /** The value of a message; empty if its type names a written class that is not of this type. */
   public <T> Optional<T> read(Received message, Class<T> type) {
-    if (type == String.class || type == byte[].class) {
+    if ((type == String.class || type == byte[].class) && !convertsText.get()) {
       return Optional.of(type.cast(type == String.class ? message.text() : message.body()));
     }
     String name = message.type().orElse(null);

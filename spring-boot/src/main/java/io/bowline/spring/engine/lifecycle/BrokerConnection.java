@@ -116,7 +116,7 @@ public final class BrokerConnection extends PhasedLifecycle
   }
 
   /** The kind of broker, such as {@code kafka}; empty if the application connects by itself. */
-  String system() {
+  public String system() {
     return system;
   }
 

@@ -39,6 +39,11 @@ public final class Brokers {
             .anyMatch(one -> one.name().equals(topic) && one.groups().contains(group));
   }
 
+  /** The broker of the properties, also while it is away, so that a builder can check settings. */
+  Optional<Bowline> withoutWaiting() {
+    return connection.system().isEmpty() ? Optional.empty() : Optional.of(connection.evenIfAway());
+  }
+
   /** Whether there is any. */
   public boolean areKnown() {
     return connection.isKnown();

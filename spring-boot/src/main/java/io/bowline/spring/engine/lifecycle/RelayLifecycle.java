@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.lifecycle;
 
+import io.bowline.Bowline;
 import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Optional;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -26,21 +28,24 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   private final JdbcOutbox outbox;
   private final Brokers brokers;
-  private final String source;
+  private final Function<Bowline, OutboxRelayBuilder> settings;
   private final ObjectProvider<MeterRegistry> meters;
   private volatile Optional<LateStart<OutboxRelay>> relay = Optional.empty();
 
   public RelayLifecycle(
-      JdbcOutbox outbox, Brokers brokers, String source, ObjectProvider<MeterRegistry> meters) {
+      JdbcOutbox outbox,
+      Brokers brokers,
+      Function<Bowline, OutboxRelayBuilder> settings,
+      ObjectProvider<MeterRegistry> meters) {
     super(PHASE);
     this.outbox = outbox;
     this.brokers = brokers;
-    this.source = source;
+    this.settings = settings;
     this.meters = meters;
   }
 
   private OutboxRelay open() {
-    OutboxRelayBuilder builder = OutboxRelay.of(outbox, brokers.get("").producer(source));
+    OutboxRelayBuilder builder = settings.apply(brokers.get(""));
     meters.ifUnique(builder::metrics);
     return builder.start();
   }
@@ -53,6 +58,8 @@ public final class RelayLifecycle extends PhasedLifecycle {
   @Override
   void onStart() {
     if (brokers.areKnown()) {
+      var unused = brokers.withoutWaiting().map(settings); // a wrong value ends the start
+
       relay = Optional.of(brokers.startDaemon("relay of outbox " + outbox.name(), this::open));
     } else {
       log.warn("Outbox {}: {}", outbox.name(), NO_BROKER);

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +37,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   private static final Logger log = LoggerFactory.getLogger(SharedProducer.class);
 
   private final Brokers brokers;
+  private final Consumer<ProducerBuilder> settings;
   private final ObjectProvider<MessageInterceptor> interceptors;
   private final Supplier<String> source;
   private final BooleanSupplier injected;
@@ -54,11 +56,13 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
    */
   public SharedProducer(
       Brokers brokers,
+      Consumer<ProducerBuilder> settings,
       ObjectProvider<MessageInterceptor> interceptors,
       Supplier<String> source,
       BooleanSupplier injected) {
     super(PHASE);
     this.brokers = brokers;
+    this.settings = settings;
     this.interceptors = interceptors;
     this.source = source;
     this.injected = injected;
@@ -99,6 +103,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
     try {
       String name = source.get();
       ProducerBuilder builder = brokers.get("").producer(name);
+      settings.accept(builder);
       interceptors.orderedStream().forEach(builder::intercept);
       attempt.complete(builder.open());
     } catch (RuntimeException | Error failure) {
@@ -137,6 +142,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
             "A bean of %s has a BowlineSender, and there is no broker. %s"
                 .formatted(name, BrokerConnection.ADVICE));
       }
+      brokers.withoutWaiting().ifPresent(broker -> settings.accept(broker.producer(name)));
     }
   }
 

@@ -174,7 +174,8 @@ public final class ListenerArguments {
       HandlerMethodArgumentResolver resolver, MethodParameter parameter, Received message)
       throws Exception {
     try {
-      return resolver.resolveArgument(parameter, SpringMessages.of(message, message.body()));
+      return resolver.resolveArgument(
+          parameter, SpringMessages.of(message, sources.values.headers(message), message.body()));
     } catch (MessagingException | ConversionException failure) {
       Header header = parameter.getParameterAnnotation(Header.class);
       if (header == null) {
@@ -213,7 +214,9 @@ public final class ListenerArguments {
     Function<Received, @Nullable Object> reader = value(parameter, payload);
     return message ->
         SpringMessages.of(
-            message, Objects.requireNonNullElse(reader.apply(message), message.body()));
+            message,
+            sources.values.headers(message),
+            Objects.requireNonNullElse(reader.apply(message), message.body()));
   }
 
   private Function<Received, @Nullable Object> value(MethodParameter parameter, Type type) {

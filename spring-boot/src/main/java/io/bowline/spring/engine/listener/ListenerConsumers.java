@@ -22,12 +22,14 @@ public record ListenerConsumers(
     Brokers brokers,
     ObjectProvider<ListenerInboxes> inboxes,
     ObjectProvider<RetryStore> retryStores,
+    ObjectProvider<ListenerStores> stores,
     ObjectProvider<ConsumerCustomizer> customizers,
     ObjectProvider<HandlerInterceptor> interceptors,
     Environment environment) {
 
   /** Checks new listeners, before any of them starts. */
   public void admit(List<Listener> listeners) {
+    listeners.forEach(one -> ListenerStores.require(stores, one.settings()));
     List<Listener> withInbox = listeners.stream().filter(one -> one.settings().inbox()).toList();
     if (!withInbox.isEmpty()) {
       inboxes(withInbox.get(0)).admit(withInbox);
@@ -107,6 +109,7 @@ public record ListenerConsumers(
       builder.virtualThreads(virtual && Runtime.version().feature() >= 21); // as Boot does
     }
     listener.settings().applyTo(builder);
+    stores.ifAvailable(all -> all.applyTo(builder, listener.settings()));
     if (listener.settings().retryStore().isUsed()) {
       listener.settings().retryStore().applyTo(builder, retryStores.getObject());
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
+import io.bowline.spring.engine.access.SpringProject;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -23,10 +24,18 @@ import org.springframework.util.unit.DataSize;
  * @param listener Settings of all listeners. An attribute of the annotation overrides them.
  * @param listeners Settings of one listener, by its id, which is its group by default. They
  *     override its annotation.
+ * @param ported Whether the service keeps the order, values and start that it had with Spring Kafka
+ *     or Spring AMQP. Their properties then apply to Bowline, or fail the start. If it is not set,
+ *     a warning names those that are ignored. Default: false.
+ * @param portedFrom What a ported service came from, where its broker does not show that, as in a
+ *     test in memory. Default: found from Boot's properties or the transport.
  */
 @ConfigurationProperties("bowline")
 public record ListenerProperties(
-    @DefaultValue Settings listener, @DefaultValue Map<String, Settings> listeners) {
+    @DefaultValue Settings listener,
+    @DefaultValue Map<String, Settings> listeners,
+    boolean ported,
+    @Nullable SpringProject portedFrom) {
 
   /** What happens to a message whose type no method takes. */
   enum UnknownTypes {
@@ -55,7 +64,8 @@ public record ListenerProperties(
    *     messages are acknowledged. Default: all.
    * @param from Where a group without a position starts: oldest, newest, or a time such as
    *     2026-03-01T12:00Z. Default: oldest.
-   * @param concurrency Most messages that are handled at once. Default: 16, or fewer with an inbox.
+   * @param concurrency Most messages that are handled at once. Default: 16, fewer with an inbox,
+   *     and 1 in a ported service that keeps the order of lanes.
    * @param deadLetters Topic for messages that cannot be processed. Without one, or if it is empty,
    *     such a message is retried for ever and blocks its key.
    * @param inbox Whether the method runs in a transaction that also records the message, so that a
@@ -69,10 +79,16 @@ public record ListenerProperties(
    * @param circuitBreaker Holds messages back while the handler fails again and again.
    * @param rateLimit Most calls per second in this process. Default: no limit.
    * @param orderPerLane Whether the messages of a lane are handled one at a time and in order,
-   *     whatever their keys. Not with a retry store, and not on RocketMQ. Default: false.
+   *     whatever their keys. Not with a retry store, and not on RocketMQ. Default: false, or true
+   *     in a ported service.
    * @param parkKey Whether a message that failed for good stops the later messages of its key. They
    *     follow it to the dead letters or, with a retry store, wait there with it. Default: false.
    * @param unknownTypes What happens to a message whose type no method takes. Default: dead-letter.
+   * @param gapStore Whether tables in the DataSource keep what was processed, so that losses are
+   *     also detected across restarts. Default: false.
+   * @param attemptStore Whether a table in the DataSource counts attempts, so that a message that
+   *     crashes the service becomes a dead letter. Needs dead-letters. Default: false.
+   * @param leaveWithin Longest wait for running calls when a lane is given up. Default: 10s.
    * @param stuckAfter Duration of a call after which health is DOWN. Default: 5m.
    * @param redeliveredFor How long after its processing a message may be delivered again. Set it to
    *     the retention of the topic; the inbox must remember messages at least as long. Default: 7d.
@@ -94,6 +110,9 @@ public record ListenerProperties(
       @Nullable Boolean orderPerLane,
       @Nullable Boolean parkKey,
       @Nullable UnknownTypes unknownTypes,
+      @Nullable Boolean gapStore,
+      @Nullable Boolean attemptStore,
+      @Nullable Duration leaveWithin,
       @Nullable Duration stuckAfter,
       @Nullable Duration redeliveredFor,
       @DefaultValue Memory maxInMemory) {}

@@ -5,6 +5,8 @@ import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.retry.Retry;
 import io.bowline.spring.BowlineListener;
+import io.bowline.spring.engine.access.SpringProject;
+import io.bowline.spring.engine.ported.AmqpRejections;
 import io.bowline.transport.TagFilter;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -27,6 +29,9 @@ public final class ListenerSettings {
   private final ListenerProperties.@Nullable Settings own;
   private final ListenerProperties.Settings all;
   private final ListenerRetryStore retryStore;
+
+  /** Null unless the service is ported. */
+  private final @Nullable SpringProject ported;
 
   /**
    * What annotations say, with placeholders filled in.
@@ -81,6 +86,7 @@ public final class ListenerSettings {
     this.declared = declared;
     this.own = properties.own(declared.id);
     this.all = properties.listener();
+    this.ported = properties.ported() ? properties.portedFrom() : null;
     this.retryStore = new ListenerRetryStore(declared.id, properties);
   }
 
@@ -116,8 +122,20 @@ public final class ListenerSettings {
     return get(one -> one.inbox(), declared.inbox ? Boolean.TRUE : null).orElse(false);
   }
 
-  /** Empty unless it is set. */
+  /** Whether a lane runs one call at a time. Several threads of Spring AMQP share one queue. */
+  boolean ordersLanes() {
+    return get(one -> one.orderPerLane(), declared.orderPerLane ? Boolean.TRUE : null)
+        .orElse(
+            ported == SpringProject.KAFKA || (ported != null && ownConcurrency().orElse(1) == 1));
+  }
+
+  /** Empty unless it is set, or the listener had one thread before it was ported. */
   Optional<Integer> concurrency() {
+    return ownConcurrency()
+        .or(() -> ported != null && ordersLanes() ? Optional.of(1) : Optional.empty());
+  }
+
+  private Optional<Integer> ownConcurrency() {
     return get(one -> one.concurrency(), declared.concurrency == 0 ? null : declared.concurrency);
   }
 
@@ -146,6 +164,14 @@ public final class ListenerSettings {
     return retryStore;
   }
 
+  boolean storesGaps() {
+    return get(one -> one.gapStore()).orElse(false);
+  }
+
+  boolean storesAttempts() {
+    return get(one -> one.attemptStore()).orElse(false);
+  }
+
   boolean parksKeys() {
     return get(one -> one.parkKey()).orElse(false);
   }
@@ -170,11 +196,11 @@ public final class ListenerSettings {
       get(one -> one.from()).ifPresent(from -> applyStart(builder, from.strip()));
       builder.tags(tags().patterns().toArray(String[]::new));
       concurrency().ifPresent(builder::concurrency);
-      if (get(one -> one.orderPerLane(), declared.orderPerLane ? Boolean.TRUE : null)
-          .orElse(false)) {
-        builder.orderPerLane();
+      if (ordersLanes()) {
+        applyLaneOrder(builder);
       }
       get(one -> one.rateLimit()).ifPresent(builder::rateLimit);
+      get(one -> one.leaveWithin()).ifPresent(builder::leaveWithin);
       get(one -> one.stuckAfter()).ifPresent(builder::stuckAfter);
       get(one -> one.redeliveredFor()).ifPresent(builder::redeliveredFor);
       builder.maxInMemory(
@@ -187,6 +213,18 @@ public final class ListenerSettings {
           "A value in bowline.listener or bowline.listeners.%s is wrong: %s"
               .formatted(declared.id, wrong.getMessage()),
           wrong);
+    }
+  }
+
+  private void applyLaneOrder(ConsumerBuilder builder) {
+    if (ported == null) {
+      builder.orderPerLane();
+    } else if (retryStore.isUsed()) {
+      throw new IllegalArgumentException(
+          "a retry store lets keys pass each other, and bowline.ported keeps the order of lanes:"
+              + " set order-per-lane=false");
+    } else {
+      builder.orderAsReceived();
     }
   }
 
@@ -216,6 +254,10 @@ public final class ListenerSettings {
     exceptions(one -> one.retryable()).forEach(type -> builder.retryable(type));
     if (parksKeys()) {
       builder.parkKey();
+    }
+    if (ported == SpringProject.RABBITMQ) {
+      AmqpRejections.applyTo(
+          builder, get(one -> one.retry().attempts()).isPresent(), exceptions(one -> one.fatal()));
     }
     applyBreaker(builder);
   }

@@ -5,7 +5,9 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.spring.ValueCodecs;
+import io.bowline.spring.engine.codec.ConvertsText;
 import io.bowline.spring.engine.codec.SerializerCodecs;
+import io.bowline.spring.engine.ported.JsonText;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedParameterizedType;
 import java.lang.reflect.AnnotatedType;
@@ -30,7 +32,11 @@ import org.springframework.validation.annotation.ValidationAnnotationUtils;
 
 /** Reads the values of messages for a parameter: decodes them, and validates them if it says so. */
 public record ListenerValues(
-    ObjectProvider<ValueCodecs> codecs, ObjectProvider<Validator> validators) {
+    ObjectProvider<ValueCodecs> codecs, ObjectProvider<Validator> validators, boolean ported) {
+  /** The headers of a message, as a listener gets them. */
+  Map<String, String> headers(Received message) {
+    return ported ? JsonText.headers(message.headers()) : message.headers();
+  }
 
   /**
    * The reader for a parameter; it throws {@link Unprocessable} for a value that is not valid.
@@ -65,7 +71,7 @@ public record ListenerValues(
   }
 
   private Function<Received, Object> decoder(ListenerMethod method, Type type) {
-    if (type == String.class) {
+    if (type == String.class && !(codecs.getIfUnique() instanceof ConvertsText)) {
       return Received::text;
     }
     if (type == byte[].class) {

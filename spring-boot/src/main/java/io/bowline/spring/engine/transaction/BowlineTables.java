@@ -4,6 +4,7 @@ package io.bowline.spring.engine.transaction;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.spring.BowlineProperties.CreateTables;
 import java.sql.SQLException;
+import java.util.List;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,8 +17,10 @@ public final class BowlineTables implements InitializingBean {
 
   private final DataSource database;
   private final CreateTables when;
+  private final List<String> features;
 
-  public BowlineTables(DataSource database, CreateTables when) {
+  public BowlineTables(DataSource database, CreateTables when, List<String> features) {
+    this.features = features;
     this.database = database;
     this.when = when;
   }
@@ -25,7 +28,8 @@ public final class BowlineTables implements InitializingBean {
   @Override
   public void afterPropertiesSet() {
     if (when == CreateTables.ALWAYS || (when == CreateTables.EMBEDDED && isInMemory())) {
-      JdbcSchema.of(database).create();
+      JdbcSchema all = JdbcSchema.of(database);
+      (features.isEmpty() ? all : all.only(features.toArray(String[]::new))).create();
     }
   }
 

@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.transaction;
 
 import java.sql.SQLException;
+import java.util.List;
 import javax.sql.DataSource;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -13,9 +14,12 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
  * @param routesToReplicas Declares that a routing data source sends all writes to one database, and
  *     only reads to its replicas. Without it, the outbox, the inboxes and the retry store refuse a
  *     routing data source.
+ * @param tables Features whose tables create-tables creates, by the names of their scripts, such as
+ *     outbox and inbox. Default: all.
  */
 @ConfigurationProperties(value = "bowline.database", ignoreUnknownFields = false)
-public record DatabaseProperties(@DefaultValue("false") boolean routesToReplicas) {
+public record DatabaseProperties(
+    @DefaultValue("false") boolean routesToReplicas, @DefaultValue List<String> tables) {
 
   /**
    * Fails if this data source may lead to several databases.

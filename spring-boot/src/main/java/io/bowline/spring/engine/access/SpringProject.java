@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.access;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+
+/** The Spring project that a service was ported from. */
+public enum SpringProject {
+  /** Spring Kafka. */
+  KAFKA("kafka", "io.bowline.kafka.KafkaTransportProvider"),
+  /** Spring AMQP. */
+  RABBITMQ("rabbitmq", "io.bowline.rabbitmq.RabbitTransportProvider");
+
+  public static final String PORTED = "bowline.ported";
+
+  private final String system;
+  private final String transport;
+
+  SpringProject(String system, String transport) {
+    this.system = system;
+    this.transport = transport;
+  }
+
+  public static boolean isPorted(Environment environment) {
+    return Binder.get(environment).bind(PORTED, Boolean.class).orElse(false);
+  }
+
+  /**
+   * The one that is named, or else that of the broker, of Boot's properties or of the transport on
+   * the class path. Empty if the service is not ported.
+   *
+   * @param system the kind of broker; empty if it is unknown
+   * @throws IllegalStateException if none of these decides
+   */
+  public static Optional<SpringProject> of(Environment environment, String system) {
+    Optional<SpringProject> named =
+        Optional.ofNullable(
+            Binder.get(environment).bind("bowline.ported-from", SpringProject.class).orElse(null));
+    if (!isPorted(environment)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        named
+            .or(() -> only(one -> one.system.equals(system)))
+            .or(() -> only(one -> !one.properties(environment).unused().isEmpty()))
+            .or(() -> only(one -> ClassUtils.isPresent(one.transport, null)))
+            .orElseThrow(
+                () ->
+                    new IllegalStateException(
+                        "bowline.ported is true, and neither the broker nor Boot's properties show"
+                            + " what the service came from. Set bowline.ported-from to kafka or"
+                            + " rabbitmq")));
+  }
+
+  private static Optional<SpringProject> only(Predicate<SpringProject> test) {
+    List<SpringProject> found = Stream.of(values()).filter(test).toList();
+    return found.size() == 1 ? Optional.of(found.get(0)) : Optional.empty();
+  }
+
+  public BootProperties properties(Environment environment) {
+    return new BootProperties(environment, "spring." + system);
+  }
+
+  public boolean isFor(String broker) {
+    return system.equals(broker);
+  }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.ported;
+
+import io.bowline.engine.Causes;
+import io.bowline.message.Codec;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.message.Undecodable;
+import java.io.Serializable;
+import java.lang.reflect.Type;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.springframework.amqp.core.MessageProperties;
+import org.springframework.amqp.support.converter.MessageConversionException;
+import org.springframework.amqp.support.converter.MessageConverter;
+import org.springframework.amqp.support.converter.SimpleMessageConverter;
+import org.springframework.beans.PropertyAccessorFactory;
+
+/** The converters of the application's template and listeners. Loaded only with Spring AMQP. */
+final class AmqpConverters {
+  static final String TYPE = "amqp.support.converter.MessageConverter";
+
+  private static final String ENCODING = "content-encoding";
+
+  private final MessageConverter reader;
+  private final MessageConverter writer;
+
+  AmqpConverters(SpringBeans beans) {
+    this.reader = (MessageConverter) beans.unique(TYPE).orElseGet(SimpleMessageConverter::new);
+    this.writer =
+        (MessageConverter)
+            beans
+                .unique("amqp.rabbit.core.RabbitTemplate")
+                .map(
+                    template ->
+                        PropertyAccessorFactory.forBeanPropertyAccess(template)
+                            .getPropertyValue("messageConverter"))
+                .orElse(reader);
+  }
+
+  /** Empty for a value that Spring's default converter cannot write. */
+  Optional<Message> write(Object value, Message message) {
+    if (writer.getClass() == SimpleMessageConverter.class && !(value instanceof Serializable)) {
+      return Optional.empty();
+    }
+    try {
+      var converted = writer.toMessage(value, new MessageProperties());
+      return Optional.of(
+          described(message.body(converted.getBody()), converted.getMessageProperties()));
+    } catch (MessageConversionException failure) {
+      throw new IllegalArgumentException(
+          "%s cannot write a %s for topic %s"
+              .formatted(writer.getClass().getName(), value.getClass().getName(), message.topic()),
+          failure);
+    }
+  }
+
+  private static Message described(Message message, MessageProperties properties) {
+    Map<String, String> headers = new LinkedHashMap<>();
+    properties.getHeaders().forEach((name, value) -> headers.put(name, String.valueOf(value)));
+    Message typed =
+        AmqpFormat.with(message.headers(headers), Codec.CONTENT_TYPE, properties.getContentType());
+    return AmqpFormat.with(typed, ENCODING, properties.getContentEncoding());
+  }
+
+  Object read(Received message, Type type) {
+    MessageProperties properties = new MessageProperties();
+    message.headers().forEach(properties::setHeader);
+    properties.setContentType(AmqpFormat.property(message, Codec.CONTENT_TYPE).orElse(null));
+    properties.setContentEncoding(AmqpFormat.property(message, ENCODING).orElse(null));
+    properties.setInferredArgumentType(type);
+    try {
+      return reader.fromMessage(
+          new org.springframework.amqp.core.Message(message.body(), properties));
+    } catch (MessageConversionException failure) {
+      // Without the cause, which quotes the body.
+      throw new Undecodable(
+          message,
+          "%s read no %s: %s"
+              .formatted(
+                  reader.getClass().getName(),
+                  type.getTypeName(),
+                  Causes.root(failure).getClass().getSimpleName()));
+    }
+  }
+}

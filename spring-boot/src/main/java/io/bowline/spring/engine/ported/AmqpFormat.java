@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.ported;
+
+import io.bowline.message.Codec;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.message.Undecodable;
+import java.lang.reflect.Type;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Values as Spring AMQP converts them, with their content type as an AMQP property. Thread-safe.
+ */
+final class AmqpFormat implements ValueFormat {
+  /** How the headers begin that the transport writes as properties. */
+  private static final String PROPERTY = "bowline-property:";
+
+  /** Lazy, since a converter may depend on a bean that sends. Empty without Spring AMQP. */
+  private final Supplier<Optional<AmqpConverters>> converters;
+
+  AmqpFormat(SpringBeans beans) {
+    this.converters =
+        SingletonSupplier.of(
+            () -> beans.type(AmqpConverters.TYPE).map(present -> new AmqpConverters(beans)));
+  }
+
+  @Override
+  public Optional<Message> write(Object value, Message message) {
+    return converters
+        .get()
+        .flatMap(all -> all.write(value, message))
+        .or(() -> plain(value, message));
+  }
+
+  private static Optional<Message> plain(Object value, Message message) {
+    if (value instanceof String text) {
+      return Optional.of(with(message.text(text), Codec.CONTENT_TYPE, "text/plain"));
+    }
+    return value instanceof byte[] bytes
+        ? Optional.of(with(message.body(bytes), Codec.CONTENT_TYPE, Codec.bytes().contentType()))
+        : Optional.empty();
+  }
+
+  @Override
+  public Message describe(Message json) {
+    return with(json, Codec.CONTENT_TYPE, json.headers().get(Codec.CONTENT_TYPE));
+  }
+
+  @Override
+  public Object read(Received message, Type type) {
+    if (message.headers().containsKey("springBatchFormat")) {
+      throw new Undecodable(
+          message, "it is a batch of a BatchingRabbitTemplate. Send the messages one by one");
+    }
+    Object value = converters.get().map(all -> all.read(message, type)).orElse(message.body());
+    boolean json = property(message, Codec.CONTENT_TYPE).orElse("").contains("json");
+    return json && value instanceof byte[] && type != byte[].class
+        ? JsonText.unquoted(message.text())
+        : value;
+  }
+
+  /** The message with an AMQP property, unless the caller has set it. */
+  static Message with(Message message, String property, @Nullable String value) {
+    return value == null || message.headers().containsKey(PROPERTY + property)
+        ? message
+        : message.header(PROPERTY + property, value);
+  }
+
+  /** An AMQP property; on other brokers, and from senders that are not ported, it is a header. */
+  static Optional<String> property(Received message, String name) {
+    return Stream.of(
+            message.raw().properties().get(name),
+            message.headers().get(PROPERTY + name),
+            message.headers().get(name))
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+}

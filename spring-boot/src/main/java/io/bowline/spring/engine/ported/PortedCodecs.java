@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.ported;
+
+import io.bowline.message.Codec;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.message.Undecodable;
+import io.bowline.spring.ValueCodecs;
+import io.bowline.spring.engine.access.SpringProject;
+import io.bowline.spring.engine.codec.ConvertsText;
+import io.bowline.spring.engine.codec.SerializerProperties;
+import java.lang.reflect.Type;
+import java.util.function.Supplier;
+import org.springframework.beans.BeanUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.convert.ConversionException;
+import org.springframework.core.convert.support.DefaultConversionService;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Writes and reads values as the service did before. What its serializers or converters do not
+ * cover is JSON, by the application's mapper. Thread-safe.
+ */
+public final class PortedCodecs implements ConvertsText, AutoCloseable {
+  private final ValueFormat format;
+  private final ConfigurableListableBeanFactory beans;
+
+  /** Whether the service is ported. */
+  public static final class Wanted implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return SpringProject.isPorted(context.getEnvironment());
+    }
+  }
+
+  public PortedCodecs(
+      Translation translation, SerializerProperties own, ConfigurableListableBeanFactory beans) {
+    this.beans = beans;
+    SpringBeans spring = new SpringBeans(beans);
+    boolean serializers = own.serializer() != null || own.deserializer() != null;
+    this.format =
+        serializers || translation.project().orElseThrow() == SpringProject.KAFKA
+            ? new KafkaFormat(translation, own, spring)
+            : new AmqpFormat(spring);
+  }
+
+  @Override
+  public Codec<?> of(Type type) {
+    return new OfType(type);
+  }
+
+  @Override
+  public void close() {
+    format.close();
+  }
+
+  @SuppressWarnings("unchecked") // it is only given values of this type
+  private Codec<Object> json(Type type) {
+    return (Codec<Object>)
+        beans.getBeanProvider(ValueCodecs.class).stream()
+            .filter(other -> other != this)
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    new IllegalStateException(
+                        "There is nothing to convert a %s: keep the service's serializer or MessageConverter, or add Jackson"
+                            .formatted(type.getTypeName())))
+            .of(type);
+  }
+
+  private final class OfType implements Codec<Object> {
+    private final Type type;
+    private final Class<?> raw;
+    private final Supplier<Codec<Object>> json;
+
+    OfType(Type type) {
+      this.type = type;
+      this.raw = ResolvableType.forType(type).toClass();
+      this.json = SingletonSupplier.of(() -> json(type));
+    }
+
+    @Override
+    public String contentType() {
+      return Codec.bytes().contentType();
+    }
+
+    @Override
+    public byte[] encode(Object value) {
+      throw new UnsupportedOperationException(
+          this + " needs a topic and headers: use Message.to(topic).body(value, codec)");
+    }
+
+    @Override
+    public Message write(Object value, Message message) {
+      return format
+          .write(value, message)
+          .orElseGet(() -> format.describe(message.body(value, json.get())));
+    }
+
+    @Override
+    public Object decode(Received message) {
+      Object value = format.read(message, type);
+      if (ClassUtils.isAssignableValue(raw, value)) {
+        return value;
+      }
+      if (!(value instanceof String || value instanceof byte[])) {
+        return converted(message, value);
+      }
+      if (raw == byte[].class) {
+        return message.body();
+      }
+      return BeanUtils.isSimpleValueType(raw)
+          ? converted(message, value instanceof String ? value : message.text())
+          : json.get().decode(message);
+    }
+
+    /** As Spring converts the payload for a parameter, such as a text to a number. */
+    private Object converted(Received message, Object value) {
+      Object result;
+      try {
+        result = DefaultConversionService.getSharedInstance().convert(value, raw);
+      } catch (ConversionException quotesTheValue) {
+        result = null;
+      }
+      if (result == null) {
+        throw new Undecodable(
+            message,
+            "it was read as a %s, which is no %s. Check the deserializer or converter"
+                .formatted(value.getClass().getName(), raw.getName()));
+      }
+      return result;
+    }
+
+    @Override
+    public String toString() {
+      return "Ported codec of " + type.getTypeName();
+    }
+  }
+}

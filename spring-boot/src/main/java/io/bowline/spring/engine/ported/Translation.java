@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.ported;
+
+import io.bowline.spring.engine.access.BootProperties;
+import io.bowline.spring.engine.access.SpringProject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.core.env.Environment;
+
+/**
+ * Boot's properties of a ported service, as defaults for Bowline's own. Empty for another service.
+ * Not changed after it was returned.
+ */
+public final class Translation {
+  /** Relaxed names of what the connection, the keys and the annotation read for themselves. */
+  private static final Pattern READ_ELSEWHERE =
+      Pattern.compile(
+          "springkafka(producer|consumer|admin)?(properties)?"
+              + "(bootstrapservers|security|ssl|sasl|jaas|clientdnslookup|configproviders).*"
+              + "|springkafka(producerkeyserializer|consumerkeydeserializer|consumergroupid)"
+              + "|springrabbitmq(host|port|addresses|virtualhost|username|password|ssl.*|dynamic)");
+
+  private final Environment environment;
+  private final @Nullable SpringProject project;
+  private final Map<String, Object> defaults = new TreeMap<>();
+  private final List<String> refusals = new ArrayList<>();
+  private final Set<String> unused = new TreeSet<>();
+
+  /** Settings of the transport. */
+  final Map<String, String> client = new TreeMap<>();
+
+  /** What Boot would give Kafka's producer, and so its serializer. May hold secrets. */
+  final Map<String, String> producer = new TreeMap<>();
+
+  /** What Boot would give Kafka's consumer, and so its deserializer. May hold secrets. */
+  final Map<String, String> consumer = new TreeMap<>();
+
+  private Translation(Environment environment, @Nullable SpringProject project) {
+    this.environment = environment;
+    this.project = project;
+  }
+
+  /**
+   * Translates.
+   *
+   * @param system the kind of broker; empty if it is unknown
+   * @throws IllegalStateException with all properties that cannot be honoured
+   */
+  public static Translation of(Environment environment, String system) {
+    SpringProject project = SpringProject.of(environment, system).orElse(null);
+    Translation all = new Translation(environment, project);
+    if (project != null) {
+      all.read(project, system);
+    }
+    return all;
+  }
+
+  private void read(SpringProject from, String system) {
+    BootProperties boot = from.properties(environment);
+    set("ported-from", from);
+    set("producer.order-per-lane", true);
+    if (from == SpringProject.KAFKA) {
+      new KafkaRules(boot, this).apply(system);
+    } else {
+      new RabbitRules(boot, this).apply();
+    }
+    if (!refusals.isEmpty()) {
+      throw new IllegalStateException(
+          "bowline.ported is true, and Bowline cannot honour these properties:\n"
+              + String.join("\n", refusals));
+    }
+    if (!from.isFor(system)) {
+      client.clear();
+    }
+    unused.addAll(boot.unused());
+    unused.removeIf(name -> READ_ELSEWHERE.matcher(BootProperties.relaxed(name)).matches());
+  }
+
+  /** Sets the default of a property below {@code bowline}. */
+  void set(String name, Object value) {
+    defaults.put("bowline." + name, value);
+  }
+
+  /** Whether the application has set a property below {@code bowline}. */
+  boolean has(String name) {
+    return new BootProperties(environment, "bowline").text(name).isPresent();
+  }
+
+  void refuse(String property, String instead) {
+    refusals.add("- " + property + ": " + instead);
+  }
+
+  Optional<SpringProject> project() {
+    return Optional.ofNullable(project);
+  }
+
+  /** The names of Boot's properties that have no effect on Bowline. */
+  Set<String> unused() {
+    return unused;
+  }
+
+  public Map<String, String> client() {
+    return Map.copyOf(client);
+  }
+
+  /** Bowline's properties with the translated defaults below them. */
+  public <T extends Record> T completed(String prefix, Class<T> type, T bound) {
+    if (project == null) {
+      return bound;
+    }
+    List<ConfigurationPropertySource> sources = new ArrayList<>();
+    ConfigurationPropertySources.get(environment).forEach(sources::add);
+    sources.add(new MapConfigurationPropertySource(defaults));
+    return new Binder(sources, new PropertySourcesPlaceholdersResolver(environment))
+        .bindOrCreate(prefix, type);
+  }
+}

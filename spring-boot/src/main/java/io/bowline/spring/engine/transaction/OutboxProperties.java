@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.OutboxRelayBuilder;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The limits and the relay in {@code bowline.outbox.*}.
+ *
+ * @param keepSent How long sent messages are kept, so that they can be sent again. Default: not at
+ *     all.
+ * @param maxPending Most messages that may wait before an append fails. Default: 1000000.
+ * @param warnWhenFull Whether an append beyond max-pending is accepted with a warning.
+ * @param relay The relay, which sends the messages.
+ */
+@ConfigurationProperties("bowline.outbox")
+public record OutboxProperties(
+    @Nullable Duration keepSent,
+    @Nullable Long maxPending,
+    @DefaultValue("false") boolean warnWhenFull,
+    @DefaultValue Relay relay) {
+  /**
+   * The relay.
+   *
+   * @param threads Number of lanes that are processed at once, each with a connection to the
+   *     database. Default: 4.
+   * @param lease How long the lanes of a crashed relay stay reserved, from 1s to 30s. Default: 10s.
+   * @param backoff Wait after a failed send; it doubles with each failure.
+   * @param maxBackoff Longest wait after failed sends.
+   * @param warnAfter Age of a waiting message at which health is DEGRADED. Default: 1m.
+   */
+  record Relay(
+      @Nullable Integer threads,
+      @Nullable Duration lease,
+      @DefaultValue("50ms") Duration backoff,
+      @DefaultValue("5s") Duration maxBackoff,
+      @Nullable Duration warnAfter) {}
+
+  /** The outbox with these settings. */
+  public JdbcOutbox applyTo(JdbcOutbox outbox) {
+    JdbcOutbox set = keepSent == null ? outbox : outbox.keepSent(keepSent);
+    set = maxPending == null ? set : set.maxPending(maxPending);
+    return warnWhenFull ? set.warnWhenFull() : set;
+  }
+
+  public OutboxRelayBuilder applyTo(OutboxRelayBuilder builder) {
+    Optional.ofNullable(relay.threads).ifPresent(builder::threads);
+    Optional.ofNullable(relay.lease).ifPresent(builder::lease);
+    Optional.ofNullable(relay.warnAfter).ifPresent(builder::warnAfter);
+    return builder.backoff(relay.backoff, relay.maxBackoff);
+  }
+}

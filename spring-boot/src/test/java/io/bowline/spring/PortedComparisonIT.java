@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.message.Message;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.Servers;
+import java.net.URI;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.amqp.AmqpRejectAndDontRequeueException;
+import org.springframework.amqp.core.Binding;
+import org.springframework.amqp.core.DirectExchange;
+import org.springframework.amqp.core.QueueBuilder;
+import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
+import org.springframework.amqp.rabbit.core.RabbitAdmin;
+import org.springframework.amqp.rabbit.core.RabbitTemplate;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.support.KafkaHeaders;
+import org.springframework.messaging.handler.annotation.Header;
+import org.springframework.messaging.support.MessageBuilder;
+import org.springframework.util.ClassUtils;
+
+/**
+ * One service under Spring's listener and under Bowline's gets the same traffic, half from Spring's
+ * template and half from Bowline's sender. Both see the same values in the order of the sends.
+ */
+final class PortedComparisonIT {
+  private static final int HALF = 150;
+  private static final UUID TENANT = new UUID(1, 2);
+
+  private final String topic = "ported-" + UUID.randomUUID();
+
+  record Payment(String orderId, long amountCents) {}
+
+  static class Service {
+    final List<Object> before = new CopyOnWriteArrayList<>();
+    final List<Object> after = new CopyOnWriteArrayList<>();
+
+    void assertBothSaw(List<?> sent) {
+      Patience.until(
+          "both have all",
+          () -> before.size() >= sent.size() && after.size() >= sent.size(),
+          () -> before.size() + " and " + after.size());
+      assertEquals(sent, before);
+      assertEquals(sent, after);
+    }
+  }
+
+  static class OnKafka extends Service {
+    @KafkaListener(topics = "${topic}", groupId = "${topic}-old")
+    void old(Payment payment, @Header(name = "tenant", required = false) @Nullable UUID tenant) {
+      before.add(payment + " " + tenant);
+    }
+
+    @BowlineListener(topic = "${topic}", group = "${topic}-new")
+    void ported(Payment payment, @Header(name = "tenant", required = false) @Nullable UUID tenant) {
+      after.add(payment + " " + tenant);
+    }
+  }
+
+  static class OnRabbit extends Service {
+    @RabbitListener(queues = "${topic}-old")
+    void old(Payment payment) {
+      book(payment, before);
+    }
+
+    @BowlineListener(topic = "${topic}", group = "billing")
+    void ported(Payment payment) {
+      book(payment, after);
+    }
+
+    private static void book(Payment payment, List<Object> seen) {
+      seen.add(payment);
+      if (payment.amountCents % 100 == 50) {
+        throw new AmqpRejectAndDontRequeueException("no such customer");
+      }
+    }
+  }
+
+  static class Failing extends Service {
+    @BowlineListener(topic = "${topic}", group = "billing")
+    void ported(String text) {
+      after.add(text);
+      if (after.size() < 8) {
+        throw text.equals("reject")
+            ? new AmqpRejectAndDontRequeueException(text)
+            : new IllegalStateException(text);
+      }
+    }
+  }
+
+  private ApplicationContextRunner service(Class<?>... beans) {
+    return new ApplicationContextRunner()
+        .withConfiguration(
+            AutoConfigurations.of(
+                BowlineAutoConfiguration.class, BowlineListenerAutoConfiguration.class))
+        .withConfiguration(Shop.boot("jackson.Jackson"))
+        .withUserConfiguration(beans)
+        .withPropertyValues(
+            "bowline.ported=true",
+            "bowline.source=shop",
+            "topic=" + topic,
+            "bowline.connect-timeout=" + Patience.connect(),
+            "spring.jackson.property-naming-strategy=SNAKE_CASE");
+  }
+
+  private static List<Payment> payments() {
+    return IntStream.range(0, 2 * HALF).mapToObj(i -> new Payment("o-" + i, i)).toList();
+  }
+
+  /** Runs of three, so that a message waits for its key while others could pass it. */
+  private static String key(Payment payment) {
+    return "k" + payment.amountCents / 3 % 10;
+  }
+
+  private void sendSecondHalf(ApplicationContext context) {
+    BowlineSender sender = context.getBean(BowlineSender.class);
+    payments().stream()
+        .skip(HALF)
+        .map(one -> sender.send(Message.to(topic).key(key(one)).tag("placed"), one))
+        .toList()
+        .forEach(CompletableFuture::join);
+  }
+
+  @Test
+  void kafkaListenersSeeTheSame() {
+    service(OnKafka.class)
+        .withConfiguration(Shop.boot("kafka.Kafka"))
+        .withPropertyValues(SpringJson.serializers())
+        .withPropertyValues(
+            "spring.kafka.bootstrap-servers="
+                + Servers.kafka().address().replaceAll("kafka://|\\?.*", ""),
+            "spring.kafka.consumer.auto-offset-reset=earliest",
+            "bowline.topics[0].name=" + topic,
+            "bowline.topics[0].lanes=1")
+        .run(
+            context -> {
+              KafkaTemplate<?, ?> old = context.getBean(KafkaTemplate.class);
+              payments().stream()
+                  .limit(HALF)
+                  .map(
+                      one ->
+                          old.send(
+                              MessageBuilder.withPayload(one)
+                                  .setHeader(KafkaHeaders.TOPIC, topic)
+                                  .setHeader(KafkaHeaders.KEY, key(one))
+                                  .setHeader("tenant", TENANT)
+                                  .build()))
+                  .toList()
+                  .forEach(CompletableFuture::join);
+              sendSecondHalf(context);
+              context
+                  .getBean(Service.class)
+                  .assertBothSaw(
+                      payments().stream()
+                          .map(one -> one + " " + (one.amountCents < HALF ? TENANT : null))
+                          .toList());
+            });
+  }
+
+  /** Declares an exchange with a queue for each of the two listeners. */
+  private ApplicationContextRunner onRabbit(boolean deadLetters, Class<?>... beans) {
+    String address =
+        Servers.rabbitmq().address().replace("rabbitmq:", "amqp:").replaceAll("/?(\\?.*)?$", "");
+    CachingConnectionFactory connections = new CachingConnectionFactory(URI.create(address));
+    try {
+      RabbitAdmin admin = new RabbitAdmin(connections);
+      admin.declareExchange(new DirectExchange(topic));
+      for (String name : List.of(topic + "-old", topic + "-new")) {
+        QueueBuilder queue = QueueBuilder.durable(name);
+        admin.declareQueue(
+            (deadLetters
+                    ? queue.deadLetterExchange("").deadLetterRoutingKey(name + "-dead")
+                    : queue)
+                .build());
+        admin.declareQueue(QueueBuilder.durable(name + "-dead").build());
+        admin.declareBinding(
+            new Binding(name, Binding.DestinationType.QUEUE, topic, "placed", null));
+      }
+    } finally {
+      connections.destroy();
+    }
+    boolean renamed =
+        ClassUtils.isPresent(
+            "org.springframework.boot.rabbitmq.autoconfigure.RabbitAutoConfiguration", null);
+    return service(beans)
+        .withConfiguration(Shop.boot(renamed ? "rabbitmq.Rabbit" : "amqp.Rabbit"))
+        .withPropertyValues(
+            "spring.rabbitmq.addresses=" + address,
+            "bowline.properties[queue.%s/billing]=%s-new".formatted(topic, topic));
+  }
+
+  @Test
+  @Tag("long")
+  void rabbitListenersSeeAndRejectTheSame() {
+    onRabbit(true, OnRabbit.class, SpringJson.amqpConverter())
+        .run(
+            context -> {
+              RabbitTemplate old = context.getBean(RabbitTemplate.class);
+              Service service = context.getBean(Service.class);
+              payments().stream()
+                  .limit(HALF)
+                  .forEach(one -> old.convertAndSend(topic, "placed", one));
+              service.assertBothSaw(payments().subList(0, HALF));
+              sendSecondHalf(context);
+              service.assertBothSaw(payments());
+              for (String queue : List.of("-old-dead", "-new-dead")) {
+                for (String id : List.of("o-50", "o-150", "o-250")) {
+                  var letter =
+                      Objects.requireNonNull(
+                          old.receive(topic + queue, Patience.limit().toMillis()));
+                  assertThat(letter.getBody()).asString(UTF_8).contains(id);
+                  assertEquals("application/json", letter.getMessageProperties().getContentType());
+                  assertThat(letter.getMessageProperties().getHeaders())
+                      .containsKeys("x-death", "__TypeId__");
+                }
+              }
+            });
+  }
+
+  @Test
+  @Tag("long")
+  void aMessageThatSpringWouldRequeueIsNotRejected() {
+    assertStays(true, "requeue");
+  }
+
+  @Test
+  @Tag("long")
+  void aMessageIsNotRejectedIfItsQueueWouldDropIt() {
+    assertStays(false, "reject");
+  }
+
+  private void assertStays(boolean deadLetters, String text) {
+    onRabbit(deadLetters, Failing.class)
+        .withPropertyValues(
+            "bowline.listener.retry.backoff=1ms", "bowline.listener.retry.max-backoff=1ms")
+        .run(
+            context -> {
+              context.getBean(RabbitTemplate.class).convertAndSend(topic, "placed", text);
+              Patience.until(
+                  "it succeeds at last", () -> context.getBean(Service.class).after.size() == 8);
+            });
+  }
+}
