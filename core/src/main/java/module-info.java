@@ -47,6 +47,8 @@ module io.bowline.core {
       io.bowline.jdbc,
       io.bowline.redis,
       io.bowline.testkit;
+  exports io.bowline.replay.engine to
+      io.bowline.cli;
   exports io.bowline.retrystore.engine to
       io.bowline.spring;
   exports io.bowline.telemetry.engine to

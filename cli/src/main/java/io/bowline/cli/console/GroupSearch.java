@@ -6,6 +6,8 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
 import io.bowline.replay.ReplayBuilder;
+import io.bowline.replay.ReplayReport.End;
+import io.bowline.replay.engine.CursorPass;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
@@ -18,6 +20,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 
 /**
  * Finds the groups with dead letters by reading topics. That is needed where the replay group
@@ -28,8 +32,6 @@ final class GroupSearch {
 
   /** The longest search: 30 s. The next one continues with the topics that are left. */
   private static final Duration WITHIN = Duration.ofSeconds(30);
-
-  private static final Duration POLL = Duration.ofMillis(200);
 
   private final Broker broker;
   private final List<String> named;
@@ -90,35 +92,41 @@ final class GroupSearch {
         return true;
       }
       Extent now = new Extent(cursor.size(), new HashMap<>());
-      boolean letters = named.contains(topic);
-      while (!cursor.isAtEnd()) {
-        if (System.nanoTime() - end > 0) {
-          return false;
-        }
-        for (Delivery record : cursor.next(POLL)) {
-          Received message = record.asReceived();
-          now.oldest.putIfAbsent(record.lane(), message.origin());
-          if (Watermark.is(message)) {
-            continue; // also the mark of a settled letter, which names a group that does not exist
-          }
-          String group = record.headers().get(DeadLetterHeaders.GROUP);
-          letters |= group != null;
-          if (group != null && !group.isBlank() && found.size() <= Topology.MAX) {
-            found.add(new Group(topic, group));
-          } else if (!letters) {
-            ordinary.put(topic, true);
-            return true;
-          }
-        }
+      End read =
+          CursorPass.read(
+              cursor, () -> System.nanoTime() - end > 0, groupsOf(topic, now), done -> {});
+      if (read == End.LIMIT) {
+        ordinary.put(topic, true);
+      } else if (read == End.DONE) {
+        searched.put(topic, now);
       }
-      searched.put(topic, now);
-      return true;
+      return read != End.TIMEOUT;
     } catch (RuntimeException failure) {
       if (Broker.isRefusal(failure)) {
         return false;
       }
       throw failure;
     }
+  }
+
+  /** Notes the group of each record, and wants no more of an ordinary topic. */
+  private Predicate<Delivery> groupsOf(String topic, Extent extent) {
+    AtomicBoolean letters = new AtomicBoolean(named.contains(topic));
+    return record -> {
+      Received message = record.asReceived();
+      extent.oldest.putIfAbsent(record.lane(), message.origin());
+      if (Watermark.is(message)) {
+        return true; // also the mark of a settled letter, which names a group that does not exist
+      }
+      String group = record.headers().get(DeadLetterHeaders.GROUP);
+      if (group != null) {
+        letters.set(true);
+        if (!group.isBlank() && found.size() <= Topology.MAX) {
+          found.add(new Group(topic, group));
+        }
+      }
+      return letters.get();
+    };
   }
 
   private void probe(BrokerAdmin admin, Group group) {

@@ -6,15 +6,16 @@ import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.text.Spans;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
+import io.bowline.replay.ReplayReport.End;
+import io.bowline.replay.engine.CursorPass;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.Delivery;
 import java.time.Duration;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Reads topics to their end, within one time limit for all. Confined to one thread. */
 final class TopicScan {
-  private static final Duration POLL = Duration.ofMillis(100);
-
   private final ProgressLine progress;
   private final Duration within;
   private final long start = System.nanoTime();
@@ -35,19 +36,19 @@ final class TopicScan {
 
   /** Passes each message to a visitor, and fails if the time ends first. */
   void read(String topic, BacklogCursor cursor, Consumer<Received> visitor) {
-    long done = 0;
-    while (!cursor.isAtEnd()) {
-      if (left().isZero()) {
-        throw timeout();
-      }
-      for (Delivery delivery : cursor.next(POLL)) {
-        done++;
-        Received message = delivery.asReceived();
-        if (!Watermark.is(message)) {
-          visitor.accept(message);
-        }
-      }
-      show(topic, done, cursor.size());
+    Predicate<Delivery> messages =
+        delivery -> {
+          Received message = delivery.asReceived();
+          if (!Watermark.is(message)) {
+            visitor.accept(message);
+          }
+          return true;
+        };
+    End end =
+        CursorPass.read(
+            cursor, () -> left().isZero(), messages, done -> show(topic, done, cursor.size()));
+    if (end == End.TIMEOUT) {
+      throw timeout();
     }
   }
 

@@ -3,8 +3,6 @@ package io.bowline.replay.engine;
 
 import io.bowline.engine.ChangeLog;
 import io.bowline.message.Received;
-import io.bowline.producer.ProducerBuilder;
-import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.DiscardReport;
 import io.bowline.replay.ReplayProgress;
@@ -14,7 +12,6 @@ import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -165,27 +162,15 @@ public final class GroupLetters {
       boolean lost = !found.losses().isEmpty();
       return writeBack(new ReplayRun.Start(lanes, survey.countdown(), marks, lost), tally);
     }
-    ReliableProducer producer = producer();
-    try {
-      return new MarkingRun(broker, selection, limits, time, marks, tally, producer).run(scan);
-    } finally {
-      producer.close(Duration.ZERO);
+    try (LetterSender sender = new LetterSender(broker, selection, tally)) {
+      return new MarkingRun(broker, selection, limits, time, marks, tally, sender).run(scan);
     }
   }
 
   private Ending writeBack(ReplayRun.Start start, ReplayTally tally) {
-    ReliableProducer producer = producer();
-    ReplayRun run;
-    try {
-      run = new ReplayRun(broker, limits, selection, producer, start, tally, progress);
-    } catch (RuntimeException | Error unreadable) {
-      producer.close();
-      throw unreadable;
+    try (LetterSender sender = new LetterSender(broker, selection, tally)) {
+      return new ReplayRun(broker, limits, selection, sender, start, tally, progress)
+          .run(time.left());
     }
-    return run.run(time.left());
-  }
-
-  private ReliableProducer producer() {
-    return new ProducerBuilder(broker, selection.reader()).window(10_000, 1L << 30).open();
   }
 }

@@ -197,23 +197,11 @@ final class LetterScan {
 
   private End pass(BacklogCursor cursor, Step step, Predicate<Delivery> visitor) {
     long total = cursor.size();
-    long done = 0;
-    while (!cursor.isAtEnd()) {
-      if (Thread.currentThread().isInterrupted()) {
-        throw new IllegalStateException("interrupted");
-      }
-      if (time.isOver()) {
-        return End.TIMEOUT;
-      }
-      for (Delivery record : cursor.next(RunTime.IDLE_WAIT)) {
-        done++;
-        if (!visitor.test(record)) {
-          return End.LIMIT;
-        }
-      }
-      progress.accept(new ReplayProgress(step, done, total));
-    }
-    return End.DONE;
+    return CursorPass.read(
+        cursor,
+        time::isOver,
+        visitor,
+        done -> progress.accept(new ReplayProgress(step, done, total)));
   }
 
   /**

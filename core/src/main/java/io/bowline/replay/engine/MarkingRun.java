@@ -2,8 +2,6 @@
 package io.bowline.replay.engine;
 
 import io.bowline.message.Received;
-import io.bowline.producer.ReliableProducer;
-import io.bowline.producer.SendException;
 import io.bowline.replay.ReplayProgress.Step;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Connected;
@@ -34,13 +32,12 @@ final class MarkingRun {
   private final RunTime time;
   private final Marks marks;
   private final ReplayTally tally;
-  private final ReliableProducer producer;
+  private final LetterSender sender;
 
   /** The letters that are sent together; of each key at most one. */
   private final List<Received> batch = new ArrayList<>();
 
   private final Set<String> keysOfBatch = new HashSet<>();
-  private final Set<String> refusedKeys = new HashSet<>();
   private long bytes;
   private int chosen;
   private @Nullable String trouble;
@@ -52,14 +49,14 @@ final class MarkingRun {
       RunTime time,
       Marks marks,
       ReplayTally tally,
-      ReliableProducer producer) {
+      LetterSender sender) {
     this.broker = broker;
     this.selection = selection;
     this.limits = limits;
     this.time = time;
     this.marks = marks;
     this.tally = tally;
-    this.producer = producer;
+    this.sender = sender;
   }
 
   Ending run(LetterScan scan) {
@@ -80,14 +77,15 @@ final class MarkingRun {
       tally.add(letter, fate);
       return true;
     }
-    if (batch.size() >= ReplayRun.WINDOW
+    if (batch.size() >= LetterSender.WINDOW
         || bytes >= BATCH_BYTES
         || (!selection.change().discards()
             && letter.key().filter(keysOfBatch::contains).isPresent())) {
       flush();
     }
-    if (letter.key().filter(refusedKeys::contains).isPresent()) {
-      tally.add(letter, Fate.KEY_WAITS);
+    Fate admitted = selection.change().discards() ? fate : sender.admit(letter);
+    if (admitted != Fate.REPLAYED) {
+      tally.add(letter, admitted);
     } else {
       batch.add(letter);
       bytes += letter.body().length;
@@ -106,17 +104,14 @@ final class MarkingRun {
 
   /** Returns the letters that their topics have confirmed. */
   private List<Received> replay(List<Received> letters) {
-    List<CompletableFuture<Receipt>> sends =
-        letters.stream().map(letter -> producer.send(selection.toOrigin(letter))).toList();
+    List<CompletableFuture<Receipt>> sends = letters.stream().map(sender::toOrigin).toList();
     List<Received> confirmed = new ArrayList<>();
     for (int i = 0; i < letters.size(); i++) {
       Received letter = letters.get(i);
       Throwable failure = failureOf(sends.get(i));
       if (failure == null) {
         confirmed.add(letter);
-      } else if (failure instanceof SendException send && send.isRefused()) {
-        letter.key().ifPresent(refusedKeys::add);
-        tally.refusedWith(failure);
+      } else if (sender.noteRefusal(letter, failure)) {
         tally.add(letter, Fate.REFUSED);
       } else {
         fail("message " + letter.id() + " was not confirmed: " + failure);

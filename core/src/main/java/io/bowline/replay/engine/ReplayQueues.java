@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,12 +17,8 @@ import java.util.stream.Collectors;
  * of arrival; those without a key are sent concurrently. Pure; confined to the replaying thread.
  */
 final class ReplayQueues {
-  /** The most keys with refused letters. */
-  static final int MOST_BLOCKED = 10_000;
-
   private final Map<String, Deque<Letter>> keyed = new HashMap<>();
   private final List<Letter> unkeyed = new ArrayList<>();
-  private final Set<String> blocked = new HashSet<>();
   private int letters;
   private long bytes;
 
@@ -56,21 +51,6 @@ final class ReplayQueues {
       keyed.remove(key);
     }
     return Optional.ofNullable(line.peek());
-  }
-
-  /** Blocks later letters of its key; false if there are too many such keys already. */
-  boolean block(Letter letter) {
-    String key = letter.delivery.key();
-    if (key == null || blocked.contains(key)) {
-      return true;
-    }
-    return blocked.size() < MOST_BLOCKED && blocked.add(key);
-  }
-
-  /** Whether an earlier letter of its key blocks it. */
-  boolean isBlocked(Letter letter) {
-    String key = letter.delivery.key();
-    return key != null && blocked.contains(key);
   }
 
   int size() {

@@ -3,9 +3,6 @@ package io.bowline.replay.engine;
 
 import io.bowline.engine.UserText;
 import io.bowline.machine.Machine;
-import io.bowline.message.Message;
-import io.bowline.producer.ReliableProducer;
-import io.bowline.producer.SendException;
 import io.bowline.replay.ReplayProgress;
 import io.bowline.replay.ReplayProgress.Step;
 import io.bowline.replay.ReplayReport.End;
@@ -24,7 +21,6 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -48,9 +44,7 @@ import org.slf4j.LoggerFactory;
 final class ReplayRun implements LaneListener {
   private static final Logger log = LoggerFactory.getLogger(ReplayRun.class);
 
-  /** The most letters being sent, which is also how many may be replayed twice after a crash. */
-  static final int WINDOW = 100;
-
+  private static final int WINDOW = LetterSender.WINDOW;
   private static final long WINDOW_BYTES = 16L << 20;
   private static final long READ_AHEAD_BYTES = 32L << 20;
 
@@ -67,14 +61,13 @@ final class ReplayRun implements LaneListener {
 
   private final ReplayLimits limits;
   private final Selection selection;
-  private final ReliableProducer producer;
+  private final LetterSender sender;
   private final Machine machine;
   private final SteadyClock clock;
   private final BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
   private final UnreadLetters unread;
   private final ReplayQueues lines = new ReplayQueues();
   private final ReplayTally tally;
-  private final LetterRoutes routes;
   private final Consumer<ReplayProgress> progress;
   private final BrokerAdmin admin;
   private final Start start;
@@ -111,7 +104,7 @@ final class ReplayRun implements LaneListener {
       Connected broker,
       ReplayLimits limits,
       Selection selection,
-      ReliableProducer producer,
+      LetterSender sender,
       Start start,
       ReplayTally tally,
       Consumer<ReplayProgress> progress) {
@@ -120,10 +113,9 @@ final class ReplayRun implements LaneListener {
     this.clock = machine.clock();
     this.limits = limits;
     this.selection = selection;
-    this.producer = producer;
+    this.sender = sender;
     this.start = start;
     this.tally = tally;
-    this.routes = new LetterRoutes(broker.transport(), selection);
     this.progress = progress;
     this.countdown = start.countdown;
     this.unread = new UnreadLetters(selection);
@@ -301,7 +293,7 @@ final class ReplayRun implements LaneListener {
     Letter letter = new Letter(next.delivery(), next.received(), fate);
     letter.kept = completing;
     boolean discarded = fate == Fate.REPLAYED && selection.change().discards();
-    if (discarded || routes.isSpareCopy(letter.received)) {
+    if (discarded || sender.isSpareCopy(letter.received)) {
       accepted(letter);
     } else {
       checkOrder(next);
@@ -345,22 +337,13 @@ final class ReplayRun implements LaneListener {
     if (completing ? givenUp : end == End.TIMEOUT || end == End.TROUBLE) {
       return;
     }
-    if (letter.goesToOrigin() && lines.isBlocked(letter)) {
-      letter.fate = Fate.KEY_WAITS;
-    }
-    Optional<TransportException> unroutable =
-        letter.goesToOrigin() ? routes.prepare(letter.received) : Optional.empty();
-    if (unroutable.isPresent()) {
-      tally.refusedWith(unroutable.get());
-      letter.fate = Fate.REFUSED;
+    if (letter.goesToOrigin()) {
+      letter.fate = sender.admit(letter.received);
     }
     letter.begun = true;
     boolean toOrigin = letter.goesToOrigin();
-    Message message =
-        toOrigin ? selection.toOrigin(letter.received) : selection.toTheEnd(letter.received);
     var unused =
-        producer
-            .send(message)
+        (toOrigin ? sender.toOrigin(letter.received) : sender.toTheEnd(letter.received))
             .whenComplete(
                 (receipt, failure) -> sent.add(new Sent(letter, toOrigin, receipt, failure)));
   }
@@ -415,13 +398,11 @@ final class ReplayRun implements LaneListener {
    * stops.
    */
   private void failed(Letter letter, @Nullable Throwable failure) {
-    boolean refused = failure instanceof SendException send && send.isRefused();
-    if (!letter.goesToOrigin() || !refused || !lines.block(letter)) {
+    if (!letter.goesToOrigin() || !sender.noteRefusal(letter.received, failure)) {
       stop("message " + letter.received.id() + " was not confirmed: " + failure, failure);
       givenUp |= completing;
       return;
     }
-    tally.refusedWith(failure);
     letter.fate = Fate.REFUSED;
     begin(letter);
   }
@@ -529,7 +510,6 @@ final class ReplayRun implements LaneListener {
     try {
       subscription.close();
     } finally {
-      producer.close(Duration.ZERO);
       if (interrupted) {
         Thread.currentThread().interrupt();
       }

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.message.Received;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.SendException;
+import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the letters of one run, and keeps the later letters of a key behind one that was refused.
+ * The run sends one letter of a key at a time. Confined to its thread.
+ */
+final class LetterSender implements AutoCloseable {
+  /** The most letters being sent, which is also how many may be replayed twice after a crash. */
+  static final int WINDOW = 100;
+
+  private static final int MAX_REFUSED_KEYS = 10_000;
+
+  private final Selection selection;
+  private final ReplayTally tally;
+  private final LetterRoutes routes;
+  private final ReliableProducer producer;
+  private final Set<String> refusedKeys = new HashSet<>();
+
+  LetterSender(Connected broker, Selection selection, ReplayTally tally) {
+    this.selection = selection;
+    this.tally = tally;
+    this.routes = new LetterRoutes(broker.transport(), selection);
+    this.producer = new ProducerBuilder(broker, selection.reader()).window(10_000, 1L << 30).open();
+  }
+
+  /** See {@link LetterRoutes#isSpareCopy}. */
+  boolean isSpareCopy(Received letter) {
+    return routes.isSpareCopy(letter);
+  }
+
+  /** Returns REPLAYED if a selected letter can be sent {@link #toOrigin}, or else why it stays. */
+  Fate admit(Received letter) {
+    if (letter.key().filter(refusedKeys::contains).isPresent()) {
+      return Fate.KEY_WAITS;
+    }
+    Optional<TransportException> unroutable = routes.prepare(letter);
+    unroutable.ifPresent(tally::refusedWith);
+    return unroutable.isPresent() ? Fate.REFUSED : Fate.REPLAYED;
+  }
+
+  CompletableFuture<Receipt> toOrigin(Received letter) {
+    return producer.send(selection.toOrigin(letter));
+  }
+
+  CompletableFuture<Receipt> toTheEnd(Received letter) {
+    return producer.send(selection.toTheEnd(letter));
+  }
+
+  /**
+   * Notes the failure of a send to the original topic.
+   *
+   * @return true if it is a refusal, after which other keys continue; otherwise the run must stop
+   */
+  boolean noteRefusal(Received letter, @Nullable Throwable failure) {
+    boolean refused = failure instanceof SendException send && send.isRefused();
+    if (!refused || (letter.key().isPresent() && refusedKeys.size() >= MAX_REFUSED_KEYS)) {
+      return false;
+    }
+    letter.key().ifPresent(refusedKeys::add);
+    tally.refusedWith(failure);
+    return true;
+  }
+
+  @Override
+  public void close() {
+    producer.close(Duration.ZERO);
+  }
+}
