@@ -86,13 +86,33 @@ class ProducerSlowLinkTest {
       fixture.send("orders", 1, 8 * KIB);
       fixture.machine.pass(ofSeconds(1));
     }
-    assertEquals(256 * KIB, fixture.gauge("limit.bytes"));
+    assertEquals(512 * KIB, fixture.gauge("limit.bytes"));
     fixture.finish(fixture.send("orders", 1_800, 8 * KIB));
     fixture.machine.pass(ofSeconds(10));
-    assertEquals(128, fixture.gauge("limit.messages"));
+    assertEquals(512 * KIB, fixture.gauge("limit.bytes"));
     slow(256);
     fixture.finish(fixture.send("orders", 1_800, 8 * KIB));
     assertWithin(SlowLinkFixture.TIMEOUT.dividedBy(4), fixture.longestDelay);
+  }
+
+  @Test
+  void aBurstAfterARestTakesOneRoundTrip() {
+    fixture.finish(fixture.send("orders", 9_000, 300));
+    fixture.machine.pass(ofSeconds(60));
+    fixture.attempts.clear();
+    fixture.send("orders", 1_000, 300);
+    assertEquals(1_000, fixture.attempts.size());
+  }
+
+  @Test
+  void aLinkThatBecameVerySlowDuringARestCarriesEachMessageOnce() {
+    fixture.finish(fixture.send("orders", 1_800, 8 * KIB));
+    fixture.machine.pass(ofSeconds(60));
+    slow(10);
+    var sends = fixture.send("orders", 200, 8 * KIB);
+    fixture.finish(sends);
+    assertEquals(200, confirmed(sends));
+    assertEquals(2_000, fixture.attempts.size());
   }
 
   @Test

@@ -137,6 +137,10 @@ final class SlowLinkFixture {
     return sends.stream().filter(send -> send.isDone() && !send.isCompletedExceptionally()).count();
   }
 
+  double count(String name) {
+    return registry.get("bowline.producer." + name).counter().count();
+  }
+
   double gauge(String name) {
     return registry.get("bowline.producer." + name).gauge().value();
   }

@@ -16,6 +16,12 @@ final class AdaptiveLimit {
   /** With so few messages in flight, no delay is caused by them. */
   private static final int FEW = 2;
 
+  /**
+   * What an unused limit keeps of its growth, so that a burst after a rest takes one round trip. If
+   * the link has become slow meanwhile, 20 KiB/s carry it within the default confirm timeout.
+   */
+  private static final Window RESTED = new Window(2_048, 512 << 10);
+
   private final Window initial;
   private final Window most;
   private final Delays delays;
@@ -91,16 +97,16 @@ final class AdaptiveLimit {
   }
 
   /**
-   * Halves what was not used, down to the initial limit, since the link may have changed. After an
-   * idle time a lower limit returns to the initial one too.
+   * Halves what was not used, down to {@link #RESTED}, since the link may have changed. After an
+   * idle time a limit below the initial one returns to that.
    *
    * @param peak the highest {@link Load} since the last call
    * @param periods how often to halve
    */
   synchronized void age(long peak, long periods) {
     double part = Math.pow(0.5, (double) periods);
-    double keptMessages = Math.max(initial.messages(), messages * part);
-    double keptBytes = Math.max((double) initial.bytes(), bytes * part);
+    double keptMessages = Math.max(restedMessages(), messages * part);
+    double keptBytes = Math.max(restedBytes(), bytes * part);
     if (peak == 0) {
       set(keptMessages, keptBytes);
     } else {
@@ -116,8 +122,16 @@ final class AdaptiveLimit {
   }
 
   /** Whether {@link #age} has nothing left to change in an idle time. */
-  boolean isInitial() {
-    return messages() == initial.messages() && bytes() == initial.bytes();
+  boolean isRested() {
+    return messages == restedMessages() && bytes == restedBytes();
+  }
+
+  private double restedMessages() {
+    return Math.max(initial.messages(), Math.min(messages, RESTED.messages()));
+  }
+
+  private double restedBytes() {
+    return Math.max((double) initial.bytes(), Math.min(bytes, (double) RESTED.bytes()));
   }
 
   long messages() {

@@ -171,8 +171,8 @@ public final class LaneFlow {
     return highest;
   }
 
-  /** Whether the limit is the one of a new lane. Needs no lock. */
-  public boolean isInitial() {
-    return limit.isInitial();
+  /** Whether idle time no longer changes the limit. Needs no lock. */
+  public boolean isRested() {
+    return limit.isRested();
   }
 }

@@ -157,9 +157,9 @@ public final class ProducerFlow {
     planTurns();
   }
 
-  /** Whether the limit is the one of a new producer. */
-  public boolean isInitial() {
-    return limit.isInitial();
+  /** Whether idle time no longer changes the limit. */
+  public boolean isRested() {
+    return limit.isRested();
   }
 
   public long limitMessages() {

@@ -67,6 +67,9 @@ final class KeySendQueue {
   /** Whether the lane of the key cannot be computed from its text. */
   boolean binaryKey;
 
+  /** How many messages in a row have waited for the outcome of the one before. */
+  int waitedInARow;
+
   private record Voided(long from, long to) {}
 
   /** A queue whose numbers continue after {@code last}. */
@@ -95,6 +98,7 @@ final class KeySendQueue {
   /** Adds a message: true if it may start, and then counts as in flight; false if it waits. */
   boolean admit(LaneSend send) {
     if (mayBegin() && nothingWaits()) {
+      waitedInARow = 0;
       inFlight++;
       return true;
     }

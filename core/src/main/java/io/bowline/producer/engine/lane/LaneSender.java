@@ -304,6 +304,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** Starts the messages of a key as far as its order allows, or puts it into the line. */
   private void advance(KeySendQueue queue, long now) {
     for (LaneSend next = queue.peek(); next != null && !queue.inLine; next = queue.peek()) {
+      long waited = now - next.attempts.accepted();
       if (isLate(next, now)) {
         if (queue.next() != null) {
           drop(next);
@@ -311,6 +312,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       } else if (!isOpen()) {
         lineUp(next);
       } else if (queue.next() != null) {
+        if (!queue.pipelined() && next.state != State.FAILED) {
+          dispatcher.waitedForKey(laneId.topic(), waited, ++queue.waitedInARow);
+        }
         attempt(next, now);
       }
     }

@@ -43,7 +43,7 @@ public final class SendChecks {
       delay = Math.max(interval / SOONEST_PART, check(dispatcher.clock.nanos()));
     } finally {
       planned.set(false);
-      if (dispatcher.outcomes.window.messages() > 0 || !limitsAreInitial()) {
+      if (dispatcher.outcomes.window.messages() > 0 || !limitsAreRested()) {
         plan(delay);
       }
     }
@@ -72,7 +72,7 @@ public final class SendChecks {
     return next;
   }
 
-  private boolean limitsAreInitial() {
-    return dispatcher.flow.isInitial() && topics.used().allMatch(lane -> lane.flow.isInitial());
+  private boolean limitsAreRested() {
+    return dispatcher.flow.isRested() && topics.used().allMatch(lane -> lane.flow.isRested());
   }
 }

@@ -33,6 +33,11 @@ final class SendDispatcher {
   /** The longest back-off between two probes of a paused lane: 5 s. */
   private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** A key is busy if so many of its messages in a row have waited, the last one so long. */
+  private static final int BUSY_KEY_MESSAGES = 100;
+
+  private static final long BUSY_KEY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   final Stamping stamping;
   final SendOutcomes<LaneSend> outcomes;
   final SendThreads threads;
@@ -169,6 +174,25 @@ final class SendDispatcher {
           id.isEmpty() ? "A message" : "Message " + UserText.escaped(id),
           topic,
           keyNumber);
+    }
+  }
+
+  /** Counts a message that waited for the outcome of the one before it, and logs a busy key. */
+  void waitedForKey(String topic, long nanos, int inARow) {
+    outcomes.waitedForKey(topic);
+    if (inARow >= BUSY_KEY_MESSAGES
+        && nanos >= BUSY_KEY_NANOS
+        && warnings.allows(topic + " busy")) {
+      log.warn(
+          "A message to topic {} waited {} ms behind others of its key: to keep their order on this"
+              + " broker, a key sends one message per round trip. Spread the messages over more"
+              + " keys{}. Logged at most once a minute for a topic",
+          topic,
+          TimeUnit.NANOSECONDS.toMillis(nanos),
+          transport.keepsPipelinedOrder()
+              ? ", or use Order.PIPELINED, with which a message that the broker turns away is"
+                  + " stored after later ones"
+              : "");
     }
   }
 }

@@ -19,6 +19,7 @@ public final class TopicMeters {
   private final Timer unknown;
   private final Counter retries;
   private final Counter reordered;
+  private final Counter keyWaits;
   private final Counter unprotected;
 
   TopicMeters(MeterSet meters, Tags tags) {
@@ -29,6 +30,11 @@ public final class TopicMeters {
     reordered =
         meters.counter(
             "bowline.producer.reordered", "Messages confirmed after later ones of their key", tags);
+    keyWaits =
+        meters.counter(
+            "bowline.producer.key.waits",
+            "Messages that waited for the previous one of their key",
+            tags);
     unprotected =
         meters.counter(
             "bowline.producer.unprotected.moves",
@@ -70,5 +76,10 @@ public final class TopicMeters {
   /** The producer has changed to more lanes without protecting the order of keys. */
   public void movedUnprotected() {
     unprotected.increment();
+  }
+
+  /** A message waited for the outcome of the previous one of its key. */
+  public void waitedForKey() {
+    keyWaits.increment();
   }
 }

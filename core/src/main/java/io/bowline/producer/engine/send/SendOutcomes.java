@@ -107,6 +107,11 @@ public final class SendOutcomes<S extends PendingSend> {
     meters.topic(topic).reordered();
   }
 
+  /** Counts a message that waited for the outcome of the previous one of its key. */
+  public void waitedForKey(String topic) {
+    meters.topic(topic).waitedForKey();
+  }
+
   /** Counts a change to more lanes that did not protect the order of keys. */
   public void movedUnprotected(String topic) {
     meters.topic(topic).movedUnprotected();
