@@ -272,12 +272,12 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * How often progress is committed while messages arrive, on brokers that keep one position for
-   * each lane, such as Kafka. The default is 10 ms. When no more messages arrive, it is committed
-   * at once. A longer interval saves requests to the broker, but more messages are redelivered
-   * after a crash. No effect on other brokers.
+   * How often progress is committed, on brokers that keep one position for each lane, such as
+   * Kafka. The default is 10 ms. Reading does not wait for these commits; a rebalance and closing
+   * commit at once, and wait. A longer interval saves requests to the broker, but more messages are
+   * redelivered after a crash. No effect on other brokers.
    *
-   * @param interval zero commits after each poll
+   * @param interval zero commits as soon as the previous commit is answered
    */
   public ConsumerBuilder commitInterval(Duration interval) {
     this.commitInterval = Bounds.notNegative("commitInterval", interval);

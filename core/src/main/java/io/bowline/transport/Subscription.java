@@ -44,6 +44,10 @@ public interface Subscription extends AutoCloseable {
    * from the other lanes, and is delivered in order when it has room again. Lanes that have
    * messages and room take turns. By default the limits are ignored: see {@link #pausableLanes}.
    *
+   * <p>A consumer calls this in a loop, so an empty result need not wait for the broker:
+   * settlements may be collected for {@link SubscriptionSpec#commitInterval} or a few milliseconds,
+   * and be sent by a later call.
+   *
    * @param room the most deliveries of a lane to return in this call, at least 0. It is quick, may
    *     be asked often and for any lane, and its answers change only while the listener is called
    */

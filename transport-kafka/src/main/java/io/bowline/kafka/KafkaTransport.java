@@ -19,6 +19,8 @@ import io.bowline.kafka.engine.receive.SilentLanes;
 import io.bowline.kafka.engine.receive.TopicWatch;
 import io.bowline.kafka.engine.send.CompressedCopies;
 import io.bowline.kafka.engine.send.KafkaSender;
+import io.bowline.kafka.engine.send.KafkaSenders;
+import io.bowline.kafka.engine.send.ProducerOpener;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
@@ -50,6 +52,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
@@ -76,7 +79,7 @@ final class KafkaTransport implements Transport {
   private final SafeSettings settings;
   private final SharedAdmin client;
   private final KafkaAdmin admin;
-  private final KafkaSender sender;
+  private final KafkaSenders senders;
   private final ConsumingConnection consuming;
 
   /** The last result of {@link #lanes}, valid as long as sends find these partitions. */
@@ -105,20 +108,37 @@ final class KafkaTransport implements Transport {
                     config.connectTimeout(),
                     settings.checkInterval()),
             () -> made(config, settings, () -> new KafkaConsumer<>(settings.cursor())));
-    CompressedCopies copies =
-        new CompressedCopies(
-            codec ->
-                sender(() -> settings.compressing(codec), config.events(BrokerEvents.NONE), null));
-    this.sender = sender(settings::producer, config, copies);
+    ProducerOpener producers = new ProducerOpener(settings, this::producer);
+    this.senders =
+        new KafkaSenders(
+            events -> sender(producers::usual, config.events(events), copies()),
+            events -> sender(producers::large, config.events(events), copies()),
+            topic ->
+                settings.allowsLargeBatches()
+                    && admin.acceptsBatchesOf(topic, SafeSettings.LARGE_BATCH_BYTES),
+            config.events());
     this.consuming = new ConsumingConnection(config.events());
   }
 
+  private Producer<byte[], byte[]> producer(Map<String, Object> chosen) {
+    return made(config, settings, () -> new KafkaProducer<>(chosen));
+  }
+
+  private CompressedCopies copies() {
+    return new CompressedCopies(
+        codec ->
+            sender(
+                () -> producer(settings.compressing(codec)),
+                config.events(BrokerEvents.NONE),
+                null));
+  }
+
   private KafkaSender sender(
-      Supplier<Map<String, Object>> producer,
+      Supplier<Producer<byte[], byte[]>> producers,
       TransportConfig reporting,
       @Nullable CompressedCopies copies) {
     return new KafkaSender(
-        () -> made(config, settings, () -> new KafkaProducer<>(producer.get())),
+        producers,
         reporting,
         new LoginWatch(() -> client.get().describeCluster(SHORT).nodes()),
         lanes::remove,
@@ -227,7 +247,7 @@ final class KafkaTransport implements Transport {
     }
     requireOpen("Looking up topic " + topic);
     int found = admin.partitions(topic);
-    sender.warm(topic);
+    senders.warm(topic, found);
     lanes.put(topic, found);
     return found;
   }
@@ -244,12 +264,12 @@ final class KafkaTransport implements Transport {
 
   @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
-    return sender.send(message);
+    return senders.of(message).send(message);
   }
 
   @Override
   public void handOver(Outgoing message, SendCallback callback) {
-    sender.handOver(message, callback);
+    senders.of(message).handOver(message, callback);
   }
 
   /**
@@ -332,7 +352,7 @@ final class KafkaTransport implements Transport {
       return;
     }
     closed = true;
-    sender.close();
+    senders.close();
     synchronized (this) {
       if (reading != null) {
         reading.background().close(Duration.ZERO);

@@ -28,6 +28,7 @@ public final class ScriptedProducer extends MockProducer<byte[], byte[]> {
   /** The client's metrics. */
   public volatile double retries;
 
+  public volatile double splits;
   public volatile double roomInBuffer = 1000;
 
   /** What a lookup of partitions throws. */
@@ -39,6 +40,7 @@ public final class ScriptedProducer extends MockProducer<byte[], byte[]> {
   public ScriptedProducer() {
     super(false, null, new ByteArraySerializer(), new ByteArraySerializer());
     metric("record-retry-total", () -> retries);
+    metric("batch-split-total", () -> splits);
     metric("buffer-available-bytes", () -> roomInBuffer);
     metric("buffer-total-bytes", () -> 1000);
   }

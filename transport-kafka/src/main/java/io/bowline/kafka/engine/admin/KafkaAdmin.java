@@ -27,9 +27,12 @@ import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.config.ConfigResource;
 
 /** Requests to a cluster other than sending and receiving. Thread-safe. */
 public final class KafkaAdmin implements BrokerAdmin {
@@ -215,5 +218,22 @@ public final class KafkaAdmin implements BrokerAdmin {
    */
   public int partitions(String topic) {
     return provision.described(topic).partitions().size();
+  }
+
+  /**
+   * Whether a topic is known to accept batches of this size; false without the permission to ask.
+   */
+  public boolean acceptsBatchesOf(String topic, int bytes) {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    try {
+      var answer = admin.get().describeConfigs(List.of(resource)).all();
+      Config settings =
+          KafkaAnswers.await(answer, patience, "Reading the settings of " + topic).get(resource);
+      ConfigEntry limit = settings == null ? null : settings.get("max.message.bytes");
+      // With room to spare, since the client only estimates the size of a compressed batch.
+      return limit != null && Long.parseLong(limit.value()) >= 2L * bytes;
+    } catch (TransportException | NumberFormatException unknown) {
+      return false;
+    }
   }
 }

@@ -65,4 +65,12 @@ public final class ClientVersion {
     int patch = numbers.group(3) == null ? 0 : Integer.parseInt(numbers.group(3));
     return line >= 402 || (line >= 309 && patch >= 2);
   }
+
+  /**
+   * Whether the client fetches for idle partitions while it still has records of a busy one, whose
+   * next fetch then waits for {@code fetch.max.wait.ms}: before 4.1 (KAFKA-17182).
+   */
+  static boolean fetchesIdleLanesAlone(String version) {
+    return version.startsWith("3.") || version.startsWith("4.0.");
+  }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.connect;
 
+import java.time.Duration;
+
 /**
  * The memory that a subscription uses for records that it has not handed out.
  *
@@ -10,6 +12,9 @@ package io.bowline.kafka.engine.connect;
 public record ReadAhead(int lanes, long fetchBytes) {
   /** The default of {@code fetch.max.bytes}; the client's own is 50 MiB for each broker. */
   public static final int FETCH_BYTES = 4 << 20;
+
+  /** The default of {@code fetch.max.wait.ms}: a lane that is resumed may wait so long. */
+  public static final Duration FETCH_WAIT = Duration.ofMillis(350);
 
   private static final int LEAST_PARTITION_BYTES = 128 << 10;
 

@@ -60,8 +60,11 @@ public final class SafeSettings {
   /** Few, since a small response may be decompressed to records of many megabytes each. */
   private static final int CURSOR_POLL_RECORDS = 8;
 
-  /** A lane that is resumed waits this long for a fetch of idle lanes that is in flight. */
-  private static final Duration FETCH_WAIT = Duration.ofMillis(50);
+  /** For readers whose next records often wait behind a fetch that finds nothing. */
+  private static final Duration SHORT_FETCH_WAIT = Duration.ofMillis(50);
+
+  /** The {@code batch.size} of lanes that can bear it; the client's default is 16 KiB. */
+  public static final int LARGE_BATCH_BYTES = 128 << 10;
 
   /** The client's default. */
   private static final int MAX_REQUEST_SIZE = 1 << 20;
@@ -188,6 +191,13 @@ public final class SafeSettings {
     return settings;
   }
 
+  /** Whether the user has left the size of batches, and what bounds it, to Bowline. */
+  public boolean allowsLargeBatches() {
+    return !user.containsKey("batch.size")
+        && !user.containsKey("buffer.memory")
+        && largestRequest() >= LARGE_BATCH_BYTES;
+  }
+
   /** Of a producer for large copies. The client compares its limits with the uncompressed size. */
   public Map<String, Object> compressing(String codec) {
     Map<String, Object> settings = producer();
@@ -220,13 +230,18 @@ public final class SafeSettings {
 
   /** For a topic with so many lanes. */
   public Map<String, Object> consumer(SubscriptionSpec spec, int lanes) {
+    boolean stalls = ClientVersion.fetchesIdleLanesAlone(ClientVersion.found());
+    return consumer(spec, lanes, stalls ? SHORT_FETCH_WAIT : ReadAhead.FETCH_WAIT);
+  }
+
+  private Map<String, Object> consumer(SubscriptionSpec spec, int lanes, Duration fetchWait) {
     Map<String, Object> settings = common(ConsumerConfig.configNames());
     settings.putIfAbsent("fetch.max.bytes", ReadAhead.FETCH_BYTES);
     // The group's leader notices new partitions only then; the client's default is 5 min.
     settings.putIfAbsent(METADATA_AGE, millis(CONSUMER_METADATA_AGE));
     settings.putIfAbsent("max.partition.fetch.bytes", ReadAhead.partitionBytes(lanes));
     if (!settings.containsKey("fetch.min.bytes")) { // otherwise the user wants fetches to wait
-      settings.putIfAbsent("fetch.max.wait.ms", millis(FETCH_WAIT));
+      settings.putIfAbsent("fetch.max.wait.ms", millis(fetchWait));
     }
     // The system sizes it. With the client's 64 KiB the broker waits while records are handed out.
     settings.putIfAbsent("receive.buffer.bytes", -1);
@@ -257,7 +272,7 @@ public final class SafeSettings {
   /** For a consumer without a group. */
   public Map<String, Object> cursor() {
     Map<String, Object> settings =
-        consumer(new SubscriptionSpec("any", "none", CURSOR_POLL_RECORDS), 1);
+        consumer(new SubscriptionSpec("any", "none", CURSOR_POLL_RECORDS), 1, SHORT_FETCH_WAIT);
     settings.keySet().removeIf(name -> name.startsWith("group."));
     return settings;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.receive;
 
+import io.bowline.kafka.engine.connect.ReadAhead;
 import io.bowline.kafka.engine.message.KafkaDelivery;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -16,6 +17,7 @@ final class FetchedLane {
 
   private record Sized(ConsumerRecord<byte[], byte[]> record, long bytes) {}
 
+  final DrainRate rate = new DrainRate();
   private final int lane;
   private final Deque<Sized> records = new ArrayDeque<>();
   private long bytes;
@@ -75,6 +77,11 @@ final class FetchedLane {
 
   long bytes() {
     return bytes;
+  }
+
+  /** Whether its records would be handed out before the broker answers a fetch of idle lanes. */
+  boolean isQuick(long now) {
+    return rate.drains(bytes, ReadAhead.FETCH_WAIT.toNanos(), now);
   }
 
   /** Whether it has reached its share, and has not fallen to three quarters of it since. */

@@ -51,19 +51,13 @@ final class FetchedRecords {
     return of(lane).position();
   }
 
-  /**
-   * Adds records, at least one, to a lane that has a position.
-   *
-   * @return their bytes
-   */
-  long add(int lane, List<ConsumerRecord<byte[], byte[]>> records) {
+  /** Adds records, at least one, to a lane that has a position. */
+  void add(int lane, List<ConsumerRecord<byte[], byte[]>> records) {
     FetchedLane fetched = of(lane);
     if (fetched.isEmpty()) {
       turns.add(fetched);
     }
-    long before = fetched.bytes();
     fetched.add(records);
-    return fetched.bytes() - before;
   }
 
   boolean has(int lane) {
@@ -71,9 +65,23 @@ final class FetchedRecords {
     return fetched != null && !fetched.isEmpty();
   }
 
-  /** Whether nothing more should be fetched for a lane that has a position. */
-  boolean isFull(int lane) {
-    return of(lane).isFull(share());
+  /**
+   * Whether a lane that has a position should be paused. Not if it is {@linkplain
+   * FetchedLane#isQuick quick}: it would run dry while the broker holds back a fetch of the other,
+   * idle lanes.
+   */
+  boolean isFull(int lane, long now) {
+    FetchedLane fetched = of(lane);
+    return fetched.isFull(share()) && !fetched.isQuick(now);
+  }
+
+  /** Whether nothing should be fetched for a moment, which bounds the lanes that are not paused. */
+  boolean haveEnoughOfQuickLanes(long now) {
+    long bytes = 0;
+    for (FetchedLane fetched : turns) {
+      bytes += fetched.isQuick(now) ? fetched.bytes() : 0;
+    }
+    return bytes >= bounds.sharedBytes();
   }
 
   /** How many records {@link #handOut} could find. */
@@ -91,9 +99,12 @@ final class FetchedRecords {
   /** Hands out at most {@code max} records. A lane that had its turn comes last the next time. */
   void handOut(int max, IntUnaryOperator room, List<? super KafkaDelivery> found) {
     int left = max;
+    long now = System.nanoTime();
     for (int i = turns.size(); i > 0 && left > 0; i--) {
       FetchedLane fetched = turns.remove();
+      long before = fetched.bytes();
       left -= handOut(fetched, Math.min(left, room.applyAsInt(fetched.lane())), found);
+      fetched.rate.taken(before - fetched.bytes(), now);
       if (fetched.isEmpty()) {
         held.nothingBefore(fetched.lane(), fetched.position());
       } else {

@@ -174,14 +174,16 @@ final class HeldLanes {
     return offsets;
   }
 
-  void committed(Map<TopicPartition, OffsetAndMetadata> offsets) {
+  /**
+   * What to run when these offsets of {@link #committable} are committed. It has no effect on a
+   * later assignment of a lane, whose offsets may belong to other messages.
+   */
+  Runnable onceCommitted(Map<TopicPartition, OffsetAndMetadata> offsets) {
+    Map<PartitionProgress, Long> reached = new HashMap<>();
     offsets.forEach(
-        (partition, offset) -> {
-          PartitionProgress progress = held.get(partition.partition());
-          if (progress != null) {
-            progress.committed(offset.offset());
-          }
-        });
+        (partition, offset) ->
+            reached.put(Objects.requireNonNull(held.get(partition.partition())), offset.offset()));
+    return () -> reached.forEach(PartitionProgress::committed);
   }
 
   /** Sets the metadata of the commits from now on. */

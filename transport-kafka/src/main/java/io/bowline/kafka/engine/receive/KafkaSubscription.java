@@ -42,9 +42,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A member of a consumer group. Accepting a message only marks it. Polls commit, for each lane, the
- * offset of the oldest message that was not accepted: each poll that returns nothing does, and
- * otherwise one in {@link SubscriptionSpec#commitInterval}. A released message is kept here, which
- * also holds back the commit. Confined to the polling thread.
+ * offset of the oldest message that was not accepted, once in {@link
+ * SubscriptionSpec#commitInterval}. A released message is kept here, which also holds back the
+ * commit. Confined to the polling thread.
  */
 public final class KafkaSubscription implements Subscription {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSubscription.class);
@@ -55,7 +55,7 @@ public final class KafkaSubscription implements Subscription {
   /** The longest poll of the client, which does not return when lanes are assigned. */
   private static final long LONGEST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The longest poll while a lane waits for its position. */
+  /** The longest poll while a lane waits for its position, or a quick one for room. */
   private static final long WAITING_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** The longest wait for a replaced client to leave the group. */
@@ -75,7 +75,6 @@ public final class KafkaSubscription implements Subscription {
   private final ReadAhead readAhead;
   private final FetchedRecords fetched;
   private final Fences fences;
-  private final FetchPace pace = new FetchPace();
   private final HeldDeliveries released = new HeldDeliveries();
   private OffsetCommits commits;
   private final StartPositions positions;
@@ -140,7 +139,11 @@ public final class KafkaSubscription implements Subscription {
 
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
-    return poll(max, lane -> max, timeout);
+    List<Delivery> found = poll(max, lane -> max, timeout);
+    if (found.isEmpty() && !rebalances.running() && !Thread.currentThread().isInterrupted()) {
+      orEnd(commits::commit);
+    }
+    return found;
   }
 
   @Override
@@ -155,21 +158,13 @@ public final class KafkaSubscription implements Subscription {
     if (rebalances.running()) {
       return found;
     }
-    long now = System.nanoTime();
-    long end = now + timeout.toNanos();
-    if (max > 0 && !commits.areDue(now) && !Thread.currentThread().isInterrupted()) {
-      gather(max, room, now, found);
-    }
+    long end = System.nanoTime() + timeout.toNanos();
     while (found.isEmpty() && !Thread.currentThread().isInterrupted()) {
-      orEnd(commits::commit);
+      orEnd(() -> commits.commitIfDue(System.nanoTime()));
       gather(max, room, end, found);
       if (end - System.nanoTime() <= 0) {
         break;
       }
-    }
-    // For messages that were accepted before or during a rebalance.
-    if (!Thread.currentThread().isInterrupted() && (found.isEmpty() || commits.areDue(now))) {
-      orEnd(commits::commit);
     }
     return found;
   }
@@ -260,20 +255,17 @@ public final class KafkaSubscription implements Subscription {
   private void gather(int max, IntUnaryOperator room, long end, List<Delivery> found) {
     IntUnaryOperator forFetched = lane -> holdsTooMany(lane) ? 0 : room.applyAsInt(lane);
     long now = System.nanoTime();
-    long wait = Math.max(0, end - now);
+    long wait = Math.max(0, Math.min(end - now, commits.untilDue(now)));
     fences.check(now);
     if (max > 0) {
       boolean ready = fetched.ready(forFetched) > 0 || released.anyDue(now, room);
       wait = ready ? 0 : Math.min(wait, released.untilNext(now).orElse(Long.MAX_VALUE));
     }
-    long rest = max == 0 ? 0 : pace.rest(now, fetched::has);
-    if (rest == 0 && max > 0 && fetched.ready(forFetched) >= max) {
-      rest = pace.untilDue(now); // records that wait here leave the processor's cache
-    }
-    if (rest == 0) {
+    boolean fetches = max == 0 || !fetched.haveEnoughOfQuickLanes(now);
+    if (fetches) {
       fetch(max > 0, wait);
-    } else if (wait > 0) {
-      LockSupport.parkNanos(Math.min(rest, wait));
+    } else {
+      LockSupport.parkNanos(Math.min(WAITING_POLL_NANOS, wait));
     }
     if (released.size() == 0) {
       fetched.handOut(max, room, found);
@@ -282,7 +274,7 @@ public final class KafkaSubscription implements Subscription {
       IntUnaryOperator left = lane -> forFetched.applyAsInt(lane) - again.getOrDefault(lane, 0);
       fetched.handOut(max - found.size(), left, found);
     }
-    if (rest == 0) {
+    if (fetches) {
       orEnd(this::trim);
     }
   }
@@ -317,8 +309,9 @@ public final class KafkaSubscription implements Subscription {
       long longest = positions.anyWaits() ? WAITING_POLL_NANOS : LONGEST_POLL_NANOS;
       paused.update(
           positions::waits,
-          lane -> fetched.isFull(lane) || !wanted || failedPolls.rests(lane, now));
-      store(consumer.poll(Duration.ofNanos(Math.min(longest, waitNanos))));
+          lane -> fetched.isFull(lane, now) || !wanted || failedPolls.rests(lane, now));
+      // Rounded up: the client does not wait for a part of a millisecond, so the caller would spin.
+      store(consumer.poll(Duration.ofMillis((Math.min(longest, waitNanos) + 999_999) / 1_000_000)));
     } catch (InterruptException e) {
       // The exception has set the interrupt flag, which ends the caller's loop.
       LOG.debug("A poll was interrupted: {}", who);
@@ -336,12 +329,11 @@ public final class KafkaSubscription implements Subscription {
 
   private void store(ConsumerRecords<byte[], byte[]> records) {
     long now = System.nanoTime();
-    pace.polled(now);
     paused.polled(records);
     for (TopicPartition partition : records.partitions()) {
       int lane = partition.partition();
       if (isRead(lane)) {
-        pace.returned(lane, fetched.add(lane, records.records(partition)));
+        fetched.add(lane, records.records(partition));
         readFailures.advanced(lane, now);
       }
     }
@@ -394,6 +386,7 @@ public final class KafkaSubscription implements Subscription {
       case BACK -> startOver(lane, offset);
     }
     fetched.continuesAt(lane, start.position());
+    commits.repositioned(System.nanoTime());
     Loss loss = start.loss();
     if (loss != null) {
       rebalances.missed(loss);
@@ -463,6 +456,7 @@ public final class KafkaSubscription implements Subscription {
   @Override
   public boolean accept(Delivery delivery) {
     KafkaDelivery ours = ours(delivery);
+    commits.progressed();
     return lanes.isOurs(ours) && ours.settle() && lanes.succeeded(ours);
   }
 
@@ -523,7 +517,6 @@ public final class KafkaSubscription implements Subscription {
     lanes.drop(gone);
     fetched.drop(gone);
     released.drop(gone);
-    pace.drop(gone);
     failedPolls.drop(gone);
     paused.gone(gone);
     positions.drop(gone);

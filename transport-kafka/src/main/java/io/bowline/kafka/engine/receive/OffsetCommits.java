@@ -14,12 +14,15 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits offsets, always explicit ones and synchronously. After a failure the next call retries.
- * Confined to the polling thread.
+ * Commits offsets, always explicit ones. Periodic commits are asynchronous, so that reading does
+ * not wait for a round trip. Only one is in flight, and a failed one is replaced by a commit of the
+ * offsets of that later time, so none overwrites a newer one. Times are those of {@code
+ * System.nanoTime}. Confined to the polling thread, on which the client also calls back.
  */
 final class OffsetCommits {
   private static final Logger LOG = LoggerFactory.getLogger(OffsetCommits.class);
@@ -30,6 +33,12 @@ final class OffsetCommits {
   /** The time limit after a failed commit: short, so that the polling thread stays responsive. */
   private static final Duration IN_TROUBLE = Duration.ofSeconds(1);
 
+  /** The time from an asynchronous commit that fails to the next one. */
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** How often an answer is looked for if the next commit waits for it. */
+  private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
   /** The client's message lists every offset, which is 60 KB for 500 partitions. */
   private static final int MOST_LOGGED_CHARS = 500;
 
@@ -37,31 +46,97 @@ final class OffsetCommits {
   private final HeldLanes lanes;
   private final String who;
   private final OncePerMinute warnings = new OncePerMinute();
-  private boolean inTrouble;
   private final long interval;
   private long due = System.nanoTime();
+  private boolean inTrouble;
+  private boolean inFlight;
+
+  /** Whether there may be progress that no commit has carried. */
+  private boolean behind;
+
+  /** Since when asynchronous commits have had no success; null after one. */
+  private @Nullable Long tryingSince;
+
+  private @Nullable RuntimeException fatal;
 
   /**
    * Commits for these lanes.
    *
    * @param who topic and group, for the log
-   * @param interval between commits while messages arrive, since the polling thread waits for the
-   *     broker at each
+   * @param interval between periodic commits
    */
   OffsetCommits(Consumer<byte[], byte[]> consumer, HeldLanes lanes, String who, Duration interval) {
     this.consumer = consumer;
     this.lanes = lanes;
     this.who = who;
-    this.interval = TimeUnit.NANOSECONDS.convert(interval);
+    this.interval = Math.min(TimeUnit.NANOSECONDS.convert(interval), Long.MAX_VALUE / 2);
   }
 
-  /** Whether a commit is due, although messages are still arriving. */
-  boolean areDue(long now) {
-    return now - due >= 0;
+  /** A message was accepted. */
+  void progressed() {
+    behind = true;
+  }
+
+  /** A lane has a new position, whose commit does not wait for the interval. */
+  void repositioned(long now) {
+    behind = true;
+    due = now;
+  }
+
+  /** How many nanoseconds a poll may wait before the next {@link #commitIfDue}. */
+  long untilDue(long now) {
+    return behind ? Math.max(due - now, inFlight ? ANSWER_NANOS : 0) : Long.MAX_VALUE;
   }
 
   /**
-   * Commits.
+   * Starts a periodic commit, and does not wait for it.
+   *
+   * @throws RuntimeException if the subscription can never work again
+   */
+  void commitIfDue(long now) {
+    throwIfFatal();
+    if (tryingSince != null && now - tryingSince > PATIENCE.toNanos()) {
+      warn("no answer in time", "none has succeeded for " + PATIENCE.toSeconds() + " s");
+    }
+    if (inFlight || now - due < 0) {
+      return;
+    }
+    behind = false;
+    Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committable();
+    if (offsets.isEmpty()) {
+      tryingSince = null;
+      return;
+    }
+    tryingSince = tryingSince == null ? now : tryingSince;
+    due = now + interval;
+    inFlight = true;
+    Runnable committed = lanes.onceCommitted(offsets);
+    try {
+      consumer.commitAsync(offsets, (ignored, failure) -> answered(committed, failure, now));
+    } catch (RuntimeException e) {
+      answered(committed, e, now);
+    }
+  }
+
+  private void answered(Runnable committed, @Nullable Exception failure, long sentAt) {
+    inFlight = false;
+    if (failure == null) {
+      tryingSince = null;
+      committed.run();
+      return;
+    }
+    behind = true;
+    due = sentAt + RETRY_NANOS;
+    if (failure instanceof RuntimeException e && !(e instanceof RetriableException)) {
+      tryingSince = null;
+      failed(e);
+    } else {
+      LOG.debug("A commit failed, and is repeated: {}", who, failure);
+    }
+  }
+
+  /**
+   * Commits, and waits for the broker.
    *
    * @throws RuntimeException if the subscription can never work again
    */
@@ -69,38 +144,54 @@ final class OffsetCommits {
     commit(inTrouble ? IN_TROUBLE : PATIENCE);
   }
 
-  /** Commits the offsets that have advanced, and waits at most this long. */
+  /** Commits the offsets that are not known to be committed, and waits at most this long. */
   void commit(Duration atMost) {
     Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committable();
     if (offsets.isEmpty()) {
       return;
     }
+    Runnable committed = lanes.onceCommitted(offsets);
     try {
       consumer.commitSync(offsets, atMost);
-      lanes.committed(offsets);
-      due = System.nanoTime() + interval;
+      committed.run();
       inTrouble = false;
-    } catch (InterruptException e) {
-      // Its constructor has set the interrupt flag. The offsets may have been committed; repeating
-      // that does no harm.
+    } catch (RuntimeException e) {
+      failed(e);
+      throwIfFatal();
+    }
+  }
+
+  private void failed(RuntimeException e) {
+    if (e instanceof InterruptException) {
+      // Its constructor has set the interrupt flag. Repeating the commit does no harm.
       LOG.debug("A commit was interrupted: {}", who);
-    } catch (RebalanceInProgressException | CommitFailedException e) {
+    } else if (e instanceof RebalanceInProgressException || e instanceof CommitFailedException) {
       // The next poll takes part in the rebalance, and shows whether we keep the lanes.
       LOG.debug("A commit must wait for a rebalance: {}", who, e);
-    } catch (RuntimeException e) {
-      if (KafkaVerdicts.endsSubscription(e)) {
-        throw e;
-      }
+    } else if (KafkaVerdicts.endsSubscription(e)) {
+      fatal = e;
+    } else {
       inTrouble = true;
-      if (warnings.allows(e.getClass().getName())) {
-        LOG.warn(
-            "Cannot commit {} lanes of {}, {}: each poll retries. If this lasts, processed messages"
-                + " will be redelivered after a restart: {}",
-            offsets.size(),
-            who,
-            e instanceof RetriableException ? "no answer in time" : "an unexpected answer",
-            UserText.shown(e.toString(), MOST_LOGGED_CHARS));
-      }
+      warn(
+          e instanceof RetriableException ? "no answer in time" : "an unexpected answer",
+          e.toString());
+    }
+  }
+
+  private void throwIfFatal() {
+    if (fatal != null) {
+      throw fatal;
+    }
+  }
+
+  private void warn(String kind, String seen) {
+    if (warnings.allows(kind)) {
+      LOG.warn(
+          "Cannot commit the offsets of {}, {}: retrying. If this lasts, processed messages"
+              + " will be redelivered after a restart: {}",
+          who,
+          kind,
+          UserText.shown(seen, MOST_LOGGED_CHARS));
     }
   }
 }

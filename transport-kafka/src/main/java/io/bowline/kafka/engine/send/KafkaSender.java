@@ -357,6 +357,11 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     close(config.confirmTimeout());
   }
 
+  /** Closes it when this much of the confirm timeout has been spent already. */
+  void closeAfter(Duration spent) {
+    close(config.confirmTimeout().minus(spent));
+  }
+
   void closeAtOnce() {
     close(Duration.ZERO);
   }

@@ -165,6 +165,7 @@ final class KafkaSubscriptionTest {
     }
     for (int offset = 0; offset < 1_000; offset++) {
       rarely.accept(rarely.poll(1, PATIENCE).get(0));
+      rarely.poll(1, lane -> 0, Duration.ZERO);
     }
     assertTrue(client.commits <= 1, client.commits + " commits");
     assertEquals(List.of(), rarely.poll(10, Duration.ZERO));
@@ -257,8 +258,8 @@ final class KafkaSubscriptionTest {
     store(LANE_0, 0, 256, LARGE);
     pollWithoutRoomUntil(() -> consumer.paused().equals(Set.of(LANE_0)));
     subscription.poll(63, PATIENCE);
-    subscription.poll(9, lane -> 0, SHORT);
-    assertEquals(Set.of(LANE_0), consumer.paused());
+    subscription.poll(9, lane -> 0, Duration.ZERO);
+    pollWithoutRoomUntil(() -> consumer.paused().equals(Set.of(LANE_0)));
     subscription.poll(1, PATIENCE);
     pollWithoutRoomUntil(() -> consumer.paused().isEmpty());
   }
@@ -297,10 +298,54 @@ final class KafkaSubscriptionTest {
     consumer.commitFailures.add(new RebalanceInProgressException());
     consumer.commitFailures.add(new TimeoutException("slow"));
     consumer.commitFailures.add(new CommitFailedException());
-    subscription.poll(0, Duration.ZERO);
-    subscription.poll(0, Duration.ZERO);
+    for (int attempt = 0; attempt < 4; attempt++) {
+      subscription.poll(0, Duration.ZERO);
+    }
     assertEquals(List.of(), List.copyOf(consumer.commitFailures));
     assertEquals(offset(LANE_0, 1), consumer.lastCommit);
+  }
+
+  @Test
+  void readingContinuesWhileOneCommitIsUnansweredAndClosingCommitsTheRest() {
+    consumer.answers = false;
+    store(LANE_0, 0, 3);
+    for (int i = 0; i < 3; i++) {
+      subscription.accept(subscription.poll(1, PATIENCE).get(0));
+      subscription.poll(1, lane -> 0, SHORT);
+    }
+    assertEquals(1, consumer.unanswered.size());
+    assertEquals(offset(LANE_0, 1), consumer.lastCommit);
+    subscription.close();
+    assertEquals(offset(LANE_0, 3), consumer.lastCommit);
+  }
+
+  @Test
+  void aFailedPeriodicCommitIsRepeatedWithoutFurtherMessages() {
+    store(LANE_0, 0, 1);
+    subscription.accept(subscription.poll(1, PATIENCE).get(0));
+    consumer.commitFailures.add(new TimeoutException("slow"));
+    pollWithoutRoomUntil(() -> consumer.lastCommit.equals(offset(LANE_0, 1)));
+  }
+
+  @Test
+  void aPeriodicCommitWithoutPermissionEndsTheSubscription() {
+    store(LANE_0, 0, 1);
+    subscription.accept(subscription.poll(1, PATIENCE).get(0));
+    consumer.commitFailures.add(GroupAuthorizationException.forGroupId("billing"));
+    assertThrows(TransportException.class, () -> subscription.poll(1, lane -> 0, PATIENCE));
+  }
+
+  @Test
+  void theLateAnswerToACommitDoesNotCountForALogThatWasCut() {
+    consumer.answers = false;
+    store(LANE_0, 0, 6);
+    subscription.poll(10, PATIENCE).forEach(subscription::accept);
+    pollWithoutRoomUntil(() -> !consumer.unanswered.isEmpty());
+    consumer.setPollException(new LogTruncationException(Map.of(LANE_0, 6L), offset(LANE_0, 4)));
+    pollWithoutRoomUntil(() -> lanes.heard.contains("TRUNCATION 0"));
+    consumer.unanswered.remove().run();
+    subscription.close();
+    assertEquals(offset(LANE_0, 0), consumer.lastCommit);
   }
 
   @Test

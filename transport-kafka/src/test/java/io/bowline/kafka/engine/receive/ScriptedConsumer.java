@@ -11,6 +11,7 @@ import java.util.Objects;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,11 @@ final class ScriptedConsumer extends MockConsumer<byte[], byte[]> {
   final Deque<RuntimeException> commitFailures = new ArrayDeque<>();
   Map<TopicPartition, OffsetAndMetadata> lastCommit = Map.of();
   int commits;
+
+  /** Whether asynchronous commits are answered at once. */
+  boolean answers = true;
+
+  final Deque<Runnable> unanswered = new ArrayDeque<>();
   private @Nullable ConsumerRebalanceListener listener;
 
   ScriptedConsumer() {
@@ -40,6 +46,23 @@ final class ScriptedConsumer extends MockConsumer<byte[], byte[]> {
     lastCommit = offsets;
     commits++;
     super.commitSync(offsets, timeout);
+  }
+
+  @Override
+  public synchronized void commitAsync(
+      Map<TopicPartition, OffsetAndMetadata> offsets, @Nullable OffsetCommitCallback callback) {
+    if (callback == null) { // MockConsumer.commitSync calls this
+      return;
+    }
+    RuntimeException failure = commitFailures.poll();
+    if (failure == null) {
+      lastCommit = offsets;
+      commits++;
+    }
+    unanswered.add(() -> callback.onComplete(offsets, failure));
+    if (answers) {
+      unanswered.remove().run();
+    }
   }
 
   void lose(TopicPartition partition) {
