@@ -21,6 +21,7 @@ import io.bowline.rabbitmq.engine.topology.QueueKind.Replacement;
 import io.bowline.rabbitmq.engine.topology.RabbitMessages;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -48,6 +49,9 @@ public final class ConsumeChannel {
   /** The bytes after which a poll reads no further message of a lane from files. */
   private static final int MOST_READ = 1 << 20;
 
+  /** How long acknowledgements are collected: a quorum queue writes each one to its log. */
+  private static final long ACK_INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
+
   private final ConsumeTarget target;
   private final Collection<Integer> lanes;
   private final Channel channel;
@@ -67,6 +71,7 @@ public final class ConsumeChannel {
   /** The messages that wait in files, by their tags. */
   private final Map<Long, Spilled> spilled = new HashMap<>();
 
+  private long flushedAt = System.nanoTime() - ACK_INTERVAL_NANOS;
   private boolean first = true;
   private @Nullable String end;
 
@@ -273,10 +278,25 @@ public final class ConsumeChannel {
               consumer.collect(now);
               consumer.adapt(lane, demand, now);
             });
-    if (!isFilling()) {
+    if (hasAccepted() && !isFilling() && (demand.settles() || areAcksDue(demand.since()))) {
+      flushedAt = demand.since();
       flush();
     }
     return answered;
+  }
+
+  /** Whether accepted messages wait for their acknowledgement. */
+  boolean hasAccepted() {
+    return tags.hasAccepted();
+  }
+
+  private boolean areAcksDue(long now) {
+    for (LaneConsumer consumer : consumers.values()) {
+      if (consumer.window().needsCredit()) {
+        return true;
+      }
+    }
+    return now - flushedAt >= ACK_INTERVAL_NANOS;
   }
 
   /** Completes the redeliveries, and acknowledges nothing; false if the broker did not answer. */

@@ -59,6 +59,11 @@ final class DeliveryTags {
     return unsettled.isEmpty();
   }
 
+  /** Whether accepted tags wait for their acknowledgement. */
+  boolean hasAccepted() {
+    return !accepted.isEmpty();
+  }
+
   /** Acknowledges all accepted tags. */
   void flush(Acks acks) throws IOException {
     if (accepted.isEmpty()) {

@@ -88,6 +88,13 @@ final class LaneWindow {
     return present.unsettled >= present.prefetch && waiting() == 0;
   }
 
+  /** Whether accepted messages hold a quarter of the prefetch that the handlers leave. */
+  boolean needsCredit() {
+    Consumer present = consumers.getLast();
+    int taken = Math.max(0, present.unsettled - waiting());
+    return present.accepted > 0 && 4 * present.accepted >= present.prefetch - taken;
+  }
+
   boolean takesAnotherConsumer() {
     return consumers.size() < MOST_CONSUMERS;
   }

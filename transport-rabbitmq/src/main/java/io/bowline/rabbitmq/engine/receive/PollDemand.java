@@ -11,9 +11,11 @@ import java.util.function.IntUnaryOperator;
  * @param idle whether some handlers have no work
  * @param starved whether the unsettled messages of a lane leave the handlers without work
  * @param room how many messages of a lane are wanted
+ * @param settles whether every accepted message must be acknowledged now
  * @param since when the poll began to adapt them, by {@link System#nanoTime}
  */
-record PollDemand(boolean idle, IntPredicate starved, IntUnaryOperator room, long since) {
+record PollDemand(
+    boolean idle, IntPredicate starved, IntUnaryOperator room, boolean settles, long since) {
   private static final long CHANGES_PER_POLL = Duration.ofMillis(5).toNanos();
 
   /**

@@ -18,7 +18,10 @@ final class PrefetchRule {
   /** Limits the extrapolation, since the first messages may be quicker than the rest. */
   private static final int MOST_EXTRAPOLATION = 4;
 
-  /** Limits one step, so that a slow link is not filled with more than it carries in time. */
+  /**
+   * Limits one step, so that a slow link is not filled with more than it carries in time. A rate
+   * that was measured within the first moments of a backlog shows that the link is not slow.
+   */
   private static final int MOST_GROWTH = 8;
 
   private final int least;
@@ -65,7 +68,8 @@ final class PrefetchRule {
     long wider = Math.min(load.most, Math.max(least, needed));
     boolean lastStep = wider == load.most && 4 * wider > 5L * load.prefetch;
     if (wider >= 2L * load.prefetch || lastStep) {
-      return (int) Math.min(wider, (long) MOST_GROWTH * load.prefetch);
+      boolean quick = load.idle && scale == MOST_EXTRAPOLATION;
+      return (int) (quick ? wider : Math.min(wider, (long) MOST_GROWTH * load.prefetch));
     }
     long narrower = Math.max(least, idleInPeriod || idleBefore ? recent * IDLE_FACTOR : recent);
     // A low count says nothing about the handlers unless they had work for a whole period.

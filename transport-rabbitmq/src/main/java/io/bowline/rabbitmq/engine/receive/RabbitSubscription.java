@@ -141,11 +141,15 @@ public final class RabbitSubscription implements Subscription {
 
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
-    return poll(max, lane -> Integer.MAX_VALUE, timeout);
+    return poll(max, lane -> Integer.MAX_VALUE, timeout, true);
   }
 
   @Override
   public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
+    return poll(max, room, timeout, max == 0);
+  }
+
+  private List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout, boolean settles) {
     if (closed) {
       throw new IllegalStateException(
           "The subscription of " + target.group() + " to " + target.topic() + " is closed");
@@ -162,7 +166,7 @@ public final class RabbitSubscription implements Subscription {
     do {
       heard = signal.rings();
       reopen();
-      shares.adapt(new PollDemand(idle, wanted, room, System.nanoTime()));
+      shares.adapt(new PollDemand(idle, wanted, room, settles, System.nanoTime()));
       collect(max, room, true, polled);
       // An empty poll promises that no acknowledgement waits.
       filling = polled.isEmpty() && shares.anyChannel(ConsumeChannel::isFilling);
@@ -175,7 +179,8 @@ public final class RabbitSubscription implements Subscription {
   /** Neither a reopened connection nor the end of redeliveries sends a signal. */
   private long untilNext(int max, IntUnaryOperator room, long end) {
     long now = now();
-    long atMost = Math.min(end - now, CHECK_INTERVAL.toNanos());
+    boolean acksWait = shares.anyChannel(ConsumeChannel::hasAccepted);
+    long atMost = Math.min(end - now, (acksWait ? SHORT_INTERVAL : CHECK_INTERVAL).toNanos());
     return max > 0 ? held.untilNext(room, now, atMost) : atMost;
   }
 

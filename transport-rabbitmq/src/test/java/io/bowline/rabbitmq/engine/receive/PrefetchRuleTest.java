@@ -38,6 +38,13 @@ final class PrefetchRuleTest {
   }
 
   @Test
+  void onlyALinkThatWasQuickGetsTheLimitInOneStep() {
+    accept(100);
+    assertEquals(1_000, rule.prefetch(new Load(8, 8, 1_000, true), 1));
+    assertEquals(64, rule.prefetch(new Load(8, 8, 1_000, true), PERIOD / 2));
+  }
+
+  @Test
   void handlersThatBecameSlowGetLess() {
     Load full = new Load(1_000, 1_000, 1_000, false);
     accept(5_000);
