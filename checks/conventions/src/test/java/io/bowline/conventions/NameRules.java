@@ -46,8 +46,7 @@ final class NameRules {
   }
 
   private static boolean isMetaphor(String name) {
-    return name.matches(".*Stage")
-        || Arrays.stream(name.split("(?=[A-Z])")).anyMatch(METAPHORS::contains);
+    return Arrays.stream(name.split("(?=[A-Z])")).anyMatch(METAPHORS::contains);
   }
 
   static Stream<Finding> pronounsFirst(SourceFile file) {

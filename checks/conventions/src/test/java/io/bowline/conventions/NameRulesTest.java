@@ -13,9 +13,9 @@ final class NameRulesTest {
     String text =
         """
         class SendScene {}
-        class Stage {}
+        class Story {}
         class History {}
-        class StageEnd {}
+        class ArrivalStage {}
         @Deprecated enum KafkaDoor {}
         """;
     finds(NameRules::metaphors, CORE, text, 1, 2);

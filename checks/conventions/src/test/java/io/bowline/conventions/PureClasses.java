@@ -28,7 +28,7 @@ final class PureClasses {
           "io.bowline.gap.engine.KeyTable",
           "io.bowline.producer.engine.send.SendAttempts",
           "io.bowline.producer.engine.lane.KeySendQueue",
-          "io.bowline.producer.engine.lane.KeyQueues",
+          "io.bowline.producer.engine.lane.KeySendQueues",
           "io.bowline.producer.engine.lane.LaneChain",
           "io.bowline.consumer.engine.failure.FailurePolicy",
           "io.bowline.consumer.engine.held.HeldMessages",

@@ -52,7 +52,7 @@ final class KeySendQueue {
    */
   private long startsAt = 1;
 
-  /** Whether it was used since {@link KeyQueues} last checked. */
+  /** Whether it was used since {@link KeySendQueues} last checked. */
   boolean used;
 
   /** Whether its lane counts it as waiting for results. */

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final LaneId laneId;
   private final SendDispatcher dispatcher;
-  private final KeyQueues queues;
+  private final KeySendQueues queues;
   private final LaneChain chain;
   private final Digest digests;
   private final StampText stamp = new StampText();
@@ -70,7 +70,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** The last failure since the last confirm, other than a refusal. */
   private volatile @Nullable TransportException lastFailure;
 
-  LaneSender(LaneId laneId, SendDispatcher dispatcher, KeyQueues queues, WindowShare share) {
+  LaneSender(LaneId laneId, SendDispatcher dispatcher, KeySendQueues queues, WindowShare share) {
     this.share = share;
     this.flow = dispatcher.flow.lane(share, this::resume);
     this.laneId = laneId;
@@ -87,7 +87,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     locked(() -> routing = only);
   }
 
-  void withKeys(Consumer<KeyQueues> action) {
+  void withKeys(Consumer<KeySendQueues> action) {
     locked(() -> action.accept(queues));
   }
 

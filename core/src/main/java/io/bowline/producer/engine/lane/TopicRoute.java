@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  * monitor is taken before the lock of a lane.
  */
 final class TopicRoute {
-  /** How many idle keys are remembered for each topic; see {@link KeyQueues}. */
+  /** How many idle keys are remembered for each topic; see {@link KeySendQueues}. */
   private static final int MAX_KEYS = 100_000;
 
   final String name;
@@ -110,7 +110,7 @@ final class TopicRoute {
       WindowShare share =
           all.isEmpty() ? WindowShare.ofFirstLane() : all.get(0).share.ofLane(all.size());
       LaneId id = new LaneId(name, all.size());
-      all.add(new LaneSender(id, dispatcher, new KeyQueues(idleKeys(count), keys), share));
+      all.add(new LaneSender(id, dispatcher, new KeySendQueues(idleKeys(count), keys), share));
     }
     all.forEach(lane -> lane.share.topicHas(count));
   }
@@ -121,7 +121,7 @@ final class TopicRoute {
 
   /** If the numbers of a key started again in its new lane, a version guard would discard them. */
   private void moveKeys(int count) {
-    KeyQueues.Moving moving = new KeyQueues.Moving(count);
+    KeySendQueues.Moving moving = new KeySendQueues.Moving(count);
     for (int lane = 0; lane < all.size(); lane++) {
       int number = lane;
       all.get(lane).withKeys(queues -> queues.moveOut(number, moving));

@@ -100,7 +100,7 @@ class AssignedNumbersTest {
 
   @Test
   void aKeyThatWasForgottenGoesOnExactly() {
-    KeyQueues queues = new KeyQueues(1, rules);
+    KeySendQueues queues = new KeySendQueues(1, rules);
     KeyNumber first = queues.queue("a").number(70);
     assertFalse(queues.queue("a").confirmed(first));
     for (String other : List.of("b", "c", "d")) {

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * marked as a first one, so that consumers do not take the jump for a loss. Guarded by the lock of
  * its lane.
  */
-final class KeyQueues {
+final class KeySendQueues {
   private final Map<String, KeySendQueue> queues = new LinkedHashMap<>();
   private int maxIdle;
   private final KeyOptions rules;
@@ -29,7 +29,7 @@ final class KeyQueues {
     }
   }
 
-  KeyQueues(int maxIdle, KeyOptions rules) {
+  KeySendQueues(int maxIdle, KeyOptions rules) {
     this.maxIdle = maxIdle;
     this.rules = rules;
   }
@@ -77,7 +77,7 @@ final class KeyQueues {
         highestForgotten = Math.max(highestForgotten, queue.last());
         all.remove();
       } else if (to != lane) {
-        moving.byLane.get(to).merge(entry.getKey(), queue.copy(), KeyQueues::further);
+        moving.byLane.get(to).merge(entry.getKey(), queue.copy(), KeySendQueues::further);
         all.remove();
       }
     }
@@ -88,7 +88,10 @@ final class KeyQueues {
   void moveIn(int lane, Moving moving, int newMaxIdle) {
     maxIdle = newMaxIdle;
     highestForgotten = moving.highestForgotten;
-    moving.byLane.get(lane).forEach((key, queue) -> queues.merge(key, queue, KeyQueues::further));
+    moving
+        .byLane
+        .get(lane)
+        .forEach((key, queue) -> queues.merge(key, queue, KeySendQueues::further));
   }
 
   /** A key has two queues only if its topic was created again with fewer lanes. */

@@ -13,8 +13,8 @@ import io.bowline.retry.Retry;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class KeyQueuesTest {
-  private final KeyQueues queues = new KeyQueues(2, new KeyOptions(1, false));
+class KeySendQueuesTest {
+  private final KeySendQueues queues = new KeySendQueues(2, new KeyOptions(1, false));
 
   private KeyNumber confirmed(String key) {
     KeySendQueue queue = queues.queue(key);
@@ -84,8 +84,8 @@ class KeyQueuesTest {
     KeySendQueue binary = queues.queue("0xff");
     binary.binaryKey = true;
     long last = binary.number().sequence();
-    List<KeyQueues> lanes = List.of(queues, new KeyQueues(2, new KeyOptions(1, false)));
-    KeyQueues.Moving moving = new KeyQueues.Moving(lanes.size());
+    List<KeySendQueues> lanes = List.of(queues, new KeySendQueues(2, new KeyOptions(1, false)));
+    KeySendQueues.Moving moving = new KeySendQueues.Moving(lanes.size());
     queues.moveOut(0, moving);
     for (int lane = 0; lane < lanes.size(); lane++) {
       lanes.get(lane).moveIn(lane, moving, 2);
