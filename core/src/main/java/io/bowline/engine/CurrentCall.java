@@ -4,8 +4,8 @@ package io.bowline.engine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets an inbox or outbox reach the consumer whose handler is running on this thread, whatever code
- * of the user lies between them. Outside a handler its methods do nothing.
+ * Lets an inbox, outbox or producer reach the consumer whose handler is running on this thread,
+ * whatever code of the user lies between them. Outside a handler its methods do nothing.
  */
 public final class CurrentCall {
   private static final ThreadLocal<@Nullable Checks> CURRENT = new ThreadLocal<>();
@@ -15,6 +15,8 @@ public final class CurrentCall {
     void announce(OfOneGroup handler, Object owner);
 
     boolean wouldSkip(String topic, String id, @Nullable String tag);
+
+    boolean readsFrom(String address);
   }
 
   private CurrentCall() {}
@@ -41,5 +43,11 @@ public final class CurrentCall {
   public static boolean wouldSkip(String topic, String id, @Nullable String tag) {
     Checks checks = CURRENT.get();
     return checks != null && checks.wouldSkip(topic, id, tag);
+  }
+
+  /** Whether the consumer is connected to the broker at this address. */
+  public static boolean readsFrom(String address) {
+    Checks checks = CURRENT.get();
+    return checks != null && checks.readsFrom(address);
   }
 }

@@ -21,6 +21,8 @@ public interface ReliableProducer extends AutoCloseable {
    *
    * @return the receipt once the broker has stored the message; otherwise fails with a {@link
    *     SendException}, which is {@link Outcome#REJECTED} or {@link Outcome#UNKNOWN}
+   * @throws IllegalArgumentException if a handler sends its message to its own topic under the same
+   *     id, which its inbox or dedupe store would skip
    */
   CompletableFuture<Receipt> send(Message message);
 

@@ -119,6 +119,11 @@ public final class HandlerChecks {
       }
 
       @Override
+      public boolean readsFrom(String address) {
+        return broker.config().address().toString().equals(address);
+      }
+
+      @Override
       public boolean wouldSkip(String topic, String id, @Nullable String tag) {
         return remembered
             && topic.equals(settings.topic())

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine;
 
+import io.bowline.engine.CurrentCall;
+import io.bowline.engine.UserText;
 import io.bowline.message.Message;
 import io.bowline.message.engine.MessageInterceptors;
 import io.bowline.producer.BatchResult;
@@ -20,6 +22,7 @@ import io.bowline.producer.engine.send.SendOutcomes;
 import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.KeySequences;
+import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
@@ -57,6 +60,7 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
   private final SendProgress progress;
   private final ProducerInstance instance;
   private final MessageInterceptors interceptors;
+  private final BrokerAddress address;
 
   public SendEngine(
       Connected broker,
@@ -65,6 +69,7 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
       MessageInterceptors interceptors) {
     this.interceptors = interceptors;
     this.settings = settings;
+    address = broker.config().address();
     clock = broker.machine().clock();
     threads = new SendThreads(broker.machine(), settings.source());
     meters = new SendMeters(broker.telemetry(), settings.source());
@@ -93,7 +98,9 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
 
   @Override
   public CompletableFuture<Receipt> send(Message message) {
-    LaneSend send = factory.create(interceptors.apply(message));
+    Message intercepted = interceptors.apply(message);
+    requireNewId(intercepted);
+    LaneSend send = factory.create(intercepted);
     if (!send.hasFailed()) {
       entrance.enter(send);
     }
@@ -104,9 +111,22 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
   public CompletableFuture<BatchResult> sendAll(List<Message> messages) {
     long start = clock.nanos();
     List<Message> all = interceptors.apply(List.copyOf(messages));
+    all.forEach(this::requireNewId);
     SendBatch batch = new SendBatch(all.size());
     entrance.enter(factory.create(all, batch, start), start);
     return batch.result();
+  }
+
+  /** It throws, since a handler that ignored a failed future would lose its message. */
+  private void requireNewId(Message message) {
+    String id = message.id().orElse(null);
+    if (id != null
+        && CurrentCall.wouldSkip(message.topic(), id, message.tag().orElse(null))
+        && CurrentCall.readsFrom(address.toString())) {
+      throw new IllegalArgumentException(
+          "Message %s is not sent: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString())"
+              .formatted(UserText.shown(id, 200), message.topic()));
+    }
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
@@ -99,5 +100,28 @@ class InboxInHandlerTest {
       sendAndAwait(2);
     }
     assertEquals(List.of("first", "second"), seen);
+  }
+
+  @Test
+  void aProducerRefusesSuchACopyUnlessItGoesToAnotherBroker() {
+    try (Bowline mirror = Bowline.connect("memory://" + UUID.randomUUID())) {
+      mirror.admin().ensure(TopicSpec.of("orders").lanes(1));
+      var here = bowline.producer("billing").open();
+      InboxHandler putsOff =
+          (message, connection) -> {
+            if (message.id().equals("first")) {
+              Message copy = Message.copyOf(message, "orders");
+              assertThrows(IllegalArgumentException.class, () -> here.send(copy).join());
+              assertThrows(
+                  IllegalArgumentException.class, () -> here.sendAll(List.of(copy)).join());
+              mirror.producer("billing").open().send(copy).join();
+              here.send(copy.id("second")).join();
+            }
+            seen.add(message.id());
+          };
+      bowline.consumer("orders", "billing").start(inbox().handler(putsOff));
+      sendAndAwait(2);
+    }
+    assertEquals(Set.of("first", "second"), Set.copyOf(seen));
   }
 }
