@@ -2,12 +2,16 @@
 package io.bowline.consumer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.consumer.Health.Status;
 import io.bowline.message.Received;
+import io.bowline.message.Watermark;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
+import io.bowline.transport.ScriptedTransport;
+import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -100,6 +104,26 @@ class ConsumerOutOfTurnTest {
       Await.until("b is accepted", () -> member.accepted().contains("b"));
       assertEquals(List.of("b"), List.copyOf(member.accepted()));
       assertEquals(Status.UP, consumer.health().status());
+    }
+  }
+
+  @Test
+  void messagesBeforeASealAreAcknowledgedOnceTheirCopiesAreConfirmed() throws InterruptedException {
+    try (ReliableConsumer consumer = fixture.builder.start(this::inTurn)) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      member.deliver("a", "2");
+      member.deliver("a", "3");
+      member.deliver(0, null, "", Map.of(Watermark.HEADER, "2;seal=1"));
+      fixture.broker.nextSend().fail(Verdict.REFUSED);
+      for (String text : List.of("2", "3")) {
+        ScriptedTransport.Sent copy = fixture.broker.nextSend();
+        assertEquals(text, copy.text());
+        assertEquals(consumer.topic(), copy.message().topic());
+        ConsumerFixture.turns(member, 2);
+        assertFalse(member.accepted().contains(text));
+        copy.confirm();
+        Await.until(text + " is accepted", () -> member.accepted().contains(text));
+      }
     }
   }
 }

@@ -4,11 +4,12 @@ package io.bowline.consumer.engine;
 import io.bowline.consumer.engine.gap.GapTracker;
 import io.bowline.consumer.engine.gap.WatermarkLog;
 import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.held.ArrivalListener;
 import io.bowline.consumer.engine.held.EarlierDeliveries;
 import io.bowline.consumer.engine.held.Ending;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.consumer.engine.stored.LongRetries;
+import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
@@ -36,6 +37,7 @@ final class Arrival {
   private final EarlierDeliveries earlier;
   private final ConsumerMeters meters;
   private final KeyQueueRunner worker;
+  private final List<ArrivalListener> listeners;
   private final @Nullable WatermarkLog sent;
   private final InFlightMessage.Source source;
   private final boolean filters;
@@ -49,6 +51,7 @@ final class Arrival {
       EarlierDeliveries earlier,
       ConsumerMeters meters,
       KeyQueueRunner worker,
+      List<ArrivalListener> listeners,
       @Nullable WatermarkLog sent,
       InFlightMessage.Source source) {
     this.settings = settings;
@@ -58,6 +61,7 @@ final class Arrival {
     this.earlier = earlier;
     this.meters = meters;
     this.worker = worker;
+    this.listeners = listeners;
     this.sent = sent;
     this.source = source;
     this.filters = !settings.subscription().tags().passesAll();
@@ -83,8 +87,10 @@ final class Arrival {
         messages.add(inFlight);
       }
     }
-    worker.add(
-        messages, held.messages(), !subscription.holdsLanesAlone(), subscription.pausableLanes());
+    for (ArrivalListener listener : listeners) {
+      listener.arrived(messages, !subscription.holdsLanesAlone(), subscription.pausableLanes());
+    }
+    worker.add(messages, held.messages());
   }
 
   /** Handles a watermark, a seal or a fence. */
@@ -98,11 +104,11 @@ final class Arrival {
       }
     } else if (Seals.isSealOrFence(value)) {
       Seals.finalLanes(value).ifPresent(count -> misplaced.sealed(delivery.lane(), count));
-      LongRetries retries = worker.retries();
+      LaneMessages lane = held.lane(delivery.lane());
       if (Fence.read(value, delivery.lane()).isEmpty()) {
-        held.lane(delivery.lane()).sealed();
-      } else if (retries != null) {
-        retries.passedFence(held.lane(delivery.lane()), subscription.pausableLanes());
+        lane.sealed();
+      } else {
+        listeners.forEach(listener -> listener.passedFence(lane, subscription.pausableLanes()));
       }
     } else if (warnings.allows("mark")) {
       log.warn(

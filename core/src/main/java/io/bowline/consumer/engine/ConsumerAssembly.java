@@ -13,43 +13,47 @@ import io.bowline.consumer.engine.backlog.BacklogAlarm;
 import io.bowline.consumer.engine.backlog.BacklogMonitor;
 import io.bowline.consumer.engine.backlog.BacklogNotifier;
 import io.bowline.consumer.engine.backlog.LoadShedder;
+import io.bowline.consumer.engine.backlog.MessageDiverter;
+import io.bowline.consumer.engine.batch.BatchesAcrossKeys;
+import io.bowline.consumer.engine.batch.BatchesOfOneKey;
+import io.bowline.consumer.engine.batch.Batching;
 import io.bowline.consumer.engine.failure.AttemptCounter;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
+import io.bowline.consumer.engine.failure.DeadLettering;
 import io.bowline.consumer.engine.failure.DedupeClaims;
+import io.bowline.consumer.engine.failure.EarlyMessages;
 import io.bowline.consumer.engine.failure.FailureHandler;
 import io.bowline.consumer.engine.failure.FailurePolicy;
+import io.bowline.consumer.engine.failure.FailureRules;
 import io.bowline.consumer.engine.failure.ParkedKeys;
+import io.bowline.consumer.engine.handling.Diversion;
+import io.bowline.consumer.engine.handling.Diversions;
 import io.bowline.consumer.engine.handling.HandleObservations;
 import io.bowline.consumer.engine.handling.HandlerCall;
 import io.bowline.consumer.engine.handling.HandlerThreads;
 import io.bowline.consumer.engine.handling.InterceptorChain;
+import io.bowline.consumer.engine.handling.QueueSteps;
 import io.bowline.consumer.engine.handling.VirtualThreads;
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.health.HealthMonitor;
 import io.bowline.consumer.engine.held.EarlierDeliveries;
 import io.bowline.consumer.engine.stored.LongRetries;
-import io.bowline.consumer.engine.stored.StoreParts;
+import io.bowline.consumer.engine.stored.StoreAssembly;
 import io.bowline.consumer.engine.stored.StoreSettings;
-import io.bowline.consumer.engine.stored.StoreState;
 import io.bowline.dedupe.DedupeStore;
-import io.bowline.engine.Durations;
 import io.bowline.producer.ProducerBuilder;
-import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
-import io.bowline.retrystore.RetryQueues;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Connected;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Creates the parts of a consumer and connects them. */
 @SuppressWarnings("deprecation") // uses types that are deprecated only for users
@@ -57,18 +61,8 @@ public final class ConsumerAssembly {
   /** The most threads that call asynchronous handlers. */
   public static final int MAX_CALLING_THREADS = 16;
 
-  private static final Logger log = LoggerFactory.getLogger(ConsumerAssembly.class);
-
   /** How often claims are extended within their lease. */
   private static final int EXTENSIONS = 3;
-
-  /** How many messages of a stored key are leased at once, unless batches are larger. */
-  private static final int LEASED_OF_KEY = 100;
-
-  /** How many stored keys are leased for each handler, so that none waits for the store. */
-  private static final int LEASED_PER_HANDLER = 4;
-
-  private static final int MAX_LEASED_KEYS = 1_000;
 
   private final Connected broker;
   private final ConsumerSettings settings;
@@ -90,7 +84,7 @@ public final class ConsumerAssembly {
             .checkedBy(checks::during);
     requireOneByOne(call);
     SteadyClock clock = broker.machine().clock();
-    StoreState stored = storeState(clock);
+    StoreAssembly stored = retryStore(clock);
     HandlerThreads threads = threads(call.kind());
     DeadLetterSender deadLetters = deadLetters(threads);
     FailurePolicy handling =
@@ -109,89 +103,95 @@ public final class ConsumerAssembly {
     AttemptCounter attempts = attempts();
     CallHooks hooks =
         new CallHooks(gate, monitor, meters.calls(), attempts, claims(threads, meters), earlier);
-    FailureHandler.Rules failures =
-        new FailureHandler.Rules(
-            handling, deadLetters, parked, attempts, broker.machine().random());
-    StoreParts store =
-        stored == null ? null : storeParts(stored, call, gate, clock, meters, monitor);
-    KeyQueueRunner.Rules rules =
-        new KeyQueueRunner.Rules(settings.concurrency(), failures, shed, store, hooks);
-    KeyQueueRunner worker = new KeyQueueRunner(threads, call, rules);
-    LongRetries retries = worker.retries();
-    if (retries != null) {
-      monitor.watch(retries::current, () -> retries.state().summary().keys() > 0);
-    }
+    FailureRules failures =
+        new FailureRules(handling, deadLetters, parked, attempts, broker.machine().random());
+    QueueSteps steps = QueueSteps.of(call, settings.concurrency(), threads);
+    LongRetries retries =
+        stored == null
+            ? null
+            : stored.retries(
+                StoreAssembly.allowance(settings.concurrency(), call.most(), settings.maxBytes()),
+                steps,
+                gate,
+                meters,
+                monitor);
+    EarlyMessages early = new EarlyMessages(broker, settings.group(), steps);
+    KeyQueueRunner worker =
+        new KeyQueueRunner(
+            steps,
+            call,
+            settings.concurrency(),
+            stages(call, steps, hooks, failures, early, retries, shed));
     List<DeadLetterSender> copies =
         Stream.of(deadLetters, shed == null ? null : shed.parking())
             .flatMap(Stream::ofNullable)
             .toList();
     PollLoop.Shared shared =
         new PollLoop.Shared(
-            threads, worker, copies, gate, monitor, meters, backlog, broker.machine(), earlier);
-    return new ReceiveEngine(broker.transport(), settings, shared);
+            threads,
+            worker,
+            retries == null ? List.of() : List.of(retries),
+            parked,
+            copies,
+            early,
+            gate,
+            monitor,
+            meters,
+            backlog,
+            broker.machine(),
+            earlier);
+    return new ReceiveEngine(broker.transport(), settings, shared, retries);
   }
 
-  /** Asks the store once, so that a missing table is reported at the start. */
-  private @Nullable StoreState storeState(SteadyClock clock) {
+  private @Nullable StoreAssembly retryStore(SteadyClock clock) {
     StoreSettings said = settings.retryStore();
-    if (said == null) {
-      return null;
-    }
-    if (said.enters() && said.maxParked() == 0) {
-      requireLongRetries(said);
-    }
-    return new StoreState(
-        who(), said, said.store().keys(settings.topic(), settings.group()), clock);
+    return said == null
+        ? null
+        : new StoreAssembly(
+            broker,
+            settings.subscription(),
+            said,
+            settings.retry(),
+            settings.deadLetterTopic() != null,
+            clock);
   }
 
-  private void requireLongRetries(StoreSettings said) {
-    Retry retry = settings.retry();
-    String advice =
-        "Give retryStore a shorter time, give retry more attempts or a longer back-off, or add"
-            + " parkKey()";
-    if (!said.isLong(retry.longest())) {
-      throw new IllegalStateException(
-          "%s is not started: its retry store would never be used, since no back-off is longer than %s. %s"
-              .formatted(who(), Durations.words(retry.longest()), advice));
-    }
-    Duration last = retry.longestWait(retry.limit()).minus(retry.longestWait(retry.limit() - 1));
-    if (settings.deadLetterTopic() != null && !said.isLong(last)) {
-      log.warn(
-          "{} uses its retry store only for postponed messages: a failing one is dead-lettered"
-              + " after {} attempts, whose longest back-off is {}. {}",
-          who(),
-          retry.limit(),
-          Durations.words(last),
-          advice);
-    }
-  }
-
-  private StoreParts storeParts(
-      StoreState state,
+  private KeyQueueRunner.Stages stages(
       HandlerCall call,
-      Gate gate,
-      SteadyClock clock,
-      ConsumerMeters meters,
-      HealthMonitor monitor) {
-    StoreSettings said = Objects.requireNonNull(settings.retryStore());
-    meters.retryStore(state::summary);
-    RetryQueues.Limits allowance =
-        new RetryQueues.Limits(
-            (int) Math.min(MAX_LEASED_KEYS, (long) LEASED_PER_HANDLER * settings.concurrency()),
-            Math.max(LEASED_OF_KEY, call.most()),
-            Math.max(1, settings.maxBytes() / 4));
-    return new StoreParts(
-        settings.group(),
-        said,
-        said.store().queues(settings.topic(), settings.group()),
-        state,
-        allowance,
-        broker.transport(),
-        gate,
-        broker.machine(),
-        clock,
-        meters::acknowledged,
-        monitor::storeThreadDied);
+      QueueSteps steps,
+      CallHooks hooks,
+      FailureRules rules,
+      EarlyMessages early,
+      @Nullable LongRetries retries,
+      @Nullable LoadShedder shed) {
+    DeadLettering deadLetters = new DeadLettering(steps, rules, hooks.gate());
+    List<Diversion> diverting = new ArrayList<>();
+    if (retries != null) {
+      diverting.add(retries);
+      if (rules.deadLetters() != null) {
+        diverting.add(retries.ofSkipped(deadLetters));
+      }
+    }
+    deadLetters.ofParkedKeys().ifPresent(diverting::add);
+    if (shed != null) {
+      diverting.add(new MessageDiverter(shed, hooks.gate(), steps));
+    }
+    Diversions diversions = new Diversions(diverting);
+    FailureHandler failures = new FailureHandler(steps, rules, deadLetters, early, retries);
+    Batching batching = null;
+    if (call.most() > 1) {
+      batching =
+          call.isAcrossKeys()
+              ? new BatchesAcrossKeys(
+                  call.most(),
+                  steps,
+                  diversions,
+                  hooks.gate(),
+                  hooks.earlier(),
+                  failures::deferralDelay)
+              : new BatchesOfOneKey(call.most(), steps, diversions, failures);
+    }
+    return new KeyQueueRunner.Stages(diversions, batching, hooks, failures);
   }
 
   private Gate gate(SteadyClock clock, HandlerThreads threads) {
@@ -206,7 +206,7 @@ public final class ConsumerAssembly {
     return new Gate(who(), limit, circuit, clock::nanos, threads::after);
   }
 
-  private HealthMonitor monitor(SteadyClock clock, Gate gate, @Nullable StoreState stored) {
+  private HealthMonitor monitor(SteadyClock clock, Gate gate, @Nullable StoreAssembly stored) {
     long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.perSecond())));
     long stuck = SteadyClock.nanos(settings.stuckAfter());
     Supplier<List<String>> outside =

@@ -2,14 +2,8 @@
 package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.admission.Gate;
-import io.bowline.consumer.engine.backlog.LoadShedder;
-import io.bowline.consumer.engine.backlog.MessageDiverter;
-import io.bowline.consumer.engine.batch.BatchesAcrossKeys;
-import io.bowline.consumer.engine.batch.BatchesOfOneKey;
 import io.bowline.consumer.engine.batch.Batching;
 import io.bowline.consumer.engine.failure.FailureHandler;
-import io.bowline.consumer.engine.failure.ParkedKeys;
-import io.bowline.consumer.engine.handling.Diversion;
 import io.bowline.consumer.engine.handling.Diversions;
 import io.bowline.consumer.engine.handling.HandlerCall;
 import io.bowline.consumer.engine.handling.HandlerThreads;
@@ -20,9 +14,6 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.KeyScheduler;
 import io.bowline.consumer.engine.held.ReadyKeys;
-import io.bowline.consumer.engine.stored.LongRetries;
-import io.bowline.consumer.engine.stored.StoreParts;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,84 +33,44 @@ final class KeyQueueRunner {
   private final KeyScheduler scheduler;
   private final HandlerThreads threads;
   private final HandlerCall handler;
-  private final Rules rules;
+  private final int concurrency;
+  private final CallHooks hooks;
   private final ReadyKeys ready;
   private final QueueSteps steps;
   private final FailureHandler failureHandler;
   private final Diversions diversions;
   private final Consumer<KeyQueue> schedule;
-  private final @Nullable LongRetries retries;
   private final @Nullable Batching batching;
   private volatile int inMemory;
 
   /**
-   * The parts that decide about messages.
+   * What a message passes on a handler thread. A feature that is off is not among them.
    *
-   * @param concurrency the most running calls
-   * @param shed null if messages are never diverted
-   * @param store null without a retry store
+   * @param batching null if each call has one message
    */
-  record Rules(
-      int concurrency,
-      FailureHandler.Rules failures,
-      @Nullable LoadShedder shed,
-      @Nullable StoreParts store,
-      CallHooks hooks) {}
+  record Stages(
+      Diversions diversions,
+      @Nullable Batching batching,
+      CallHooks hooks,
+      FailureHandler failures) {}
 
-  KeyQueueRunner(HandlerThreads threads, HandlerCall handler, Rules rules) {
-    this.threads = threads;
-    this.handler = handler;
-    this.rules = rules;
-    this.scheduler = new KeyScheduler(handler.isAcrossKeys() ? 1 : handler.most());
-    Runnable woken = () -> serve(true);
-    this.ready =
-        new ReadyKeys(
-            rules.concurrency,
-            handler.kind() == HandlerCall.Kind.STAGES,
-            () -> threads.executeYielding(woken));
-    this.steps = new QueueSteps(scheduler, ready, threads);
-    this.retries = rules.store == null ? null : new LongRetries(rules.store, steps);
-    this.failureHandler = new FailureHandler(steps, rules.failures, rules.hooks.gate(), retries);
+  /**
+   * @param concurrency the most running calls
+   */
+  KeyQueueRunner(QueueSteps steps, HandlerCall handler, int concurrency, Stages stages) {
+    this.steps = steps;
+    this.threads = steps.threads();
+    this.scheduler = steps.scheduler();
+    this.ready = steps.ready();
     this.schedule = steps::schedule;
-    this.diversions = diversions();
-    this.batching = batching();
-  }
-
-  private Diversions diversions() {
-    List<Diversion> all = new ArrayList<>();
-    if (retries != null) {
-      all.add(retries);
-    }
-    all.addAll(failureHandler.diversions());
-    if (rules.shed != null) {
-      all.add(new MessageDiverter(rules.shed, rules.hooks.gate(), steps));
-    }
-    return new Diversions(all);
-  }
-
-  private @Nullable Batching batching() {
-    if (handler.most() == 1) {
-      return null;
-    }
-    return handler.isAcrossKeys()
-        ? new BatchesAcrossKeys(
-            handler.most(),
-            steps,
-            diversions,
-            rules.hooks.gate(),
-            rules.hooks.earlier(),
-            failureHandler::deferralDelay)
-        : new BatchesOfOneKey(handler.most(), steps, diversions, failureHandler);
-  }
-
-  /** Null without a retry store. */
-  @Nullable LongRetries retries() {
-    return retries;
-  }
-
-  /** The keys that are parked in memory; null if none ever is. */
-  @Nullable ParkedKeys parked() {
-    return rules.failures.parked();
+    this.handler = handler;
+    this.concurrency = concurrency;
+    this.diversions = stages.diversions;
+    this.batching = stages.batching;
+    this.hooks = stages.hooks;
+    this.failureHandler = stages.failures;
+    Runnable woken = () -> serve(true);
+    ready.wakeBy(() -> threads.executeYielding(woken));
   }
 
   /** The most messages of one call of the handler. */
@@ -131,14 +82,9 @@ final class KeyQueueRunner {
    * Adds messages that arrived together; called in the order of arrival.
    *
    * @param held how many messages are in memory, with these
-   * @param shared whether other members receive messages of their lanes too
-   * @param lanes how many lanes the topic has
    */
-  void add(List<InFlightMessage> arrived, int held, boolean shared, int lanes) {
+  void add(List<InFlightMessage> arrived, int held) {
     inMemory = held;
-    if (retries != null) {
-      retries.arrived(arrived, shared, lanes);
-    }
     List<KeyQueue> idle = scheduler.add(arrived);
     if (!idle.isEmpty()) {
       ready.add(idle);
@@ -195,12 +141,12 @@ final class KeyQueueRunner {
       boolean called = false;
       if (!inFlight.isDone()) {
         Call call = new Call(queue, inFlight);
-        if (diversions.take(queue, inFlight) || !rules.hooks.gate().admits(call, schedule)) {
+        if (diversions.take(queue, inFlight) || !hooks.gate().admits(call, schedule)) {
           return Turn.OVER;
         }
         called = inFlight.begin();
         if (!called) {
-          rules.hooks.gate().cancel(call);
+          hooks.gate().cancel(call);
         }
         Turn turn = called ? work(call) : Turn.DONE;
         if (turn != Turn.DONE) {
@@ -228,7 +174,7 @@ final class KeyQueueRunner {
    * handlers.
    */
   private boolean isHot(KeyQueue queue) {
-    return (long) queue.length * rules.concurrency > 2L * inMemory;
+    return (long) queue.length * concurrency > 2L * inMemory;
   }
 
   private Turn work(Call call) {
@@ -249,15 +195,15 @@ final class KeyQueueRunner {
       call.messages().get(i).restored();
     }
     steps.releaseJoined(call);
-    rules.hooks.gate().cancel(call);
+    hooks.gate().cancel(call);
   }
 
   private Turn invoke(Call call) {
-    rules.hooks.began(call);
+    hooks.began(call);
     CompletionStage<?> stage = null;
     Throwable thrown = null;
     try {
-      stage = rules.hooks.mayCall(call) ? handler.call(call) : null;
+      stage = hooks.mayCall(call) ? handler.call(call) : null;
     } catch (Throwable failure) { // an Error of user code must not cost the message, nor the queue
       thrown = failure;
     }
@@ -317,8 +263,8 @@ final class KeyQueueRunner {
   /** Whether the queue may continue with the next message at once. */
   private boolean ended(Call call, @Nullable Throwable thrown) {
     Throwable failure =
-        rules.hooks.remembered(call, thrown == null ? null : WrappedFailure.unwrapped(thrown));
-    boolean counts = rules.hooks.ended(call, failure);
+        hooks.remembered(call, thrown == null ? null : WrappedFailure.unwrapped(thrown));
+    boolean counts = hooks.ended(call, failure);
     call.queue.failing = failure != null;
     if (failure == null) {
       call.finish();

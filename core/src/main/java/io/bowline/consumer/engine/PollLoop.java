@@ -6,12 +6,15 @@ import io.bowline.consumer.engine.admission.Gate;
 import io.bowline.consumer.engine.backlog.BacklogMonitor;
 import io.bowline.consumer.engine.backlog.HeldBacklog;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
+import io.bowline.consumer.engine.failure.EarlyMessages;
+import io.bowline.consumer.engine.failure.ParkedKeys;
 import io.bowline.consumer.engine.gap.ConsumerGaps;
 import io.bowline.consumer.engine.gap.GapTracker;
 import io.bowline.consumer.engine.gap.WatermarkLog;
 import io.bowline.consumer.engine.handling.HandlerThreads;
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.health.HealthMonitor;
+import io.bowline.consumer.engine.held.ArrivalListener;
 import io.bowline.consumer.engine.held.EarlierDeliveries;
 import io.bowline.consumer.engine.held.Ending;
 import io.bowline.consumer.engine.held.FinishedMessages;
@@ -94,7 +97,10 @@ final class PollLoop implements LaneAssignments.Settler {
   record Shared(
       HandlerThreads threads,
       KeyQueueRunner worker,
+      List<ArrivalListener> listeners,
+      @Nullable ParkedKeys parked,
       List<DeadLetterSender> copies,
+      EarlyMessages early,
       Gate gate,
       HealthMonitor monitor,
       ConsumerMeters meters,
@@ -132,9 +138,21 @@ final class PollLoop implements LaneAssignments.Settler {
     SentLog log = settings.sentLog();
     WatermarkLog sent = log == null ? null : new WatermarkLog(log, shared.threads::execute);
     this.arrival =
-        new Arrival(settings, held, gaps, misplaced, earlier, meters, worker, sent, finished::add);
+        new Arrival(
+            settings,
+            held,
+            gaps,
+            misplaced,
+            earlier,
+            meters,
+            worker,
+            shared.listeners,
+            sent,
+            finished::add);
     requireOwnLanes();
-    warnOfSeparateParking();
+    if (shared.parked != null) {
+      warnOfSeparateParking();
+    }
   }
 
   private void requireOwnLanes() {
@@ -148,7 +166,7 @@ final class PollLoop implements LaneAssignments.Settler {
   }
 
   private void warnOfSeparateParking() {
-    if (!holdsLanesAlone && worker.parked() != null) {
+    if (!holdsLanesAlone) {
       log.warn(
           "Group {} of {}: keys are parked by each member for itself, and this broker shares a lane"
               + " among members: with several members, messages behind a dead letter may be handled"

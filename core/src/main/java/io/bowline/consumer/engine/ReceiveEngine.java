@@ -55,11 +55,15 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   private final ConsumerGaps gaps;
   private final @Nullable LongRetries retries;
 
-  ReceiveEngine(Transport transport, ConsumerSettings settings, PollLoop.Shared shared) {
+  ReceiveEngine(
+      Transport transport,
+      ConsumerSettings settings,
+      PollLoop.Shared shared,
+      @Nullable LongRetries retries) {
     this.transport = transport;
     this.settings = settings;
     this.shared = shared;
-    this.retries = shared.worker().retries();
+    this.retries = retries;
     this.gaps =
         new ConsumerGaps(
             settings.gaps(), shared.machine().clock(), shared.threads(), shared.meters().gaps());
@@ -230,6 +234,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       gaps.close();
       shared.threads().stop();
       shared.copies().forEach(DeadLetterSender::close);
+      shared.early().close();
       log.info("Consumer {} of {} closed: {}", settings.group(), settings.topic(), report);
       shared.monitor().closed();
       shared.meters().close();
@@ -317,7 +322,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public Set<String> parkedInMemory() {
-    ParkedKeys parked = shared.worker().parked();
+    ParkedKeys parked = shared.parked();
     return parked == null ? Set.of() : parked.keys();
   }
 
@@ -333,7 +338,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public boolean unpark(String key) {
-    ParkedKeys parked = shared.worker().parked();
+    ParkedKeys parked = shared.parked();
     return (parked != null && parked.unpark(key)) || (retries != null && retries.unpark(key));
   }
 

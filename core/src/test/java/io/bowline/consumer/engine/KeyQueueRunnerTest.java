@@ -4,11 +4,16 @@ package io.bowline.consumer.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.consumer.engine.admission.Gate;
+import io.bowline.consumer.engine.failure.DeadLettering;
+import io.bowline.consumer.engine.failure.EarlyMessages;
 import io.bowline.consumer.engine.failure.FailureHandler;
 import io.bowline.consumer.engine.failure.FailurePolicy;
+import io.bowline.consumer.engine.failure.FailureRules;
+import io.bowline.consumer.engine.handling.Diversions;
 import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.consumer.engine.handling.HandlerCall;
 import io.bowline.consumer.engine.handling.HandlerThreads;
+import io.bowline.consumer.engine.handling.QueueSteps;
 import io.bowline.consumer.engine.health.CallMeters;
 import io.bowline.consumer.engine.health.HealthMonitor;
 import io.bowline.consumer.engine.held.Arrivals;
@@ -19,6 +24,7 @@ import io.bowline.machine.Machine;
 import io.bowline.retry.Retry;
 import io.bowline.telemetry.engine.MeterSet;
 import io.bowline.transport.Await;
+import io.bowline.transport.ScriptedTransport;
 import io.micrometer.core.instrument.Tags;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,14 +60,21 @@ class KeyQueueRunnerTest {
             null,
             null,
             new EarlierDeliveries());
-    KeyQueueRunner.Rules rules =
-        new KeyQueueRunner.Rules(
-            4,
-            new FailureHandler.Rules(handling, null, null, null, new Random(1)),
-            null,
-            null,
-            watch);
-    return new KeyQueueRunner(threads, HandlerCall.blocking(message -> {}), rules);
+    HandlerCall handler = HandlerCall.blocking(message -> {});
+    QueueSteps steps = QueueSteps.of(handler, 4, threads);
+    FailureRules rules = new FailureRules(handling, null, null, null, new Random(1));
+    FailureHandler failures =
+        new FailureHandler(
+            steps,
+            rules,
+            new DeadLettering(steps, rules, gate),
+            new EarlyMessages(new ScriptedTransport().connected(), "test", steps),
+            null);
+    return new KeyQueueRunner(
+        steps,
+        handler,
+        4,
+        new KeyQueueRunner.Stages(new Diversions(List.of()), null, watch, failures));
   }
 
   private InFlightMessage work(String key, Consumer<InFlightMessage> sink) {
@@ -83,7 +96,7 @@ class KeyQueueRunnerTest {
     KeyQueueRunner worker = worker(threads);
     InFlightMessage first = work("k", sink);
     InFlightMessage second = work("k", sink);
-    worker.add(List.of(first, second), 2, false, 1);
+    worker.add(List.of(first, second), 2);
     Await.until("both are finished", () -> finished.size() == 2);
     assertEquals(List.of(first, second), finished);
     assertEquals(List.of(first, first, first, second), handled);
@@ -115,7 +128,7 @@ class KeyQueueRunnerTest {
     ThreadFactory kind = task -> new Unstartable(task, refusals);
     HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 4, kind);
     KeyQueueRunner worker = worker(threads);
-    worker.add(List.of(work("a", finished::add), work("b", finished::add)), 2, false, 1);
+    worker.add(List.of(work("a", finished::add), work("b", finished::add)), 2);
     Await.until("both are finished", () -> finished.size() == 2);
     threads.stop();
   }
@@ -130,7 +143,7 @@ class KeyQueueRunnerTest {
           threads.stop();
           throw new OutOfMemoryError("made by the test");
         };
-    worker.add(List.of(work("k", sink)), 2, false, 1);
+    worker.add(List.of(work("k", sink)), 2);
     Await.until("the lane is left", () -> handled.size() == 1 && lane.running() == 0);
     assertEquals(1, handled.size());
   }
@@ -147,7 +160,7 @@ class KeyQueueRunnerTest {
         };
     List<InFlightMessage> works =
         IntStream.range(0, 16).mapToObj(i -> work("k" + i, sink)).toList();
-    worker(threads).add(works, works.size(), false, 1);
+    worker(threads).add(works, works.size());
     Await.until("all are finished", () -> finished.size() == 16);
     threads.stop();
   }
@@ -178,7 +191,7 @@ class KeyQueueRunnerTest {
     List<InFlightMessage> works = new ArrayList<>();
     works.add(work("hung", hangs));
     IntStream.range(0, 50).forEach(i -> works.add(work("k" + i, finished::add)));
-    worker(threads).add(works, works.size(), false, 1);
+    worker(threads).add(works, works.size());
     Await.until("all others are finished", () -> finished.size() == 50);
     // An earlier interrupt would reach the handler, after which the runner clears it.
     Await.until("the first one hangs", () -> hanging.getCount() == 0);

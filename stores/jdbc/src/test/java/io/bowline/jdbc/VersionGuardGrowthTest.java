@@ -5,78 +5,62 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
 import io.bowline.consumer.Handler;
+import io.bowline.consumer.OutOfTurn;
+import io.bowline.message.Lanes;
 import io.bowline.message.Message;
-import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
-import java.util.Collections;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
-/** A version guard whose topic gets more lanes. */
-final class VersionGuardGrowthTest {
-  private static final int KEYS = 12;
-
-  private final InMemoryBroker broker = InMemoryBroker.named("guard-" + UUID.randomUUID());
-
+/** A version guard on a topic that grows. */
+class VersionGuardGrowthTest {
   @Test
-  void messagesThatOvertakeInLanesAddedByHandWaitAndNoneIsDiscarded() {
+  void anEarlyMessageFollowsItsKeyToTheNewLaneAndOtherGroupsGetItOnce() {
     DataSource database = TestDatabases.h2();
     JdbcSchema.of(database).create();
-    JdbcVersionGuard guard = JdbcVersionGuard.in(database, "beans").open();
-    Map<String, List<Integer>> applied = new ConcurrentHashMap<>();
-    try (Bowline bowline = Bowline.connect(broker.address())) {
-      bowline.admin().ensure(TopicSpec.of("orders").lanes(2).groups("beans"));
-      ReliableProducer producer = bowline.producer("shop").open();
-      AtomicInteger rounds = new AtomicInteger();
-      send(producer, rounds.incrementAndGet());
-      broker.addLanes("orders", 5);
-      Patience.until("the producer has moved", () -> send(producer, rounds.incrementAndGet()) > 1);
-      send(producer, rounds.incrementAndGet());
+    List<String> billed = new CopyOnWriteArrayList<>();
+    List<String> mailed = new CopyOnWriteArrayList<>();
+    String key =
+        Stream.iterate("k", last -> last + "k")
+            .filter(one -> Lanes.of(one, 2) == 1)
+            .findFirst()
+            .orElseThrow();
+    JdbcVersionGuard guard = JdbcVersionGuard.in(database, "billing").open();
+    Handler billing =
+        guard.handler(
+            (message, connection) -> {
+              if (message.text().equals("paid") && !billed.contains("placed")) {
+                throw new OutOfTurn("The order is not known yet");
+              }
+              billed.add(message.text());
+            });
+    try (Bowline bowline = Bowline.connect("memory://" + UUID.randomUUID())) {
+      bowline.admin().ensure(TopicSpec.of("orders").lanes(1).groups("billing", "mailing"));
+      Message message = Message.to("orders").key(key);
+      var payments = bowline.producer("payments").open();
+      payments.send(message.text("paid")).join();
+      bowline.admin().grow("orders", 2, Duration.ZERO, (growth, left) -> {});
+      var shop = bowline.producer("shop").open();
+      assertEquals(1, shop.send(message.text("placed")).join().lane());
+      bowline.consumer("orders", "billing").start(billing);
+      Patience.until("both are billed", () -> billed.size() == 2, () -> billed);
 
-      Handler guarded =
-          guard.handler(
-              (message, connection) ->
-                  applied
-                      .computeIfAbsent(
-                          message.key().orElseThrow(), key -> new CopyOnWriteArrayList<>())
-                      .add(Integer.parseInt(message.text())));
-      bowline.consumer("orders", "beans").concurrency(2 * KEYS).start(afterAWait(guard, guarded));
+      // The guard accepts this number only if the copy had that of the original.
+      payments.send(message.text("refunded")).join();
+      Patience.until("the refund is billed", () -> billed.size() == 3, () -> billed);
+      bowline.consumer("orders", "mailing").start(one -> mailed.add(one.text()));
       Patience.until(
-          "all is applied", () -> broker.unaccepted("orders", "beans") == 0, () -> applied);
-
-      List<Integer> all = IntStream.rangeClosed(1, rounds.get()).boxed().toList();
-      assertEquals(Collections.nCopies(KEYS, all), List.copyOf(applied.values()));
-      assertEquals(0, guard.duplicates() + guard.refused());
+          "all are mailed",
+          () -> bowline.admin().backlog("orders", "mailing").messages() == 0,
+          () -> mailed);
     }
-  }
-
-  /** Holds the first messages until a later one has overtaken them. */
-  private static Handler afterAWait(JdbcVersionGuard guard, Handler guarded) {
-    AtomicBoolean overtaken = new AtomicBoolean();
-    return message -> {
-      if (message.text().equals("1")) {
-        Patience.until("a key waits", () -> overtaken.get() || !guard.waiting(1).isEmpty());
-        overtaken.set(true);
-      }
-      guarded.handle(message);
-    };
-  }
-
-  /** Returns the highest lane. */
-  private static int send(ReliableProducer producer, int round) {
-    return IntStream.range(0, KEYS)
-        .mapToObj(key -> Message.to("orders").key("user-" + key).text("" + round))
-        .map(message -> producer.send(message).join().lane())
-        .reduce(0, Math::max);
+    assertEquals(List.of("placed", "paid", "refunded"), billed);
+    assertEquals(List.of("paid", "placed", "refunded"), mailed.stream().sorted().toList());
   }
 }

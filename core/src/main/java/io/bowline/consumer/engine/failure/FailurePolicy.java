@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.failure;
 
+import io.bowline.consumer.OutOfTurn;
+import io.bowline.consumer.engine.handling.ClaimBusy;
+import io.bowline.consumer.engine.handling.Deferral;
 import io.bowline.consumer.engine.handling.FailureClasses;
+import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
@@ -12,33 +16,49 @@ public final class FailurePolicy {
   private final FailureClasses failures;
   private final boolean deadLetters;
 
-  /** What to do with the message. */
-  sealed interface Next {
-    /** Retry after this delay; later messages of the key wait. */
-    record TryAgain(Duration delay) implements Next {}
-
-    /** Send a copy to the dead letters, and acknowledge after it is confirmed. */
-    record DeadLetter() implements Next {}
-
-    /**
-     * All attempts are used up and there is no dead-letter topic: keep the message and retry it
-     * rarely, since it must not be lost.
-     */
-    record Hold(Duration delay) implements Next {}
-  }
-
   public FailurePolicy(Retry retry, FailureClasses failures, boolean deadLetters) {
     this.retry = retry;
     this.failures = failures;
     this.deadLetters = deadLetters;
   }
 
-  /** Decides after this many failed calls. */
-  Next failed(int calls, Throwable failure, RandomGenerator random) {
-    if (mayYetSucceed(calls, failure)) {
-      return new Next.TryAgain(retry.delayAfter(calls, random));
+  /**
+   * Decides about a message whose failure or deferral has been counted.
+   *
+   * @param counts false if every call would have failed, as the circuit breaker knows
+   * @param parks whether it waits for an operator instead of becoming a dead letter
+   */
+  Disposition decide(
+      InFlightMessage message,
+      Throwable failure,
+      boolean counts,
+      boolean parks,
+      RandomGenerator random) {
+    if (failure instanceof OutOfTurn) {
+      return new Disposition.LetPass();
     }
-    return deadLetters ? new Next.DeadLetter() : new Next.Hold(heldFor());
+    if (Deferral.isAny(failure)) {
+      Duration delay = deferralDelay(message.deferrals, random);
+      return new Disposition.Defer(failure instanceof ClaimBusy busy ? busy.atMost(delay) : delay);
+    }
+    if (!counts) {
+      return new Disposition.AwaitCircuit();
+    }
+    Disposition next = failed(message.countedCalls(), failure, random);
+    if (next instanceof Disposition.Hold
+        && message.delivery.isRejectable()
+        && failures.isRejected(failure)) {
+      return new Disposition.Reject();
+    }
+    return next instanceof Disposition.DeadLetter && parks ? new Disposition.Park() : next;
+  }
+
+  /** Decides after this many failed calls. */
+  Disposition failed(int calls, Throwable failure, RandomGenerator random) {
+    if (mayYetSucceed(calls, failure)) {
+      return new Disposition.TryAgain(retry.delayAfter(calls, random));
+    }
+    return deadLetters ? new Disposition.DeadLetter() : new Disposition.Hold(heldFor());
   }
 
   private boolean mayYetSucceed(int calls, Throwable failure) {
@@ -62,10 +82,5 @@ public final class FailurePolicy {
   /** The wait before an unconfirmed dead letter is sent again. */
   Duration deadLetterDelay(int sends, RandomGenerator random) {
     return retry.delayAfter(sends, random);
-  }
-
-  /** Whether the broker's own dead-lettering may take a message that would be held. */
-  boolean rejects(Throwable failure) {
-    return failures.isRejected(failure);
   }
 }

@@ -22,6 +22,14 @@ import org.slf4j.LoggerFactory;
 public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads threads) {
   private static final Logger log = LoggerFactory.getLogger(QueueSteps.class);
 
+  /** Without any queue yet. */
+  public static QueueSteps of(HandlerCall handler, int concurrency, HandlerThreads threads) {
+    return new QueueSteps(
+        new KeyScheduler(handler.isAcrossKeys() ? 1 : handler.most()),
+        new ReadyKeys(concurrency, handler.kind() == HandlerCall.Kind.STAGES),
+        threads);
+  }
+
   /** Continues with the queue in its turn; it no longer belongs to the caller. */
   public void schedule(KeyQueue queue) {
     ready.add(List.of(queue));

@@ -4,17 +4,20 @@ package io.bowline.consumer.engine.health;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.engine.gap.GapMeters;
+import io.bowline.consumer.engine.held.Ending;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.retrystore.StoredKeys.Summary;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tags;
 import java.time.Clock;
+import java.util.EnumMap;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +42,7 @@ public final class ConsumerMeters implements AutoCloseable {
   private final Counter lanesRevoked;
   private final Counter lanesLost;
   private final Counter filtered;
-  private @Nullable Counter stored;
+  private final Map<Ending, Counter> otherEndings = new EnumMap<>(Ending.class);
   private @Nullable OldestMessageAge age;
 
   public ConsumerMeters(Telemetry telemetry, String group, String topic) {
@@ -158,29 +161,14 @@ public final class ConsumerMeters implements AutoCloseable {
         messages);
   }
 
-  /**
-   * Registers the metrics of a retry store. Every member reports the gauges of the whole group, so
-   * the values must not be added.
-   */
-  public void retryStore(Supplier<Summary> summary) {
-    stored =
-        meters.counter(
-            "bowline.retrystore.stored", "Messages acknowledged after they were stored", tags);
-    meters.addLargest(
-        id("bowline.retrystore.messages", "messages", "Messages in the retry store"),
-        () -> summary.get().messages());
-    meters.addLargest(
-        id("bowline.retrystore.keys", "keys", "Keys in the retry store, parked or not"),
-        () -> summary.get().keys());
-    meters.addLargest(
-        id("bowline.retrystore.parked.keys", "keys", "Keys that are parked in the retry store"),
-        () -> summary.get().parked());
-    meters.addLargest(
-        id("bowline.retrystore.age", "seconds", "Age of the oldest message in the retry store"),
-        () -> summary.get().oldest().toMillis() / 1e3);
-    meters.addLargest(
-        id("bowline.retrystore.overdue", "seconds", "How long the most overdue key has been due"),
-        () -> summary.get().overdue().toMillis() / 1e3);
+  /** Registers a gauge that every member reports for the whole group, so values are not added. */
+  public void ofGroup(String name, String unit, String what, DoubleSupplier value) {
+    meters.addLargest(id(name, unit, what), value);
+  }
+
+  /** Registers a counter for an ending that only one feature has, before the consumer starts. */
+  public void count(Ending ending, String name, String what) {
+    otherEndings.put(ending, meters.counter(name, what, tags));
   }
 
   /** Registers a gauge for each status, which is 1 for the current one. */
@@ -192,7 +180,7 @@ public final class ConsumerMeters implements AutoCloseable {
     }
   }
 
-  /** A message was acknowledged or left the retry store, perhaps after its dead letter. */
+  /** A message was settled with its source, perhaps after its dead letter. */
   public void acknowledged(InFlightMessage inFlight) {
     switch (Objects.requireNonNull(inFlight.ending())) {
       case HANDLED -> acknowledged.increment();
@@ -202,9 +190,9 @@ public final class ConsumerMeters implements AutoCloseable {
         parked.increment();
       }
       case SHED -> shed.increment();
-      case STORED -> Objects.requireNonNull(stored).increment();
       case FILTERED -> filtered.increment();
-      case CONTROL_RECORD -> {}
+      default ->
+          Optional.ofNullable(otherEndings.get(inFlight.ending())).ifPresent(Counter::increment);
     }
   }
 

@@ -50,12 +50,12 @@ public final class HealthMonitor {
   private volatile String lastFailure = "";
   private volatile @Nullable Obstacle postponed;
   private final HeldMessageScan sweep = new HeldMessageScan();
-  private Supplier<List<InFlightMessage>> stored = List::of;
+  private Supplier<List<InFlightMessage>> ofOtherSources = List::of;
   private BooleanSupplier anyWaitsOutside = () -> false;
   private final WaitingLanes waitingLanes;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  private volatile @Nullable Throwable storeDeath;
+  private volatile @Nullable Health otherDeath;
 
   /** Written only by the polling thread, as are the next fields. */
   private volatile Phase phase = Phase.WORKING;
@@ -84,8 +84,8 @@ public final class HealthMonitor {
    * @param who for the log
    * @param stuckAfter in nanoseconds
    * @param pace the time of two calls under a rate limit, in nanoseconds; otherwise 0
-   * @param outside what is wrong with the broker's connections and the retry store, a sentence
-   *     each; called by any thread
+   * @param outside what is wrong with the broker's connections and the stores, a sentence each;
+   *     called by any thread
    */
   public HealthMonitor(
       String who,
@@ -116,7 +116,7 @@ public final class HealthMonitor {
    * @param anyWaits whether there are any, also outside this member
    */
   public void watch(Supplier<List<InFlightMessage>> current, BooleanSupplier anyWaits) {
-    this.stored = current;
+    this.ofOtherSources = current;
     this.anyWaitsOutside = anyWaits;
   }
 
@@ -185,7 +185,7 @@ public final class HealthMonitor {
       failures.set(0);
     }
     sweep.leaves(memory.takeLeft());
-    held = sweep.over(memory, stored.get(), heldSince, now);
+    held = sweep.over(memory, ofOtherSources.get(), heldSince, now);
     flow =
         new Flow(
             waitingLanes.over(memory, subscription::limitReached, subscription.prefetches(), now),
@@ -267,15 +267,15 @@ public final class HealthMonitor {
     phase = Phase.DIED;
   }
 
-  /** The thread of the retry store was terminated by an unexpected exception. */
-  public void storeThreadDied(Throwable failure) {
-    storeDeath = failure;
+  /** Another thread that the consumer needs was terminated by an unexpected exception. */
+  public void otherThreadDied(String thread, Throwable failure) {
+    otherDeath = HealthRules.died(thread, failure.getClass().getName());
   }
 
   public Health health() {
-    Throwable death = storeDeath;
+    Health death = otherDeath;
     if (death != null && phase != Phase.CLOSED) {
-      return HealthRules.died("the thread of its retry store", death.getClass().getName());
+      return death;
     }
     long now = nanos.getAsLong();
     long recent = losses.stream().filter(at -> now - at <= LOSSES_WITHIN).count();

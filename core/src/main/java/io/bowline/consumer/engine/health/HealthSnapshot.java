@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param held what is in memory
  * @param calls the latest calls of its handler
  * @param gate whether calls may start
- * @param outside what is wrong with the broker's connections and the retry store, a sentence each
+ * @param outside what is wrong with the broker's connections and the stores, a sentence each
  * @param flow what keeps messages from arriving
  * @param losses how often lanes were lost within the last 10 min
  */

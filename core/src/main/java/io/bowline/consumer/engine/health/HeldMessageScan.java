@@ -42,9 +42,9 @@ public final class HeldMessageScan {
   }
 
   /**
-   * @param stored the messages from the retry store that are being handled
+   * @param ofOtherSources the messages that are being handled and do not come from the broker
    */
-  Held over(HeldMessages held, List<InFlightMessage> stored, long heldSince, long now) {
+  Held over(HeldMessages held, List<InFlightMessage> ofOtherSources, long heldSince, long now) {
     earlierCalls = calls;
     earlierFailures = failures;
     calls = new HashMap<>();
@@ -62,7 +62,7 @@ public final class HeldMessageScan {
         unstored += inFlight.awaitsStore ? 1 : 0;
       }
     }
-    for (InFlightMessage inFlight : stored) {
+    for (InFlightMessage inFlight : ofOtherSources) {
       see(inFlight, now);
       undelivered += inFlight.deadLetterSends > 0 ? 1 : 0;
     }

@@ -15,6 +15,8 @@ public enum Ending {
   SHED,
   /** It was moved into the retry store. */
   STORED,
+  /** It was out of turn while its topic grew, and its copy in that topic is confirmed. */
+  RESENT,
   /** Its tag is unwanted. */
   FILTERED,
   /** It is a watermark, a seal or a fence. */

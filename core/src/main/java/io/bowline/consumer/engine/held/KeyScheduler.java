@@ -170,16 +170,6 @@ public final class KeyScheduler {
     }
   }
 
-  /** How often the front was deferred, which sets the back-off of the whole queue. */
-  public int deferrals(KeyQueue queue) {
-    lock.lock();
-    try {
-      return queue.messages.element().deferrals;
-    } finally {
-      lock.unlock();
-    }
-  }
-
   /** The message to process; null if the queue has become idle. */
   public @Nullable InFlightMessage front(KeyQueue queue) {
     lock.lock();

@@ -20,7 +20,7 @@ public final class ReadyKeys {
   private final LaneTurns failing;
   private final int mostFailing;
   private final boolean countsCalls;
-  private final Runnable wake;
+  private Runnable wake = () -> {};
   private int free;
   private int runningFailing;
   private boolean failingIsNext;
@@ -30,15 +30,18 @@ public final class ReadyKeys {
   /**
    * @param concurrency the most running calls
    * @param countsCalls whether the limit is kept here, for calls that occupy no thread
-   * @param wake makes a thread call {@code take(true)}
    */
-  public ReadyKeys(int concurrency, boolean countsCalls, Runnable wake) {
+  public ReadyKeys(int concurrency, boolean countsCalls) {
     this.healthy = new LaneTurns(lane -> lane.ready, concurrency);
     this.failing = new LaneTurns(lane -> lane.readyAfterFailure, concurrency);
     this.mostFailing = Math.max(1, (int) (concurrency * 3L / 4));
     this.countsCalls = countsCalls;
-    this.wake = wake;
     this.free = concurrency;
+  }
+
+  /** Sets what makes a thread call {@code take(true)}, before the first queue is added. */
+  public void wakeBy(Runnable wake) {
+    this.wake = wake;
   }
 
   /**

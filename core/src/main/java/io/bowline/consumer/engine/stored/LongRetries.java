@@ -2,9 +2,14 @@
 package io.bowline.consumer.engine.stored;
 
 import io.bowline.consumer.OutOfTurn;
+import io.bowline.consumer.engine.failure.DeadLettering;
+import io.bowline.consumer.engine.failure.FailureText;
+import io.bowline.consumer.engine.failure.LongWaits;
 import io.bowline.consumer.engine.handling.Deferral;
 import io.bowline.consumer.engine.handling.Diversion;
 import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.handling.SafeLogging;
+import io.bowline.consumer.engine.held.ArrivalListener;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.LaneMessages;
@@ -16,12 +21,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A consumer's use of its retry store: decides which messages go there, and passes their queues to
  * the store's thread. No method waits for the store, except those for operators. Thread-safe.
  */
-public final class LongRetries implements Diversion {
+public final class LongRetries implements ArrivalListener, Diversion, LongWaits {
+  private static final Logger log = LoggerFactory.getLogger(LongRetries.class);
+
   /** The least time that closing gives the store to save the last progress. */
   private static final Duration LAST_SAVE = Duration.ofSeconds(2);
 
@@ -32,7 +41,7 @@ public final class LongRetries implements Diversion {
   private final StoreWriter writer;
   private final StoreRunner runner;
 
-  public LongRetries(StoreParts parts, QueueSteps steps) {
+  LongRetries(StoreParts parts, QueueSteps steps) {
     this.parts = parts;
     this.steps = steps;
     this.thread = new StoreThread(parts);
@@ -60,19 +69,14 @@ public final class LongRetries implements Diversion {
     writer.returnUnstored(away);
   }
 
-  /**
-   * Notes the messages of a poll, before they are scheduled.
-   *
-   * @param shared whether other members receive messages of their lanes too
-   * @param ofTopic how many lanes the topic has
-   */
+  @Override
   public void arrived(List<InFlightMessage> messages, boolean shared, int ofTopic) {
     if (lanes.arrived(messages, shared, parts.transport().growable().isPresent() ? ofTopic : 0)) {
       thread.wake();
     }
   }
 
-  /** The later messages of this lane may have keys that its parent has stored. */
+  @Override
   public void passedFence(LaneMessages lane, int ofTopic) {
     KnownKeys known = lanes.of(lane);
     if (known != null) {
@@ -84,7 +88,7 @@ public final class LongRetries implements Diversion {
   /** Whether the message must follow stored ones, or that is not known yet. */
   @Override
   public boolean wants(InFlightMessage message) {
-    if (message.source instanceof Lease lease) {
+    if (message.source instanceof LeasedKey lease) {
       runner.isNext(lease, message);
       return false;
     }
@@ -104,65 +108,62 @@ public final class LongRetries implements Diversion {
     }
   }
 
-  /** If the message is to be dead-lettered without another attempt: its last failure, or "". */
-  public Optional<String> skipped(InFlightMessage inFlight) {
-    return inFlight.source instanceof Lease lease && lease.isSkipped(inFlight)
-        ? Optional.of(lease.reason)
-        : Optional.empty();
+  /** Diverts the stored messages that an operator has skipped. */
+  public Diversion ofSkipped(DeadLettering deadLetters) {
+    return new SkippedMessages(deadLetters);
   }
 
-  /** Whether a message spends this delay in the store. */
+  @Override
   public boolean takes(InFlightMessage front, Duration delay, Throwable failure) {
     if (failure instanceof Deferral) {
       return false;
     }
-    if (front.source instanceof Lease) {
+    if (front.source instanceof LeasedKey) {
       return true;
     }
     // In memory it is retried as soon as the awaited message arrives. But after a growth that one
-    // may
-    // be in a new lane, which starts only when this message has left the broker.
+    // may be in a new lane, which starts only when this message has left the broker.
     return failure instanceof OutOfTurn
         ? front.lane.holdsUpNewLanes(front) && parts.settings().enters()
         : parts.settings().isLong(delay);
   }
 
-  /**
-   * Takes over a queue whose messages are all out of turn. It is stored without a reason, since a
-   * key with a reason is leased with its first message only, and a later one is awaited.
-   */
-  public void awaitLaterMessage(KeyQueue queue, InFlightMessage front, Duration delay) {
-    retryAfter(queue, front, delay, "");
-  }
-
-  /** Whether the key of a message that has failed for good is parked in the store. */
+  @Override
   public boolean parks(InFlightMessage front) {
     return parts.settings().maxParked() > 0
         && front.delivery.key() != null
-        && (front.source instanceof Lease || parts.settings().enters());
-  }
-
-  /** Takes over the queue: its front waits in the store. */
-  public void retryAfter(KeyQueue queue, InFlightMessage front, Duration delay, String reason) {
-    Duration bounded = Duration.ofNanos(SteadyClock.nanos(delay));
-    store(queue, front, new Wait(Optional.of(bounded), reason), delay);
+        && (front.source instanceof LeasedKey || parts.settings().enters());
   }
 
   /**
-   * Takes over the queue, and parks its key.
-   *
-   * @param otherwise when the front is tried again if no more keys can be parked
+   * Messages that are out of turn are stored without a reason, since a key with a reason is leased
+   * with its first message only, and a later one is awaited.
    */
-  public void park(KeyQueue queue, InFlightMessage front, Duration otherwise, String reason) {
-    if (front.source instanceof Lease && parts.state().roomForParked() <= 0) {
-      retryAfter(queue, front, otherwise, reason);
+  @Override
+  public void retryAfter(KeyQueue queue, InFlightMessage front, Duration delay, Throwable failure) {
+    Duration bounded = Duration.ofNanos(SteadyClock.nanos(delay));
+    String reason = failure instanceof OutOfTurn ? "" : FailureText.of(failure);
+    store(queue, front, new Wait(Optional.of(bounded), reason), delay);
+  }
+
+  @Override
+  public void park(KeyQueue queue, InFlightMessage front, Duration otherwise, Throwable failure) {
+    if (front.source instanceof LeasedKey && parts.state().roomForParked() <= 0) {
+      retryAfter(queue, front, otherwise, failure);
     } else {
-      store(queue, front, new Wait(Optional.empty(), reason), otherwise);
+      store(queue, front, new Wait(Optional.empty(), FailureText.of(failure)), otherwise);
     }
+    SafeLogging.run(
+        () ->
+            log.warn(
+                "{} failed permanently, so its key is to be parked in the retry store. Fix the"
+                    + " cause and retry it, or skip or edit the message: see bowline retries",
+                front.about(),
+                failure));
   }
 
   private void store(KeyQueue queue, InFlightMessage front, Wait wait, Duration otherwise) {
-    if (front.source instanceof Lease lease) {
+    if (front.source instanceof LeasedKey lease) {
       if (wait.reason().isEmpty()) {
         lease.allOutOfTurn(wait);
       } else {

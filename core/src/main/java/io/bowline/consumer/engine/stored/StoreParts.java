@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  * @param removed counts a stored message that is done
  * @param died gets the failure that has ended the store's thread
  */
-public record StoreParts(
+record StoreParts(
     String group,
     StoreSettings settings,
     RetryQueues queues,

@@ -57,9 +57,9 @@ final class StoreRunner {
   private final OncePerMinute warnings = new OncePerMinute();
 
   /** In the order of leasing; the set is for other threads. */
-  private final List<Lease> leases = new ArrayList<>();
+  private final List<LeasedKey> leases = new ArrayList<>();
 
-  private final Set<Lease> published = ConcurrentHashMap.newKeySet();
+  private final Set<LeasedKey> published = ConcurrentHashMap.newKeySet();
   private volatile boolean closing;
   private long nextLease;
   private long nextRenewal;
@@ -77,7 +77,7 @@ final class StoreRunner {
   }
 
   /** A message of the lease may start, on a handler thread. Its lane is closed if it must not. */
-  void isNext(Lease lease, InFlightMessage inFlight) {
+  void isNext(LeasedKey lease, InFlightMessage inFlight) {
     InFlightMessage before = lease.current;
     if (before == null || !before.hasBegun()) { // or it joins the call of that one
       lease.current = inFlight;
@@ -88,7 +88,7 @@ final class StoreRunner {
     }
   }
 
-  private boolean mustStop(Lease lease) {
+  private boolean mustStop(LeasedKey lease) {
     return isHalted() || now() >= lease.validUntil;
   }
 
@@ -149,7 +149,7 @@ final class StoreRunner {
     } else if (savingFails) {
       return;
     }
-    List<Lease> due = leases.stream().filter(lease -> renews || lease.isOver()).toList();
+    List<LeasedKey> due = leases.stream().filter(lease -> renews || lease.isOver()).toList();
     due.forEach(this::searchFurther);
     releaseInDoubt = !savingFails && !due.isEmpty();
     savingFails = !due.isEmpty() && !save(due, asked);
@@ -160,7 +160,7 @@ final class StoreRunner {
   }
 
   /** If all leased messages of a key wait for a later one, the next lease takes twice as many. */
-  private void searchFurther(Lease lease) {
+  private void searchFurther(LeasedKey lease) {
     String key = lease.takeKeyOutOfTurn().orElse(null);
     if (key == null || lease.limit >= LONGEST_SEARCH) {
       return;
@@ -175,8 +175,8 @@ final class StoreRunner {
     parts.state().attempt("count the messages of a key in the retry store", count);
   }
 
-  private boolean save(List<Lease> due, long asked) {
-    List<Progress> progress = due.stream().map(Lease::progress).toList();
+  private boolean save(List<LeasedKey> due, long asked) {
+    List<Progress> progress = due.stream().map(LeasedKey::progress).toList();
     return parts
         .state()
         .attempt(
@@ -189,7 +189,7 @@ final class StoreRunner {
             });
   }
 
-  private void saved(Lease lease, Progress progress, Set<String> lost, long asked) {
+  private void saved(LeasedKey lease, Progress progress, Set<String> lost, long asked) {
     List<InFlightMessage> removed = lease.saved(progress);
     if (!lost.contains(lease.id)) {
       removed.forEach(parts.removed());
@@ -240,7 +240,7 @@ final class StoreRunner {
   }
 
   private void start(Leased leased, long token, long asked) {
-    Lease lease = new Lease(leased, token, messagesOfKey, turns, wake);
+    LeasedKey lease = new LeasedKey(leased, token, messagesOfKey, turns, wake);
     lease.validUntil = asked + LeaseMargin.usableNanos(TERM);
     // An earlier lease of the key was lost, and its last call is still running.
     boolean runs = leases.stream().anyMatch(earlier -> earlier.id.equals(leased.id()));
@@ -264,7 +264,7 @@ final class StoreRunner {
     steps.schedule(queue);
   }
 
-  private void putOff(Lease lease, StoredMessage row, RuntimeException unreadable) {
+  private void putOff(LeasedKey lease, StoredMessage row, RuntimeException unreadable) {
     lease.end(new Wait(Optional.of(UNREADABLE), UserText.shown(unreadable.toString(), 200)));
     if (warnings.allows("unreadable")) {
       SafeLogging.run(

@@ -9,8 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Unprocessable;
 import io.bowline.consumer.engine.admission.Gate;
+import io.bowline.consumer.engine.failure.DeadLettering;
+import io.bowline.consumer.engine.failure.EarlyMessages;
 import io.bowline.consumer.engine.failure.FailureHandler;
 import io.bowline.consumer.engine.failure.FailurePolicy;
+import io.bowline.consumer.engine.failure.FailureRules;
 import io.bowline.consumer.engine.handling.Diversions;
 import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.consumer.engine.handling.HandlerThreads;
@@ -24,6 +27,7 @@ import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.consumer.engine.held.ReadyKeys;
 import io.bowline.machine.Machine;
 import io.bowline.retry.Retry;
+import io.bowline.transport.ScriptedTransport;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,10 +41,9 @@ class BatchesOfOneKeyTest {
   private final KeyScheduler scheduler = new KeyScheduler(3);
   private final LaneMessages lane = new LaneMessages(0);
   private final HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 1, Thread::new);
-  private final QueueSteps steps =
-      new QueueSteps(scheduler, new ReadyKeys(1, false, () -> {}), threads);
-  private final FailureHandler.Rules rules =
-      new FailureHandler.Rules(
+  private final QueueSteps steps = new QueueSteps(scheduler, new ReadyKeys(1, false), threads);
+  private final FailureRules rules =
+      new FailureRules(
           new FailurePolicy(Retry.attempts(3), FailureClasses.DEFAULT, false),
           null,
           null,
@@ -49,7 +52,15 @@ class BatchesOfOneKeyTest {
   private final Gate gate = new Gate("test", null, null, () -> 0, threads::after);
   private final Batching batches =
       new BatchesOfOneKey(
-          3, steps, new Diversions(List.of()), new FailureHandler(steps, rules, gate, null));
+          3,
+          steps,
+          new Diversions(List.of()),
+          new FailureHandler(
+              steps,
+              rules,
+              new DeadLettering(steps, rules, gate),
+              new EarlyMessages(new ScriptedTransport().connected(), "test", steps),
+              null));
 
   @AfterEach
   void stop() {

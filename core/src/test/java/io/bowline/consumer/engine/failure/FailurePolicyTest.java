@@ -6,9 +6,9 @@ import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.consumer.Unprocessable;
-import io.bowline.consumer.engine.failure.FailurePolicy.Next.DeadLetter;
-import io.bowline.consumer.engine.failure.FailurePolicy.Next.Hold;
-import io.bowline.consumer.engine.failure.FailurePolicy.Next.TryAgain;
+import io.bowline.consumer.engine.failure.Disposition.DeadLetter;
+import io.bowline.consumer.engine.failure.Disposition.Hold;
+import io.bowline.consumer.engine.failure.Disposition.TryAgain;
 import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;

@@ -16,7 +16,7 @@ class ReadyKeysTest {
   private final LaneMessages one = new LaneMessages(0);
   private final LaneMessages two = new LaneMessages(1);
   private int woken;
-  private ReadyKeys ready = new ReadyKeys(4, false, () -> woken++);
+  private ReadyKeys ready = ready(4, false);
 
   private void add(LaneMessages lane, String... keys) {
     ready.add(Arrays.stream(keys).map(key -> new KeyQueue(key, lane)).toList());
@@ -154,7 +154,7 @@ class ReadyKeysTest {
 
   @Test
   void callsThatOccupyNoThreadAreLimitedHere() {
-    ready = new ReadyKeys(2, true, () -> woken++);
+    ready = ready(2, true);
     add(one, "a", "b", "c", "d");
     assertEquals(List.of("a", "b"), takeAll());
     assertNull(ready.take(true));
@@ -162,5 +162,11 @@ class ReadyKeysTest {
     ready.leave();
     assertEquals(2, woken, "a thread that leaves wakes another");
     assertEquals(List.of("c"), takeAll());
+  }
+
+  private ReadyKeys ready(int concurrency, boolean countsCalls) {
+    ReadyKeys keys = new ReadyKeys(concurrency, countsCalls);
+    keys.wakeBy(() -> woken++);
+    return keys;
   }
 }

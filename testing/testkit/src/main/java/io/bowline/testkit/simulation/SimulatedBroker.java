@@ -2,12 +2,15 @@
 package io.bowline.testkit.simulation;
 
 import io.bowline.message.Watermark;
+import io.bowline.transport.Fence;
+import io.bowline.transport.Growth;
 import io.bowline.transport.Outgoing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +31,9 @@ final class SimulatedBroker {
   private IsolationFlaw isolationFlaw = IsolationFlaw.NONE;
   private long mostBytes = Long.MAX_VALUE;
   private boolean down;
+
+  /** The last growth of {@link #TOPIC}; null if it cannot grow. */
+  private @Nullable Growth growth;
 
   /** One lane, and the messages that the group has not accepted. */
   static final class Lane {
@@ -86,6 +92,29 @@ final class SimulatedBroker {
       throw new IllegalArgumentException("No topic " + topic + " in the simulation");
     }
     return lanes;
+  }
+
+  Optional<Growth> growth() {
+    return Optional.ofNullable(growth);
+  }
+
+  /** Stores the state of a growth, and adds the lanes that are missing. */
+  void advance(Growth next) {
+    growth = next;
+    List<Lane> lanes = lanes(TOPIC);
+    while (lanes.size() < next.to()) {
+      lanes.add(new Lane(lanes.size()));
+    }
+  }
+
+  /** The fence that this record is, if the group must still wait there. */
+  Optional<Fence> closedFence(Kept kept) {
+    return Optional.ofNullable(kept.message.headers().get(Watermark.HEADER))
+        .flatMap(mark -> Fence.read(mark, kept.message.lane()))
+        .filter(
+            fence ->
+                lanes(TOPIC).get(fence.parent()).unaccepted.keySet().stream()
+                    .anyMatch(offset -> offset <= fence.position()));
   }
 
   BrokerFlaw flaw() {

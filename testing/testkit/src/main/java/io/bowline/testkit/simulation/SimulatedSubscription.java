@@ -92,7 +92,7 @@ final class SimulatedSubscription implements Subscription {
   private boolean anyFree(int lane) {
     for (Kept kept : lane(lane).unaccepted.values()) {
       if (kept.holder == null) {
-        return kept.offset < endOfSpan(lane);
+        return kept.offset < endOfSpan(lane) && broker.closedFence(kept).isEmpty();
       }
     }
     return false;
@@ -163,6 +163,7 @@ final class SimulatedSubscription implements Subscription {
     return new ArrayDeque<>(
         waiting.stream()
             .filter(kept -> kept.holder == null && kept.offset < end)
+            .takeWhile(kept -> broker.closedFence(kept).isEmpty())
             .limit(most)
             .toList());
   }

@@ -2,6 +2,7 @@
 package io.bowline.testkit.simulation;
 
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Growable;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -123,7 +125,8 @@ final class SimulatedTransport implements Transport {
 
   private void confirm(Sending sending) {
     Outgoing message = sending.message;
-    Receipt receipt = new Receipt(message.messageId(), message.topic(), message.lane(), "?");
+    String position = Long.toString(broker.lanes(message.topic()).get(message.lane()).next - 1);
+    Receipt receipt = new Receipt(message.messageId(), message.topic(), message.lane(), position);
     time.after(
         machine,
         time.upTo(faultRates.latencyMillis()),
@@ -172,6 +175,11 @@ final class SimulatedTransport implements Transport {
     SimulatedSubscription member = new SimulatedSubscription(broker, machine, spec, lanes);
     broker.join(member);
     return member;
+  }
+
+  @Override
+  public Optional<Growable> growable() {
+    return broker.growth().map(any -> new SimulatedGrowth(broker, this));
   }
 
   @Override

@@ -6,6 +6,7 @@ import static java.time.Duration.ofSeconds;
 
 import io.bowline.attempt.AttemptStore;
 import io.bowline.backlog.BacklogPolicy;
+import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandlerInterceptor;
@@ -13,7 +14,9 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.Watermark;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.InMemoryRetryStore;
 import io.bowline.retrystore.RetryQueues;
@@ -149,7 +152,10 @@ final class CombinationGroup {
       excused(message.messageId()).shed = true;
     } else if (message.topic().equals(SimulatedBroker.DEAD)) {
       partner.job(message.messageId()).deadLettered = true;
-    } else if (scenario.has(Feature.ORDER_PER_LANE)) {
+    } else if (message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)) {
+      ledger.excuse(message.messageId());
+    } else if (scenario.has(Feature.ORDER_PER_LANE)
+        && !message.headers().containsKey(Watermark.HEADER)) {
       partner.keepInOrder(message.lane(), message.messageId());
     }
   }
@@ -185,7 +191,16 @@ final class CombinationGroup {
       case SHED ->
           builder.shed(
               BacklogPolicy.above(30), message -> message.key().orElse("").endsWith("7"), PARKING);
-      case ASYNC, BATCHES, BATCHES_ACROSS_KEYS, TWO_MEMBERS, METRICS, OBSERVATIONS -> builder;
+      case ASYNC,
+          BATCHES,
+          BATCHES_ACROSS_KEYS,
+          TWO_MEMBERS,
+          METRICS,
+          OBSERVATIONS,
+          GROWTH,
+          INBOX,
+          VERSION_GUARD ->
+          builder;
     };
   }
 
@@ -211,6 +226,8 @@ final class CombinationGroup {
   /** One process of the group. */
   final class Member {
     final SimulatedMachine machine = scenario.machine("c" + starts++);
+    private final ModelInbox inbox =
+        new ModelInbox(scenario.has(Feature.VERSION_GUARD), this::handle);
     private final Set<String> runningKeys = new HashSet<>();
 
     /** When the calls of the last 200 ms began. */
@@ -233,14 +250,16 @@ final class CombinationGroup {
       for (Feature feature : scenario.features) {
         builder = with(feature, builder);
       }
+      BatchHandler batches = partner.skipsDuplicates ? inbox : this::handle;
       if (scenario.has(Feature.ASYNC)) {
         consumer = builder.startAsync(message -> handleLater(List.of(message)));
       } else if (scenario.has(Feature.BATCHES)) {
-        consumer = builder.startBatches(BATCH, this::handle);
+        consumer = builder.startBatches(BATCH, batches);
       } else if (scenario.has(Feature.BATCHES_ACROSS_KEYS)) {
-        consumer = builder.startBatchesAcrossKeys(BATCH, this::handle);
+        consumer = builder.startBatchesAcrossKeys(BATCH, batches);
       } else {
-        consumer = builder.start(message -> handle(List.of(message)));
+        consumer =
+            builder.start(partner.skipsDuplicates ? inbox : message -> handle(List.of(message)));
       }
     }
 

@@ -9,6 +9,7 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
@@ -19,8 +20,11 @@ import io.bowline.retry.Retry;
 import io.bowline.testkit.simulation.Partner.Job;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Connected;
+import io.bowline.transport.Growable;
+import io.bowline.transport.Growth;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
+import io.bowline.transport.engine.Seals;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -70,6 +74,10 @@ final class CombinationScenario {
     broker.create(SimulatedBroker.TOPIC, 2);
     broker.create(SimulatedBroker.DEAD, 1);
     broker.create(CombinationGroup.PARKING, 1);
+    if (has(Feature.GROWTH)) {
+      broker.advance(new Growth(2, 2, Growth.State.DONE));
+    }
+    partner.skipsDuplicates = has(Feature.INBOX) || has(Feature.VERSION_GUARD);
     shop = machine("shop");
     producer =
         new ProducerBuilder(connected(client(shop), shop), "shop")
@@ -127,6 +135,9 @@ final class CombinationScenario {
                   this::outage,
                   this::badMessage,
                   this::messageOutOfTurn));
+      if (has(Feature.GROWTH)) {
+        episodes.add(this::growth);
+      }
       Collections.shuffle(episodes, time.random());
       for (Runnable episode : episodes) {
         episode.run();
@@ -283,6 +294,43 @@ final class CombinationScenario {
     send(order);
   }
 
+  /** Keys move to new lanes while their older messages fail, or wait for a later one. */
+  private void growth() {
+    ledger.episode("growths");
+    List<Job> failing = new ArrayList<>();
+    List<Job> later = new ArrayList<>();
+    for (int i = 0; failing.size() < 2; i++) {
+      String key = "moving-" + i + "-key";
+      if (Lanes.of(key, 4) < 2) {
+        continue;
+      }
+      Job older = partner.newJob(key);
+      Job newer = partner.newJob(key);
+      if (later.size() < 2 && !has(Feature.BATCHES)) {
+        older.awaited = newer;
+      } else {
+        older.failure = failure(true);
+        failing.add(older);
+      }
+      send(older);
+      later.add(newer);
+      sendBurst(3, 3);
+    }
+    Growth growth = new Growth(2, 4, Growth.State.MOVING);
+    Growable growable = new SimulatedGrowth(broker, client(shop));
+    broker.advance(growth);
+    sendBurst(10, 10);
+    pass(growable.settleTime());
+    later.forEach(this::send);
+    sendBurst(10, 10);
+    runOn(
+        shop,
+        () -> new Seals(growable, shop).writeFinal(SimulatedBroker.TOPIC, growth, ofMinutes(1)));
+    broker.advance(new Growth(2, 4, Growth.State.DONE));
+    pass(time.upTo(2_000));
+    failing.forEach(job -> job.failure = null);
+  }
+
   private void changeOfMembers() {
     ledger.episode("changes of members");
     partner.allowsDuplicates = !has(Feature.DEDUPE);
@@ -331,7 +379,12 @@ final class CombinationScenario {
             CombinationGroup.NAME,
             Instant.EPOCH,
             shop.clock().instant().plusSeconds(60));
-    var counts = GapReport.make(scope, sentLog, group.gaps).sources().get(0).counts();
+    var counts =
+        GapReport.make(scope, sentLog, group.gaps).sources().stream()
+            .filter(one -> one.source().equals("shop"))
+            .findAny()
+            .orElseThrow()
+            .counts();
     // A message that was delivered twice may have ended in two ways.
     long least =
         partner.count(job -> (job.deadLettered || job.shed) && !job.stored && job.effects == 0);

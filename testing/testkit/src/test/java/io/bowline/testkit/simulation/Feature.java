@@ -35,12 +35,19 @@ enum Feature {
   METRICS,
   OBSERVATIONS,
   INTERCEPTOR,
-  ORDER_PER_LANE;
+  ORDER_PER_LANE,
+  GROWTH,
+  INBOX,
+  VERSION_GUARD;
 
   /** The builder accepts at most one feature of each of these sets. */
   private static final List<Set<Feature>> EXCLUSIVE =
       List.of(
-          Set.of(ASYNC, BATCHES, BATCHES_ACROSS_KEYS),
+          Set.of(ASYNC, BATCHES, BATCHES_ACROSS_KEYS, VERSION_GUARD),
+          Set.of(ASYNC, INBOX, VERSION_GUARD),
+          Set.of(VERSION_GUARD, TAGS),
+          Set.of(VERSION_GUARD, RETRY_STORE, DRAIN_RETRY_STORE),
+          Set.of(VERSION_GUARD, SMALL_RETRY_STORE),
           Set.of(DEDUPE, BATCHES, BATCHES_ACROSS_KEYS),
           Set.of(RETRY_STORE, DRAIN_RETRY_STORE, ORDER_PER_LANE),
           Set.of(SMALL_RETRY_STORE, DRAIN_RETRY_STORE, ORDER_PER_LANE));

@@ -66,6 +66,9 @@ final class Partner {
   /** Whether lanes are being lost, so that messages may take effect again. */
   boolean allowsDuplicates;
 
+  /** Whether messages that have taken effect are skipped, as by an inbox. */
+  boolean skipsDuplicates;
+
   int failedCalls;
   int successfulCalls;
 
@@ -103,7 +106,11 @@ final class Partner {
 
   /** Ends a call, which takes effect as a whole or not at all. */
   void answer(String member, List<Received> messages) throws Exception {
-    List<Job> call = messages.stream().map(message -> job(message.id())).toList();
+    List<Job> call =
+        messages.stream()
+            .map(message -> job(message.id()))
+            .filter(job -> !skipsDuplicates || job.effects == 0)
+            .toList();
     for (Job job : call) {
       Exception failure = failureOf(job);
       if (failure != null) {

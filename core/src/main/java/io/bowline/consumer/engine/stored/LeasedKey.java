@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * It ends after the last one, or after a failure. Its messages have a lane of their own, which is
  * closed to start no more of them. Thread-safe.
  */
-final class Lease implements InFlightMessage.Source {
+final class LeasedKey implements InFlightMessage.Source {
   private static final Wait AT_ONCE = new Wait(Optional.of(Duration.ZERO), "");
 
   final String id;
@@ -62,7 +62,7 @@ final class Lease implements InFlightMessage.Source {
    * @param turns the lane in whose turns it runs
    * @param ended called when it can be released
    */
-  Lease(Leased leased, long token, int limit, LaneMessages turns, Runnable ended) {
+  LeasedKey(Leased leased, long token, int limit, LaneMessages turns, Runnable ended) {
     this.id = leased.id();
     this.reason = leased.reason();
     this.token = token;

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.failure;
+
+import java.time.Duration;
+
+/**
+ * What becomes of a message whose call has failed. Later messages of its key wait, unless noted.
+ */
+sealed interface Disposition {
+  /** It has used an attempt, and gets another one after the delay. */
+  record TryAgain(Duration delay) implements Disposition {}
+
+  /** A store or the handler cannot take it now. It is retried without having used an attempt. */
+  record Defer(Duration delay) implements Disposition {}
+
+  /** It is out of turn, so later messages of its key go first. */
+  record LetPass() implements Disposition {}
+
+  /** Every call would have failed. It waits until the circuit closes, and has used no attempt. */
+  record AwaitCircuit() implements Disposition {}
+
+  /** It has failed for good and has nowhere to go. It must not be lost, so it is retried rarely. */
+  record Hold(Duration delay) implements Disposition {}
+
+  /** It has failed for good, and waits for an operator. */
+  record Park() implements Disposition {}
+
+  /** It has failed for good, and is left to the broker's own dead-lettering. */
+  record Reject() implements Disposition {}
+
+  /** It has failed for good, and is acknowledged once its dead letter is confirmed. */
+  record DeadLetter() implements Disposition {}
+}

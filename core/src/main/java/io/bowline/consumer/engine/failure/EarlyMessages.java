@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.failure;
+
+import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.handling.SafeLogging;
+import io.bowline.consumer.engine.held.Ending;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.message.StampCodec;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.transport.Connected;
+import io.bowline.transport.TopicSpec;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps messages that are out of turn from blocking a topic that grows. A payment in an old lane
+ * may wait for its order in a new lane, which starts only when the payment is acknowledged. So the
+ * payment is sent to the topic again, as a replay for this group only, and then waits in the lane
+ * that its key has now. Thread-safe.
+ */
+public final class EarlyMessages {
+  private static final Logger log = LoggerFactory.getLogger(EarlyMessages.class);
+
+  private static final String RUN = "growth";
+
+  private final Connected broker;
+  private final String group;
+  private final QueueSteps steps;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /** Opened for the first message, since most consumers never need it. */
+  private @Nullable ReliableProducer producer;
+
+  private boolean closed;
+
+  public EarlyMessages(Connected broker, String group, QueueSteps steps) {
+    this.broker = broker;
+    this.group = group;
+    this.steps = steps;
+  }
+
+  /**
+   * Takes over a queue whose messages are all out of turn, if new lanes wait for them.
+   *
+   * @param otherwise how long the queue pauses if they cannot be sent
+   */
+  boolean take(KeyQueue queue, Duration otherwise) {
+    if (!blocks(Objects.requireNonNull(steps.scheduler().front(queue)))) {
+      return false;
+    }
+    List<InFlightMessage> all = steps.scheduler().first(queue, Integer.MAX_VALUE, Long.MAX_VALUE);
+    sendNext(queue, all.stream().takeWhile(EarlyMessages::blocks).toList().iterator(), otherwise);
+    return true;
+  }
+
+  private static boolean blocks(InFlightMessage message) {
+    return message.outOfTurn && !message.isDone() && message.lane.holdsUpNewLanes(message);
+  }
+
+  /** One at a time, so that none passes another whose copy is refused. */
+  private void sendNext(KeyQueue queue, Iterator<InFlightMessage> left, Duration otherwise) {
+    InFlightMessage message = left.hasNext() ? left.next() : null;
+    if (message == null || !message.begin()) {
+      steps.schedule(queue);
+      return;
+    }
+    steps.whenSent(
+        queue,
+        send(message.message),
+        failure -> {
+          if (failure == null) {
+            message.finish(Ending.RESENT);
+            steps.scheduler().done(queue);
+            sendNext(queue, left, otherwise);
+          } else {
+            steps.pause(queue, message, otherwise);
+          }
+          SafeLogging.run(() -> log(message, failure));
+        });
+  }
+
+  private CompletableFuture<?> send(Received message) {
+    try {
+      return producer().send(copy(message));
+    } catch (RuntimeException | Error failure) {
+      return CompletableFuture.failedFuture(failure);
+    }
+  }
+
+  /** A version guard needs the stamp of the first sender. */
+  private Message copy(Received message) {
+    Map<String, String> headers = new LinkedHashMap<>();
+    headers.put(DeadLetterHeaders.REPLAY_RUN, RUN);
+    headers.put(DeadLetterHeaders.REPLAY_FOR, group + " " + RUN);
+    if (!message.headers().containsKey(DeadLetterHeaders.REPLAYS)) {
+      headers.put(DeadLetterHeaders.REPLAYS, "0");
+      message
+          .stamp()
+          .ifPresent(
+              first -> headers.put(DeadLetterHeaders.REPLAYED_STAMP, StampCodec.write(first)));
+    }
+    return Message.copyOf(message, message.topic()).headers(headers);
+  }
+
+  private synchronized ReliableProducer producer() {
+    if (closed) {
+      throw new IllegalStateException("The consumer is closed");
+    }
+    if (producer == null) {
+      producer = new ProducerBuilder(broker, TopicSpec.replayGroup(group)).open();
+    }
+    return producer;
+  }
+
+  private void log(InFlightMessage message, @Nullable Throwable failure) {
+    if (failure == null && warnings.allows("sent")) {
+      log.info(
+          "{} is out of turn, and new lanes waited for it: it was sent again for group {}. Logged"
+              + " at most once a minute",
+          message.about(),
+          group);
+    } else if (failure != null && warnings.allows("failed")) {
+      log.warn(
+          "{} is out of turn, and new lanes wait until group {} can send it to its topic again."
+              + " Check that the consumer may write there. Logged at most once a minute",
+          message.about(),
+          group,
+          failure);
+    }
+  }
+
+  /** Gives up copies in flight: their originals were not acknowledged, and are redelivered. */
+  public void close() {
+    ReliableProducer opened;
+    synchronized (this) {
+      closed = true;
+      opened = producer;
+    }
+    if (opened != null) {
+      opened.close(Duration.ZERO);
+    }
+  }
+}

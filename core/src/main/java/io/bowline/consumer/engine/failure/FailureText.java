@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.failure;
+
+import io.bowline.engine.Causes;
+import io.bowline.engine.UserText;
+
+/** Describes a failure for an operator, with its root cause. */
+public final class FailureText {
+  private FailureText() {}
+
+  /** At most 1,500 characters, also if all are escaped. */
+  public static String of(Throwable failure) {
+    String whole = withRootCause(failure);
+    String shown = UserText.shown(whole, 1_000);
+    return shown.length() <= 1_500 ? shown : UserText.shown(whole, 240);
+  }
+
+  private static String withRootCause(Throwable failure) {
+    String own = described(failure);
+    try {
+      String root = described(Causes.root(failure));
+      return own.contains(root) ? own : own + ", caused by " + root;
+    } catch (RuntimeException | Error unreadable) { // user code
+      return own;
+    }
+  }
+
+  private static String described(Throwable failure) {
+    String text = DeadLetterCopy.reason(failure);
+    return failure.getClass().getName() + (text.isEmpty() ? "" : ": " + text);
+  }
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import io.bowline.consumer.Unprocessable;
+import io.bowline.consumer.engine.failure.DeadLettering;
+import io.bowline.consumer.engine.handling.Diversion;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
+
+/** Dead-letters the stored messages that an operator has skipped. */
+record SkippedMessages(DeadLettering deadLetters) implements Diversion {
+  @Override
+  public boolean wants(InFlightMessage message) {
+    return message.source instanceof LeasedKey lease && lease.isSkipped(message);
+  }
+
+  @Override
+  public void take(KeyQueue queue, InFlightMessage front) {
+    String reason = ((LeasedKey) front.source).reason;
+    String last = reason.isEmpty() ? "" : ". Its last failure: " + reason;
+    deadLetters.sendUncalled(
+        queue, front, new Unprocessable("It was skipped in the retry store" + last));
+  }
+}

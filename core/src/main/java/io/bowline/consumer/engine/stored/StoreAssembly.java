@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import io.bowline.consumer.engine.admission.Gate;
+import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.health.HealthMonitor;
+import io.bowline.consumer.engine.held.Ending;
+import io.bowline.engine.Durations;
+import io.bowline.retry.Retry;
+import io.bowline.retry.SteadyClock;
+import io.bowline.retrystore.RetryQueues;
+import io.bowline.transport.Connected;
+import io.bowline.transport.SubscriptionSpec;
+import java.time.Duration;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks a consumer's retry store, and connects it to the consumer's stages, metrics and health.
+ */
+public final class StoreAssembly {
+  private static final Logger log = LoggerFactory.getLogger(StoreAssembly.class);
+
+  /** How many messages of a stored key are leased at once, unless batches are larger. */
+  private static final int LEASED_OF_KEY = 100;
+
+  /** How many stored keys are leased for each handler, so that none waits for the store. */
+  private static final int LEASED_PER_HANDLER = 4;
+
+  private static final int MAX_LEASED_KEYS = 1_000;
+
+  private final Connected broker;
+  private final SubscriptionSpec spec;
+  private final StoreSettings settings;
+  private final SteadyClock clock;
+  private final String who;
+  private final StoreState state;
+
+  /** Asks the store once, so that a missing table is reported before anything is started. */
+  public StoreAssembly(
+      Connected broker,
+      SubscriptionSpec spec,
+      StoreSettings settings,
+      Retry retry,
+      boolean deadLetters,
+      SteadyClock clock) {
+    this.broker = broker;
+    this.spec = spec;
+    this.settings = settings;
+    this.clock = clock;
+    this.who = "Consumer " + spec.group() + " of " + spec.topic();
+    if (settings.enters() && settings.maxParked() == 0) {
+      requireLongRetries(retry, deadLetters);
+    }
+    this.state =
+        new StoreState(who, settings, settings.store().keys(spec.topic(), spec.group()), clock);
+  }
+
+  private void requireLongRetries(Retry retry, boolean deadLetters) {
+    String advice =
+        "Give retryStore a shorter time, give retry more attempts or a longer back-off, or add"
+            + " parkKey()";
+    if (!settings.isLong(retry.longest())) {
+      throw new IllegalStateException(
+          "%s is not started: its retry store would never be used, since no back-off is longer than %s. %s"
+              .formatted(who, Durations.words(retry.longest()), advice));
+    }
+    Duration last = retry.longestWait(retry.limit()).minus(retry.longestWait(retry.limit() - 1));
+    if (deadLetters && !settings.isLong(last)) {
+      log.warn(
+          "{} uses its retry store only for postponed messages: a failing one is dead-lettered"
+              + " after {} attempts, whose longest back-off is {}. {}",
+          who,
+          retry.limit(),
+          Durations.words(last),
+          advice);
+    }
+  }
+
+  /** How much a consumer with these settings leases at the same time. */
+  public static RetryQueues.Limits allowance(int concurrency, int batch, long maxBytes) {
+    return new RetryQueues.Limits(
+        (int) Math.min(MAX_LEASED_KEYS, (long) LEASED_PER_HANDLER * concurrency),
+        Math.max(LEASED_OF_KEY, batch),
+        Math.max(1, maxBytes / 4));
+  }
+
+  /** See {@link StoreState#reasons}. */
+  public List<String> reasons(Duration standstill) {
+    return state.reasons(standstill);
+  }
+
+  /** The store's part of the consumer, not started yet. */
+  public LongRetries retries(
+      RetryQueues.Limits allowance,
+      QueueSteps steps,
+      Gate gate,
+      ConsumerMeters meters,
+      HealthMonitor monitor) {
+    measure(meters);
+    StoreParts parts =
+        new StoreParts(
+            spec.group(),
+            settings,
+            settings.store().queues(spec.topic(), spec.group()),
+            state,
+            allowance,
+            broker.transport(),
+            gate,
+            broker.machine(),
+            clock,
+            meters::acknowledged,
+            failure -> monitor.otherThreadDied("the thread of its retry store", failure));
+    LongRetries retries = new LongRetries(parts, steps);
+    monitor.watch(retries::current, () -> state.summary().keys() > 0);
+    return retries;
+  }
+
+  private void measure(ConsumerMeters meters) {
+    meters.count(
+        Ending.STORED, "bowline.retrystore.stored", "Messages acknowledged after they were stored");
+    meters.ofGroup(
+        "bowline.retrystore.messages",
+        "messages",
+        "Messages in the retry store",
+        () -> state.summary().messages());
+    meters.ofGroup(
+        "bowline.retrystore.keys",
+        "keys",
+        "Keys in the retry store, parked or not",
+        () -> state.summary().keys());
+    meters.ofGroup(
+        "bowline.retrystore.parked.keys",
+        "keys",
+        "Keys that are parked in the retry store",
+        () -> state.summary().parked());
+    meters.ofGroup(
+        "bowline.retrystore.age",
+        "seconds",
+        "Age of the oldest message in the retry store",
+        () -> state.summary().oldest().toMillis() / 1e3);
+    meters.ofGroup(
+        "bowline.retrystore.overdue",
+        "seconds",
+        "How long the most overdue key has been due",
+        () -> state.summary().overdue().toMillis() / 1e3);
+  }
+}

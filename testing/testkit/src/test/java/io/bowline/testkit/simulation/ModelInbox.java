@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.simulation;
+
+import io.bowline.consumer.BatchHandler;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.CurrentCall;
+import io.bowline.engine.OfOneGroup;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
+import io.bowline.message.StampCodec;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A member's inbox or version guard, as its consumer sees it. The real ones take their time from a
+ * database, so they cannot run in virtual time. What they record is kept by the {@link Partner}.
+ */
+final class ModelInbox implements Handler, BatchHandler, OfOneGroup {
+  private final boolean guard;
+  private final BatchHandler work;
+
+  ModelInbox(boolean guard, BatchHandler work) {
+    this.guard = guard;
+    this.work = work;
+  }
+
+  @Override
+  public void handle(Received message) throws Exception {
+    handle(List.of(message));
+  }
+
+  @Override
+  public void handle(List<Received> messages) throws Exception {
+    CurrentCall.announce(this, this);
+    if (guard) {
+      requireNumberOfSender(messages.get(0));
+    }
+    work.handle(messages);
+  }
+
+  private static void requireNumberOfSender(Received message) {
+    String replayed = message.headers().get(DeadLetterHeaders.REPLAYED_STAMP);
+    Optional<Stamp> stamp = replayed == null ? message.stamp() : StampCodec.read(replayed);
+    if (stamp.filter(first -> first.source().equals("shop")).isEmpty()) {
+      throw new Unprocessable("It has lost the number that its sender gave it");
+    }
+  }
+
+  @Override
+  public boolean reorders() {
+    return guard;
+  }
+
+  @Override
+  public Runnable serve(String topic, String group) {
+    return () -> {};
+  }
+}
