@@ -59,9 +59,9 @@ final class DeliveryTags {
     return unsettled.isEmpty();
   }
 
-  /** Whether accepted tags wait for their acknowledgement. */
+  /** Whether accepted tags wait for their acknowledgement, or for their rejection. */
   boolean hasAccepted() {
-    return !accepted.isEmpty();
+    return !accepted.isEmpty() || !rejected.isEmpty();
   }
 
   /** Acknowledges all accepted tags. */
