@@ -67,7 +67,7 @@ final class AmqpConverters {
   Object read(Received message, Type type) {
     MessageProperties properties = new MessageProperties();
     message.headers().forEach(properties::setHeader);
-    properties.setContentType(AmqpFormat.property(message, Codec.CONTENT_TYPE).orElse(null));
+    AmqpFormat.property(message, Codec.CONTENT_TYPE).ifPresent(properties::setContentType);
     properties.setContentEncoding(AmqpFormat.property(message, ENCODING).orElse(null));
     properties.setInferredArgumentType(type);
     try {
