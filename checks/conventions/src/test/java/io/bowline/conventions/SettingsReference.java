@@ -58,6 +58,7 @@ final class SettingsReference {
     return type.getMethods().stream()
         .filter(method -> method.isPublic() && !method.isAnnotationPresent("Deprecated"))
         .filter(method -> method.getTypeAsString().matches(type.getName() + "(<.*>)?"))
+        .filter(method -> !method.getJavadocComment().toString().contains("@hidden"))
         .filter(method -> !method.isStatic() || statesDefault(method));
   }
 

@@ -98,7 +98,10 @@ final class TextRules {
                     "(ListenerArguments|ListenerParametersTest|SerializerPropertiesTest|SpringKafkaTlsIT|ValueMessagesTest).java");
     // No API of Bowline deletes records, which tests of the command line need.
     boolean tools = module.equals("cli") && file.name().equals("KafkaTools.java");
-    if (harmless || settings || asText || tools || file.name().startsWith("logback")) {
+    // These call the serializers and the record converter that a ported service already has.
+    boolean ported =
+        module.equals("spring-boot") && file.name().matches("(KafkaFormat|RecordConverter).java");
+    if (harmless || ported || settings || asText || tools || file.name().startsWith("logback")) {
       return Stream.empty();
     }
     return BROKER_PACKAGES.entrySet().stream()
