@@ -143,8 +143,7 @@ public final class ConsumerBuilder {
    * be detected. With {@link #onGap}, {@link #gapStore} or {@link #sentLog} the consumer therefore
    * receives everything and filters by itself.
    *
-   * <p>A dead letter that this group replays is handled whatever its tag. If the broker does the
-   * filtering, that holds only for a replay with {@code onlyToGroup()}.
+   * <p>A dead letter that this group replays is handled whatever its tag.
    *
    * @throws IllegalArgumentException if there is no pattern or only {@code *}, or one is blank, has
    *     more than 255 bytes, blanks at an end, a {@code |}, a control character, or a wildcard

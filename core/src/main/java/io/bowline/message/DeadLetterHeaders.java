@@ -66,5 +66,11 @@ public final class DeadLetterHeaders {
    */
   public static final String REPLAY_FOR = "bowline-replay-for";
 
+  /**
+   * On a replayed message of which the group that failed gets a copy of its own: that group, a
+   * space, and the {@link #REPLAY_RUN}. Copies of the message do not have it.
+   */
+  public static final String REPLAY_NOT_FOR = "bowline-replay-not-for";
+
   private DeadLetterHeaders() {}
 }

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,8 @@ public final class Message {
   /** The header with the {@linkplain #tag(String) tag} of a message: {@value}. */
   public static final String TAG = "bowline-tag";
 
+  private static final Set<String> ADDRESSEES =
+      Set.of(DeadLetterHeaders.REPLAY_FOR, DeadLetterHeaders.REPLAY_NOT_FOR);
   private static final byte[] NO_BODY = {};
 
   private final Address address;
@@ -64,10 +67,10 @@ public final class Message {
   /**
    * Creates a copy of a received message for another topic, or to send it again: with its id, key,
    * tag, headers, body and everything else that {@link Received#raw} has, but without Bowline's own
-   * header, which the new sender writes, and without {@link DeadLetterHeaders#REPLAY_FOR}. Names of
-   * headers that Bowline does not allow are percent-encoded here, and sent unchanged. An outbox
-   * stores only the text, header values that are binary, null or repeated, and that there is no
-   * body.
+   * header, which the new sender writes, and without those that restrict a replay to certain
+   * groups. Names of headers that Bowline does not allow are percent-encoded here, and sent
+   * unchanged. An outbox stores only the text, header values that are binary, null or repeated, and
+   * that there is no body.
    *
    * <p>Copies with one id are one message for an inbox, whatever their bodies. To make several
    * messages from one, give each its own {@link #id(String) id}.
@@ -81,8 +84,8 @@ public final class Message {
     RawMessage raw = received.raw().without(StampCodec.HEADER::equals);
     raw.tag().ifPresent(tag -> headers.put(TAG, tag)); // for what stores only text
     Message copy = new Message(address, headers, received.body(), raw);
-    return received.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)
-        ? copy.withoutHeaders(DeadLetterHeaders.REPLAY_FOR::equals)
+    return ADDRESSEES.stream().anyMatch(received.headers()::containsKey)
+        ? copy.withoutHeaders(ADDRESSEES::contains)
         : copy;
   }
 

@@ -225,6 +225,16 @@ public interface BrokerAdmin {
   }
 
   /**
+   * Whether the broker may drop a replayed dead letter of the group because of its tag; true if
+   * that cannot be found out. A replay then sends the group {@linkplain
+   * io.bowline.message.DeadLetterHeaders#REPLAY_FOR a copy of its own} of each letter that has a
+   * tag. False by default. Changes nothing.
+   */
+  default boolean mayFilter(String topic, String group) {
+    return false;
+  }
+
+  /**
    * Opens the {@link #backlog} of a group for reading, without joining or creating the group. The
    * caller closes the cursor.
    *

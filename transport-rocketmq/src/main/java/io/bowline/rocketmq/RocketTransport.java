@@ -273,6 +273,11 @@ final class RocketTransport implements Transport {
     }
 
     @Override
+    public boolean mayFilter(String topic, String group) {
+      return admin.mayFilter(topic, group);
+    }
+
+    @Override
     public Optional<BacklogCursor> browse(String topic, String group) {
       return admin.cursor(new SubscribedTopic(topic, lanes(topic)), group, messages);
     }

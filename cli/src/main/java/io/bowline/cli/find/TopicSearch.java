@@ -54,7 +54,8 @@ final class TopicSearch {
       Origin at,
       int replays,
       String source,
-      boolean restricted) {
+      boolean restricted,
+      boolean forOthers) {
     boolean isReplayOf(String group) {
       return source.equals(TopicSpec.replayGroup(group));
     }
@@ -161,7 +162,8 @@ final class TopicSearch {
               message.origin(),
               LetterFacts.replays(message),
               message.stamp().map(Stamp::source).orElse(""),
-              message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)));
+              message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR),
+              message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR)));
       if (matches > findings.limit) {
         copies.pollFirst();
       }
@@ -177,7 +179,7 @@ final class TopicSearch {
     }
     unacknowledged.forEach(
         (group, waits) -> {
-          if (!copy.restricted || copy.isReplayOf(group)) {
+          if (copy.isReplayOf(group) ? !copy.forOthers : !copy.restricted) {
             State state = waits.test(copy.at) ? State.WAITING : State.ACKNOWLEDGED;
             findings.add(new Place(state, copy.id, copy.key, group, null, where, ""));
           }

@@ -17,7 +17,7 @@ final class ReplayRestriction {
   static boolean excludes(String group, Received message) {
     String restriction = message.headers().get(DeadLetterHeaders.REPLAY_FOR);
     if (restriction == null) {
-      return false;
+      return hasOwnCopy(group, message);
     }
     String run = " " + message.headers().get(DeadLetterHeaders.REPLAY_RUN);
     if (!restriction.endsWith(run) || message.stampMismatched()) {
@@ -29,6 +29,13 @@ final class ReplayRestriction {
             .stamp()
             .filter(stamp -> stamp.source().equals(TopicSpec.replayGroup(addressee)))
             .isPresent();
+  }
+
+  private static boolean hasOwnCopy(String group, Received message) {
+    String except = message.headers().get(DeadLetterHeaders.REPLAY_NOT_FOR);
+    return except != null
+        && except.equals(group + " " + message.headers().get(DeadLetterHeaders.REPLAY_RUN))
+        && isReplayOf(group, message);
   }
 
   /** Whether it is a replayed dead letter of this group. */

@@ -4,6 +4,7 @@ package io.bowline.replay.engine;
 import io.bowline.engine.BoundedMap;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.LetterQueues;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
@@ -13,18 +14,21 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Applies the transport's {@link LetterQueues}, if it has any, to one run. Confined to one thread.
+ * Asks the transport what the letters of one run need to reach their group. Confined to one thread.
  */
 final class LetterRoutes {
   private static final int MAX_TOPICS = 1_000;
 
   private final Optional<LetterQueues> queues;
+  private final BrokerAdmin admin;
   private final Selection selection;
   private final Predicate<Received> lastCopies;
   private final Map<String, Optional<TransportException>> refusals = new BoundedMap<>(MAX_TOPICS);
+  private final Map<String, Boolean> filtered = new BoundedMap<>(MAX_TOPICS);
 
   LetterRoutes(Transport transport, Selection selection) {
     this.queues = transport.letterQueues();
+    this.admin = transport.admin();
     this.selection = selection;
     this.lastCopies =
         queues
@@ -69,5 +73,10 @@ final class LetterRoutes {
       }
       return Optional.of(failure);
     }
+  }
+
+  /** See {@link BrokerAdmin#mayFilter}. */
+  boolean mayFilter(String topic) {
+    return filtered.computeIfAbsent(topic, any -> admin.mayFilter(topic, selection.group()));
   }
 }

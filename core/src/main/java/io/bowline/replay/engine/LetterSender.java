@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay.engine;
 
+import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
@@ -14,6 +15,7 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,8 +56,20 @@ final class LetterSender implements AutoCloseable {
     return unroutable.isPresent() ? Fate.REFUSED : Fate.REPLAYED;
   }
 
+  /**
+   * Where a filter of the broker could drop the letter, the group gets a copy that passes every
+   * filter. Plain clients cannot select that copy by its tag, so other groups get the usual one.
+   */
   CompletableFuture<Receipt> toOrigin(Received letter) {
-    return producer.send(selection.toOrigin(letter));
+    Message message = selection.toOrigin(letter);
+    if (selection.change().onlyToGroup()
+        || letter.tag().isEmpty()
+        || !routes.mayFilter(message.topic())) {
+      return producer.send(message);
+    }
+    return producer
+        .send(selection.forGroup(message))
+        .thenCombine(producer.send(selection.forOtherGroups(message)), (own, others) -> own);
   }
 
   CompletableFuture<Receipt> toTheEnd(Received letter) {
@@ -68,12 +82,13 @@ final class LetterSender implements AutoCloseable {
    * @return true if it is a refusal, after which other keys continue; otherwise the run must stop
    */
   boolean noteRefusal(Received letter, @Nullable Throwable failure) {
-    boolean refused = failure instanceof SendException send && send.isRefused();
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    boolean refused = cause instanceof SendException send && send.isRefused();
     if (!refused || (letter.key().isPresent() && refusedKeys.size() >= MAX_REFUSED_KEYS)) {
       return false;
     }
     letter.key().ifPresent(refusedKeys::add);
-    tally.refusedWith(failure);
+    tally.refusedWith(cause);
     return true;
   }
 

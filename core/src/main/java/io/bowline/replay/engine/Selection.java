@@ -102,9 +102,15 @@ public record Selection(
 
   private Message changed(Message copy) {
     Message corrected = change.body == null ? copy : copy.body(change.body);
-    return change.onlyToGroup
-        ? corrected.header(DeadLetterHeaders.REPLAY_FOR, group + " " + run)
-        : corrected;
+    return change.onlyToGroup ? forGroup(corrected) : corrected;
+  }
+
+  Message forGroup(Message replayed) {
+    return replayed.header(DeadLetterHeaders.REPLAY_FOR, group + " " + run);
+  }
+
+  Message forOtherGroups(Message replayed) {
+    return replayed.header(DeadLetterHeaders.REPLAY_NOT_FOR, group + " " + run);
   }
 
   /** For the log of changes. */

@@ -129,32 +129,59 @@ abstract class SelectingConformance extends CopyingConformance {
   @Tag("long")
   final void aReplayToTheGroupKeepsItsTagAndPassesAChangedFilter() {
     Place place = env().place(1);
+    ReplayBuilder replay = deadLetters(place, "order.paid", List.of("order.paid"));
+
+    Reader changed = start(consumer(place).tags("user.new"));
+    send(place, List.of("order.paid", "user.new"));
+    assertHandled(changed, "user.new");
+    replay.onlyToGroup().run(fixture().patience());
+    assertHandled(changed, "user.new", "order.paid");
+  }
+
+  @Test
+  final void aReplayPassesTheNewFilterOfItsGroupAndReachesEachGroupOnce() {
+    Place place = env().place(1, 2);
+    ReplayBuilder replay = deadLetters(place, "#", List.of("dropped", "", "kept"));
+    Reader changed = start(consumer(place).tags("kept", "now"));
+    Reader other = start(consumer(place.of(place.groups().get(1))).tags("dropped", "now"));
+    send(place, List.of("now"));
+    assertHandled(changed, "now");
+
+    assertEquals(3, replay.run(fixture().patience()).replayed());
+
+    send(place, List.of("now"));
+    env().await("the last message", () -> changed.tags.lastIndexOf("now") > 0, changed::tags);
+    assertEquals(List.of("now", "dropped", "", "kept", "now"), changed.tags);
+    assertHandled(other, "dropped", "now", "dropped", "now");
+    Stream.of(changed, other).parallel().forEach(reader -> reader.consumer.close());
+  }
+
+  @Test
+  @Tag("long")
+  final void aReplayPassesAFilterThatIsChangedAfterIt() {
+    Place place = env().place(1);
+    deadLetters(place, "order.paid", List.of("order.paid")).run(fixture().patience());
+    assertHandled(start(consumer(place).tags("user.new")), "order.paid");
+  }
+
+  /** Lets a consumer with this filter fail on messages of these tags; returns their replay. */
+  private ReplayBuilder deadLetters(Place place, String filter, List<String> tags) {
     String dead = place.topic() + "-dead";
     String letters = TopicSpec.replayGroup(place.group());
     env().transport().admin().ensure(TopicSpec.of(dead).lanes(1).groups(letters));
-    send(place, List.of("order.paid"));
+    send(place, tags);
     ReliableConsumer failing =
         consumer(place)
-            .tags("order.paid")
+            .tags(filter)
             .deadLetters(dead)
             .start(
                 message -> {
                   throw new Unprocessable("not today");
                 });
     env().atEnd(failing::close);
-    awaitBacklog(dead, letters, 1);
+    awaitBacklog(dead, letters, tags.size());
     failing.close();
-
-    Reader changed = start(consumer(place).tags("user.new"));
-    send(place, List.of("order.paid", "user.new"));
-    assertHandled(changed, "user.new");
-    new ReplayBuilder(env().connected(), dead, place.group())
-        .quiet(soon())
-        .all()
-        .onlyToGroup()
-        .run(fixture().patience());
-
-    assertHandled(changed, "user.new", "order.paid");
+    return new ReplayBuilder(env().connected(), dead, place.group()).quiet(soon()).all();
   }
 
   /** A group that {@code ensure} has not named, of a topic whose first messages are counted. */

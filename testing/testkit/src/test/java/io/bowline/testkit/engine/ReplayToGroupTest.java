@@ -102,6 +102,24 @@ class ReplayToGroupTest {
     assertEquals(List.of("forwarded", "replayed"), ids("orders", "mailer"));
   }
 
+  @Test
+  void aGroupSkipsOnlyTheCopyThatItsOwnReplaySentForTheOthers() {
+    addMailer();
+    Message copy =
+        Message.to("orders")
+            .key("k")
+            .header(DeadLetterHeaders.REPLAY_NOT_FOR, "billing first")
+            .header(DeadLetterHeaders.REPLAY_RUN, "first");
+    fixture.send(copy.id("forwarded"));
+    try (ReliableProducer replay = fixture.bowline.producer("billing.replay").open()) {
+      replay.send(copy.id("for-others")).join();
+      replay.send(copy.id("again").header(DeadLetterHeaders.REPLAY_RUN, "later")).join();
+    }
+
+    assertEquals(List.of("forwarded", "again"), ids("orders", "billing"));
+    assertEquals(List.of("forwarded", "for-others", "again"), ids("orders", "mailer"));
+  }
+
   /** The group failed on a dead letter of another group, and does not read the original topic. */
   @Test
   void aLetterThatNoGroupWouldHandleStays() {

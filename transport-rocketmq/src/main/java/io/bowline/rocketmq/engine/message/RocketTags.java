@@ -3,9 +3,12 @@ package io.bowline.rocketmq.engine.message;
 
 import io.bowline.engine.UserText;
 import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.StampCodec;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TagFilter;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Converts tags and filters to RocketMQ's. */
@@ -25,7 +28,10 @@ public final class RocketTags {
       return FOR_ALL;
     }
     String tag = message.tag();
-    if (tag == null || isAllowed(tag)) {
+    if (tag == null) {
+      return isReplayed(message) ? FOR_ALL : null;
+    }
+    if (isAllowed(tag)) {
       return tag;
     }
     if (message.copiesTagHeader() || inherited(message)) {
@@ -35,6 +41,16 @@ public final class RocketTags {
         "%s was not sent: RocketMQ allows no | and no control character in a tag, but it is '%s'; choose another"
             .formatted(message, UserText.escaped(tag)),
         null);
+  }
+
+  /** A letter that is written back, and a copy by a handler, have the run of a replay too. */
+  private static boolean isReplayed(Outgoing message) {
+    Map<String, String> headers = message.headers();
+    return headers.containsKey(DeadLetterHeaders.REPLAY_RUN)
+        && !headers.containsKey(DeadLetterHeaders.TOPIC)
+        && StampCodec.read(headers.getOrDefault(StampCodec.HEADER, ""))
+            .filter(stamp -> stamp.source().endsWith(TopicSpec.replayGroup("")))
+            .isPresent();
   }
 
   /** Whether a copy has its tag from the tag of its original, and not from a header. */
