@@ -53,6 +53,13 @@ module io.bowline.core {
       io.bowline.spring;
   exports io.bowline.telemetry.engine to
       io.bowline.jdbc;
+  exports io.bowline.transport.engine to
+      io.bowline.cli,
+      io.bowline.kafka,
+      io.bowline.rabbitmq,
+      io.bowline.rocketmq,
+      io.bowline.testkit,
+      io.bowline.testkit.memory;
 
   uses io.bowline.transport.TransportProvider;
 }

@@ -146,7 +146,10 @@ public interface BrokerAdmin {
     return new GrowthRun(broker, topic).plan(lanes);
   }
 
-  /** For transports: the same object as {@link Transport#growable}. Empty by default. */
+  /**
+   * For transports: the {@linkplain Transport#capability capability} of the transport. Empty by
+   * default.
+   */
   default Optional<Growable> growable() {
     return Optional.empty();
   }

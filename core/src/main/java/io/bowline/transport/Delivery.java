@@ -9,8 +9,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One delivery of a message. It is settled once, by {@link Subscription#accept accept} or {@link
- * Subscription#release release} of the {@link Subscription} that polled it.
+ * One delivery of a message. It is settled once, by {@link Subscription#accept accept} of the
+ * {@link Subscription} that polled it.
  *
  * <p>Its values never change and may be read by any thread.
  */

@@ -6,11 +6,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What a transport needs so that its topics can get more lanes while they are in use; only authors
- * of transports need it. Its subscriptions must then keep each {@link Fence}, and take new lanes
- * within seconds. Thread-safe. Unless noted, a method waits for the broker at most the connect
- * timeout, and throws a {@link TransportException}: REFUSED for a missing topic or permission,
- * UNKNOWN without an answer.
+ * A {@linkplain Transport#capability capability} of a transport whose topics can get more lanes
+ * while they are in use. Return it from {@link BrokerAdmin#growable} too. Its subscriptions must
+ * then keep each {@link Fence}, and take new lanes within seconds. Thread-safe. Unless noted, a
+ * method waits for the broker at most the connect timeout, and throws a {@link TransportException}:
+ * REFUSED for a missing topic or permission, UNKNOWN without an answer.
  */
 public interface Growable {
   /** How often producers ask for the lanes of each topic that they use. Does not wait. */

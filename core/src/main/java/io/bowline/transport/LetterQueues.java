@@ -9,7 +9,8 @@ import java.util.function.Predicate;
  * sent, as RabbitMQ does. A confirm proves there that some queue has the message, but not that the
  * group that needs it has. Brokers that keep one log for all groups need none of this.
  *
- * <p>For transports. Thread-safe; each call may wait for the broker.
+ * <p>A {@linkplain Transport#capability capability} of a transport. Thread-safe; each call may wait
+ * for the broker.
  */
 public interface LetterQueues {
   /**

@@ -14,6 +14,9 @@ import java.util.function.IntUnaryOperator;
  * {@link #poll} or {@link #close}.
  */
 public interface Subscription extends AutoCloseable {
+  /** The default {@link LossFacts#maxLateness}: 5 s. */
+  Duration USUAL_LATENESS = Duration.ofSeconds(5);
+
   /**
    * The default of {@link SubscriptionSpec#commitInterval}, in milliseconds.
    *
@@ -42,7 +45,8 @@ public interface Subscription extends AutoCloseable {
    * Polls with a limit for each lane, so that a lane whose messages stand still delays no other. A
    * lane without room is paused alone: what is fetched ahead for it stays bounded, takes nothing
    * from the other lanes, and is delivered in order when it has room again. Lanes that have
-   * messages and room take turns. By default the limits are ignored: see {@link #pausableLanes}.
+   * messages and room take turns. By default the limits are ignored. A subscription that keeps them
+   * has the capability {@link LanePausing}.
    *
    * <p>A consumer calls this in a loop, so an empty result need not wait for the broker:
    * settlements may be collected for {@link SubscriptionSpec#commitInterval} or a few milliseconds,
@@ -53,37 +57,6 @@ public interface Subscription extends AutoCloseable {
    */
   default List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
     return poll(max, timeout);
-  }
-
-  /**
-   * If {@link #poll(int, IntUnaryOperator, Duration)} keeps the limit of each lane: the number of
-   * lanes of the topic, as far as it is known without asking the broker, and at least 1. Otherwise
-   * 0, the default: then the messages of one lane can fill the memory of the consumer and stop all
-   * lanes.
-   */
-  default int pausableLanes() {
-    return 0;
-  }
-
-  /**
-   * Whether a limit of the broker or of this transport keeps further messages of a lane from being
-   * delivered until unsettled ones are settled, for example {@link SubscriptionSpec#maxSpan} or the
-   * largest prefetch. It is asked about once a second for lanes with unsettled messages, and must
-   * not wait. The answer is shown in the consumer's health if one key holds up that lane.
-   *
-   * @return the limit as a clause, such as {@code its prefetch of 2,000 messages is used up}; empty
-   *     if the lane can deliver, and by default
-   */
-  default Optional<String> limitReached(int lane) {
-    return Optional.empty();
-  }
-
-  /**
-   * The lanes of this member that wait at a {@link Fence}, each with its parent. It is asked often,
-   * and must not wait. Empty by default.
-   */
-  default Map<Integer, Integer> waiting() {
-    return Map.of();
   }
 
   /**
@@ -109,14 +82,6 @@ public interface Subscription extends AutoCloseable {
   boolean accept(Delivery delivery);
 
   /**
-   * Returns a message that was not processed: it is redelivered as a new delivery, not before this
-   * delay. No other delivery is affected.
-   *
-   * @return false if it was settled before, or its lane no longer belongs to this member
-   */
-  boolean release(Delivery delivery, Duration delay);
-
-  /**
    * Settles a message by leaving it to the broker's own dead-lettering. It is called only for a
    * delivery that {@linkplain Delivery#isRejectable is rejectable}.
    *
@@ -136,97 +101,15 @@ public interface Subscription extends AutoCloseable {
   boolean holdsLanesAlone();
 
   /**
-   * If lanes are shared: whether another member receives messages of a lane only after everything
-   * delivered to this one was acknowledged or taken away from it, and then starts with the latter,
-   * in order. Then losses can be detected with a store that all members use. This may become known
-   * only by what arrives: it is asked after each {@link #poll} that returned deliveries, and once
-   * false it stays false.
-   */
-  default boolean handsOutInTurns() {
-    return false;
-  }
-
-  /**
-   * Whether the broker removes messages that later ones of their key have replaced, as on a
-   * compacted topic of Kafka. Missing numbers are no loss then, and are not reported. It is asked
-   * after each {@link #poll} and must not wait. It is true before the first delivery that follows a
-   * removed message, and may change.
-   */
-  default boolean compacts() {
-    return false;
-  }
-
-  /**
-   * Whether the broker leaves out messages by their tags, for the {@link SubscriptionSpec#tags
-   * filter} of this member or of an earlier one. Numbers are not checked then. Never changes; false
-   * by default.
-   */
-  default boolean filtersAtBroker() {
-    return false;
-  }
-
-  /**
-   * Announces, before the first {@link #poll}, that this member only looks and will settle nothing,
-   * as in a dry run. It should then leave the group's position as it is, also after a loss. Does
-   * nothing by default.
+   * Returns an optional part of this subscription: {@link LanePausing}, {@link LossFacts}, {@link
+   * Prefetching} or {@link DryRunning}. It is asked often, must not wait, and its answer never
+   * changes. A wrapper passes this call on.
    *
-   * @throws TransportException REFUSED if looking could make the broker drop messages, as under a
-   *     delivery limit. The caller then closes this subscription without a poll
+   * @return by default this subscription if it implements the type, or an adapter if it overrides
+   *     the deprecated methods that the type replaces; otherwise empty
    */
-  default void onlyLooks() {}
-
-  /** The default {@link #lateness}: 5 s. */
-  Duration USUAL_LATENESS = Duration.ofSeconds(5);
-
-  /**
-   * The longest time by which the broker may deliver a message after later ones of its lane, for
-   * example because a lost member held it. After this time, a missing number is reported as lost.
-   * Positive, and never changes. If it is too long, alarms are late; if too short, there are false
-   * alarms.
-   */
-  default Duration lateness() {
-    return USUAL_LATENESS;
-  }
-
-  /**
-   * Whether the broker delivers nothing more of a lane until everything delivered of it is settled.
-   * Then settlements are sent at shorter intervals while handlers are quick. Never changes.
-   */
-  default boolean handsOutAfterSettling() {
-    return false;
-  }
-
-  /**
-   * Whether the broker sends messages ahead of the polls, and may drop one that is returned too
-   * often. Then the consumer reports its {@link #demand}, and finishes what was sent ahead before
-   * it gives up a lane: see {@link #pollPrefetched}. Never changes.
-   */
-  default boolean prefetches() {
-    return false;
-  }
-
-  /**
-   * Reports what the handlers need, so that the prefetch can follow them. If this {@link
-   * #prefetches}, it is called before a {@link #poll}, several times a second.
-   *
-   * @param idle whether some handlers have no work; holds until the next call
-   * @param starved the lanes that should deliver more although nothing of them is settled, for
-   *     example because their messages wait for a retry; holds for the next poll only
-   */
-  default void demand(boolean idle, Set<Integer> starved) {}
-
-  /**
-   * Returns deliveries that the broker has sent ahead, and asks for no more: settlements may wait
-   * until the next {@link #poll}, or until the lanes are given up. Inside {@link
-   * LaneListener#revoking} these are the deliveries of the revoked lanes; otherwise those of all
-   * lanes, before {@link #close}. It waits only for deliveries that are on their way, and calls the
-   * listener as a poll does.
-   *
-   * @param max the most deliveries to return; 0 returns none
-   * @return deliveries, those of a lane in order; empty if none is left
-   */
-  default List<Delivery> pollPrefetched(int max) {
-    return List.of();
+  default <C> Optional<C> capability(Class<C> type) {
+    return DeprecatedMethods.capability(this, type);
   }
 
   /**
@@ -236,4 +119,141 @@ public interface Subscription extends AutoCloseable {
    */
   @Override
   void close();
+
+  /**
+   * Returns a message that was not processed: it is redelivered as a new delivery, not before this
+   * delay. No other delivery is affected.
+   *
+   * @return false if it was settled before, or its lane no longer belongs to this member
+   * @throws UnsupportedOperationException by default; Bowline's own transports support it
+   * @deprecated consumers never call it: they keep a delivery until they accept it
+   */
+  @Deprecated
+  default boolean release(Delivery delivery, Duration delay) {
+    throw new UnsupportedOperationException(
+        "This transport cannot release a delivery: keep it until you accept it");
+  }
+
+  /**
+   * The number of lanes if each can be paused, or else 0.
+   *
+   * @deprecated use {@link LanePausing#laneCount}
+   */
+  @Deprecated
+  default int pausableLanes() {
+    return DeprecatedMethods.lanePausing(this).laneCount();
+  }
+
+  /**
+   * The limit that keeps a lane from delivering.
+   *
+   * @deprecated use {@link LanePausing#laneLimit}
+   */
+  @Deprecated
+  default Optional<String> limitReached(int lane) {
+    return DeprecatedMethods.lanePausing(this).laneLimit(lane);
+  }
+
+  /**
+   * The lanes that wait at a fence.
+   *
+   * @deprecated use {@link LanePausing#fencedLanes}
+   */
+  @Deprecated
+  default Map<Integer, Integer> waiting() {
+    return DeprecatedMethods.lanePausing(this).fencedLanes();
+  }
+
+  /**
+   * Whether a lane delivers only after its deliveries are settled.
+   *
+   * @deprecated use {@link LanePausing#deliversAfterSettling}
+   */
+  @Deprecated
+  default boolean handsOutAfterSettling() {
+    return DeprecatedMethods.lanePausing(this).deliversAfterSettling();
+  }
+
+  /**
+   * Whether members receive a shared lane in turns.
+   *
+   * @deprecated use {@link LossFacts#deliversInTurns}
+   */
+  @Deprecated
+  default boolean handsOutInTurns() {
+    return DeprecatedMethods.lossFacts(this).deliversInTurns();
+  }
+
+  /**
+   * Whether the broker removes replaced messages.
+   *
+   * @deprecated use {@link LossFacts#isCompacted}
+   */
+  @Deprecated
+  default boolean compacts() {
+    return DeprecatedMethods.lossFacts(this).isCompacted();
+  }
+
+  /**
+   * Whether the broker leaves out messages by their tags.
+   *
+   * @deprecated use {@link LossFacts#isFiltered}
+   */
+  @Deprecated
+  default boolean filtersAtBroker() {
+    return DeprecatedMethods.lossFacts(this).isFiltered();
+  }
+
+  /**
+   * How late a message may arrive.
+   *
+   * @deprecated use {@link LossFacts#maxLateness}
+   */
+  @Deprecated
+  default Duration lateness() {
+    return DeprecatedMethods.lossFacts(this).maxLateness();
+  }
+
+  /**
+   * Announces that this member will settle nothing.
+   *
+   * @deprecated use {@link DryRunning#beginDryRun}
+   */
+  @Deprecated
+  default void onlyLooks() {
+    DeprecatedMethods.successor(this, DryRunning.class).ifPresent(DryRunning::beginDryRun);
+  }
+
+  /**
+   * Whether the broker sends messages ahead of the polls.
+   *
+   * @deprecated use {@link Prefetching}
+   */
+  @Deprecated
+  default boolean prefetches() {
+    return DeprecatedMethods.successor(this, Prefetching.class).isPresent();
+  }
+
+  /**
+   * Reports what the handlers need.
+   *
+   * @deprecated use {@link Prefetching#reportDemand}
+   */
+  @Deprecated
+  default void demand(boolean idle, Set<Integer> starved) {
+    DeprecatedMethods.successor(this, Prefetching.class)
+        .ifPresent(ahead -> ahead.reportDemand(idle, starved));
+  }
+
+  /**
+   * Returns deliveries that the broker has sent ahead.
+   *
+   * @deprecated use {@link Prefetching#takePrefetched}
+   */
+  @Deprecated
+  default List<Delivery> pollPrefetched(int max) {
+    return DeprecatedMethods.successor(this, Prefetching.class)
+        .map(ahead -> ahead.takePrefetched(max))
+        .orElse(List.of());
+  }
 }

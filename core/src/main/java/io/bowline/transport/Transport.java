@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
@@ -84,64 +83,26 @@ public interface Transport extends AutoCloseable {
   }
 
   /**
-   * Encodes the value of a {@linkplain io.bowline.message.RawMessage.Header raw header} that is
-   * neither text nor bytes, so that a retry store can keep it. Only a transport that delivers such
-   * values overrides this and {@link #decodeHeaderValue}; by default they are kept as text. Stored
-   * values must stay readable in later versions. It needs no connection.
-   */
-  default byte[] encodeHeaderValue(Object value) {
-    return value.toString().getBytes(StandardCharsets.UTF_8);
-  }
-
-  /** Reverses {@link #encodeHeaderValue}. */
-  default Object decodeHeaderValue(byte[] encoded) {
-    return new String(encoded, StandardCharsets.UTF_8);
-  }
-
-  /**
    * Joins a group. Several subscriptions of one transport are independent members.
    *
    * @throws TransportException REFUSED if the topic does not exist or the group may not read it
    */
   Subscription subscribe(SubscriptionSpec spec, LaneListener lanes);
 
-  /**
-   * Gives a new group its position in all lanes of a topic, before its first member subscribes. A
-   * group with a position in any lane is left as it is, so lanes that are added later are read from
-   * their oldest message. Calls at the same time must skip nothing that is sent after the first of
-   * them has returned.
-   *
-   * @param time the group starts with the first message of each lane from this time on, which is
-   *     not before 1970; if empty, after the newest message
-   * @return whether the group was new
-   * @throws TransportException REFUSED if the broker cannot start a group there, as by default, or
-   *     the topic does not exist; UNKNOWN if the broker did not answer
-   */
-  default boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
-    throw new TransportException(
-        Verdict.REFUSED,
-        "This transport cannot choose where group %s of topic %s starts: leave out fromNewest() and from(time)"
-            .formatted(spec.group(), spec.topic()));
-  }
-
-  /**
-   * Present if topics can get more lanes while they are in use; empty by default. Does not wait.
-   * Return it from {@link BrokerAdmin#growable} too.
-   */
-  default Optional<Growable> growable() {
-    return Optional.empty();
-  }
-
-  /**
-   * Present if a group receives only the messages that were routed to its own queues; empty by
-   * default.
-   */
-  default Optional<LetterQueues> letterQueues() {
-    return Optional.empty();
-  }
-
   /** Administration of the broker. */
   BrokerAdmin admin();
+
+  /**
+   * Returns an optional part of this transport: {@link GroupStarting}, {@link Growable}, {@link
+   * HeaderCodec} or {@link LetterQueues}. The answer never changes once the transport is connected.
+   * A wrapper passes this call on.
+   *
+   * @return by default this transport if it implements the type, or an adapter if it overrides the
+   *     deprecated methods that the type replaces; otherwise empty
+   */
+  default <C> Optional<C> capability(Class<C> type) {
+    return DeprecatedMethods.capability(this, type);
+  }
 
   /**
    * Waits for sends in flight, at most the confirm timeout, and disconnects. Later sends fail with
@@ -149,4 +110,44 @@ public interface Transport extends AutoCloseable {
    */
   @Override
   void close();
+
+  /**
+   * Encodes the value of a raw header.
+   *
+   * @deprecated use {@link HeaderCodec#encode}
+   */
+  @Deprecated
+  default byte[] encodeHeaderValue(Object value) {
+    return DeprecatedMethods.headerCodec(this).encode(value);
+  }
+
+  /**
+   * Decodes the value of a raw header.
+   *
+   * @deprecated use {@link HeaderCodec#decode}
+   */
+  @Deprecated
+  default Object decodeHeaderValue(byte[] encoded) {
+    return DeprecatedMethods.headerCodec(this).decode(encoded);
+  }
+
+  /**
+   * Gives a new group its position.
+   *
+   * @deprecated use {@link GroupStarting#start}
+   */
+  @Deprecated
+  default boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+    return DeprecatedMethods.groupStarting(this).start(spec, time);
+  }
+
+  /**
+   * Present if topics can get more lanes.
+   *
+   * @deprecated use {@link #capability}
+   */
+  @Deprecated
+  default Optional<Growable> growable() {
+    return DeprecatedMethods.successor(this, Growable.class);
+  }
 }

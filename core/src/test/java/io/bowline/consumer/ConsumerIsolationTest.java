@@ -168,8 +168,17 @@ class ConsumerIsolationTest {
     deliver(member, 0, "first", 250);
     deliver(member, 0, "later", 2_000);
     Await.until("the later ones are handled", () -> member.accepted().size() == 2_000);
-    member.whenAskedForPrefetched(() -> fixture.release("first0"));
-    member.inPoll(() -> member.listener().revoking(Set.of(0))).join();
+    CompletableFuture<Thread> poller = new CompletableFuture<>();
+    var revoked =
+        member.inPoll(
+            () -> {
+              poller.complete(Thread.currentThread());
+              member.listener().revoking(Set.of(0));
+            });
+    Await.until(
+        "the hand-over waits", () -> poller.join().getState() == Thread.State.TIMED_WAITING);
+    fixture.release("first0");
+    revoked.join();
     assertEquals(2_250, member.accepted().size());
   }
 

@@ -16,6 +16,7 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.LossFacts;
 import io.bowline.transport.ScriptedSubscription.Written;
 import io.bowline.transport.Subscription;
 import java.time.Duration;
@@ -122,7 +123,7 @@ final class TurnsModel {
   }
 
   /** It keeps turns, and is asked for nothing else. */
-  private static final class InTurns implements Subscription {
+  private static final class InTurns implements Subscription, LossFacts {
     @Override
     public List<Delivery> poll(int max, Duration timeout) {
       return List.of();
@@ -134,17 +135,12 @@ final class TurnsModel {
     }
 
     @Override
-    public boolean release(Delivery delivery, Duration delay) {
-      return true;
-    }
-
-    @Override
     public boolean holdsLanesAlone() {
       return false;
     }
 
     @Override
-    public boolean handsOutInTurns() {
+    public boolean deliversInTurns() {
       return true;
     }
 

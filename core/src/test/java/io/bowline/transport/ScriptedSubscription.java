@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A member whose deliveries and lanes come by the hand of the test. */
-public final class ScriptedSubscription implements Subscription {
+public final class ScriptedSubscription implements Subscription, LanePausing, LossFacts {
   private final SubscriptionSpec spec;
   private final LaneListener listener;
   private final Sharing sharing;
@@ -36,7 +36,6 @@ public final class ScriptedSubscription implements Subscription {
 
   private final List<Delivery> fetched = new ArrayList<>();
   private final Map<Integer, String> limits = new ConcurrentHashMap<>();
-  private volatile Runnable finishing = () -> {};
   private volatile int pausable;
   private volatile @Nullable String readFailure;
   private volatile boolean inTurns;
@@ -157,7 +156,7 @@ public final class ScriptedSubscription implements Subscription {
   }
 
   @Override
-  public boolean compacts() {
+  public boolean isCompacted() {
     return compacts;
   }
 
@@ -233,7 +232,7 @@ public final class ScriptedSubscription implements Subscription {
   }
 
   @Override
-  public int pausableLanes() {
+  public int laneCount() {
     return pausable;
   }
 
@@ -258,24 +257,13 @@ public final class ScriptedSubscription implements Subscription {
     return taken;
   }
 
-  /** Runs this whenever the consumer finishes its messages before it gives up lanes. */
-  public void whenAskedForPrefetched(Runnable order) {
-    finishing = order;
-  }
-
-  @Override
-  public List<Delivery> pollPrefetched(int max) {
-    finishing.run();
-    return List.of();
-  }
-
   /** Says from now on that this lane has reached a limit. */
   public void limit(int lane, String limit) {
     limits.put(lane, limit);
   }
 
   @Override
-  public Optional<String> limitReached(int lane) {
+  public Optional<String> laneLimit(int lane) {
     return Optional.ofNullable(limits.get(lane));
   }
 
@@ -310,22 +298,17 @@ public final class ScriptedSubscription implements Subscription {
   }
 
   @Override
-  public boolean release(Delivery delivery, Duration delay) {
-    return !closed;
-  }
-
-  @Override
   public boolean holdsLanesAlone() {
     return sharing.holdsLanesAlone;
   }
 
   @Override
-  public boolean handsOutInTurns() {
+  public boolean deliversInTurns() {
     return inTurns;
   }
 
   @Override
-  public Duration lateness() {
+  public Duration maxLateness() {
     return sharing.lateness;
   }
 

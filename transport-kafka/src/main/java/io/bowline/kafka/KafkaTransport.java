@@ -24,6 +24,7 @@ import io.bowline.kafka.engine.send.ProducerOpener;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
+import io.bowline.transport.GroupStarting;
 import io.bowline.transport.Growable;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
@@ -35,6 +36,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.ReleasingSubscription;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -64,7 +66,7 @@ import org.slf4j.LoggerFactory;
  * A Kafka cluster: a lane is a partition, a group is a consumer group. Opened by {@link
  * KafkaTransportProvider}. Thread-safe.
  */
-final class KafkaTransport implements Transport {
+final class KafkaTransport implements Transport, GroupStarting {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaTransport.class);
 
   private static final int SHORT_MILLIS = 2_000;
@@ -258,8 +260,10 @@ final class KafkaTransport implements Transport {
   }
 
   @Override
-  public Optional<Growable> growable() {
-    return admin.growable();
+  public <C> Optional<C> capability(Class<C> type) {
+    return type == Growable.class
+        ? admin.growable().map(type::cast)
+        : Transport.super.capability(type);
   }
 
   @Override
@@ -312,7 +316,7 @@ final class KafkaTransport implements Transport {
             requests::progress);
     try {
       subscription.start();
-      return subscription;
+      return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
     } catch (RuntimeException e) {
       subscription.close();
       throw e;
@@ -333,7 +337,7 @@ final class KafkaTransport implements Transport {
   }
 
   @Override
-  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+  public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
     requireOpen("Starting group " + spec.group());
     int count = admin.partitions(spec.topic());
     Supplier<Consumer<byte[], byte[]>> members =

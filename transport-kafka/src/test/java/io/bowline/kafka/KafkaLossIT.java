@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.DryRunning;
 import io.bowline.transport.Loss;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
@@ -107,7 +108,7 @@ class KafkaLossIT {
     kafka.store(topic, 0, "b", "c");
     expire(2);
     try (Member looking = join()) {
-      looking.subscription.onlyLooks();
+      looking.subscription.capability(DryRunning.class).ifPresent(DryRunning::beginDryRun);
       looking.receive("c");
       assertEquals(List.of("0 RETENTION 1"), looking.missed());
     }

@@ -22,6 +22,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.Transports;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -290,7 +291,8 @@ final class KafkaReadingIT {
   }
 
   private boolean startAtNewest(String of) {
-    return transport.startGroup(new SubscriptionSpec(of, group, 100), Optional.empty());
+    return Capabilities.groupStarting(transport)
+        .start(new SubscriptionSpec(of, group, 100), Optional.empty());
   }
 
   @Test

@@ -25,6 +25,8 @@ import io.bowline.rabbitmq.engine.topology.RabbitTopics;
 import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
 import io.bowline.rabbitmq.engine.topology.TagBindings;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.GroupStarting;
+import io.bowline.transport.HeaderCodec;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.LetterQueues;
 import io.bowline.transport.Outgoing;
@@ -34,6 +36,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +48,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A connected RabbitMQ, with separate connections for publishing and consuming. Thread-safe. */
-final class RabbitTransport implements Transport {
+final class RabbitTransport implements Transport, GroupStarting, HeaderCodec {
   private static final Logger log = LoggerFactory.getLogger(RabbitTransport.class);
 
   private final RabbitSettings settings;
@@ -111,20 +114,25 @@ final class RabbitTransport implements Transport {
   }
 
   @Override
-  public byte[] encodeHeaderValue(Object value) {
+  public byte[] encode(Object value) {
     return HeaderValues.encode(value);
   }
 
   @Override
-  public Object decodeHeaderValue(byte[] encoded) {
+  public Object decode(byte[] encoded) {
     return HeaderValues.decode(encoded);
   }
 
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
+    RabbitSubscription subscription = join(spec, lanes);
+    return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
+  }
+
+  private RabbitSubscription join(SubscriptionSpec spec, LaneListener lanes) {
     Optional<String> named = settings.mapping().ofGroup(spec.topic(), spec.group());
     if (named.isPresent()) {
-      return subscribe(spec, new NamedQueue(named.get()), lanes);
+      return join(spec, new NamedQueue(named.get()), lanes);
     }
     Topic topic = topics.findAnew(spec.topic());
     TagBindings bindings = new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags());
@@ -140,7 +148,7 @@ final class RabbitTransport implements Transport {
     return open(membership, target(spec, queues, named), filtered, lanes);
   }
 
-  private Subscription subscribe(SubscriptionSpec spec, NamedQueue queue, LaneListener lanes) {
+  private RabbitSubscription join(SubscriptionSpec spec, NamedQueue queue, LaneListener lanes) {
     String what = "look for queue " + queue.name();
     QueueKind kind =
         topics.ask(what, channels -> queue.inspect(channels, spec.topic(), spec.group()));
@@ -159,11 +167,11 @@ final class RabbitTransport implements Transport {
     return new ConsumeTarget(spec.topic(), spec.group(), queues, usual, most, named);
   }
 
-  private Subscription open(
+  private RabbitSubscription open(
       Membership membership, ConsumeTarget target, boolean filtered, LaneListener lanes) {
     Reservation channels =
         connections.consuming().reserve(target.lanes(), settings.connectTimeout());
-    Supplier<Subscription> opening =
+    Supplier<RabbitSubscription> opening =
         () -> {
           Connection connection = channels.connection().await(settings.connectTimeout());
           connections.budget().requireRoom();
@@ -195,7 +203,7 @@ final class RabbitTransport implements Transport {
   }
 
   @Override
-  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+  public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
     if (time.isPresent()) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -210,8 +218,10 @@ final class RabbitTransport implements Transport {
   }
 
   @Override
-  public Optional<LetterQueues> letterQueues() {
-    return Optional.of(letters);
+  public <C> Optional<C> capability(Class<C> type) {
+    return type == LetterQueues.class
+        ? Optional.of(type.cast(letters))
+        : Transport.super.capability(type);
   }
 
   @Override

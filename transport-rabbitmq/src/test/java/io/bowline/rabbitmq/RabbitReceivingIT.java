@@ -33,6 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** What RabbitMQ does to those who consume, beyond what every broker does. */
+@SuppressWarnings("deprecation") // tests release
 final class RabbitReceivingIT {
   private final RabbitEnvironment env = new RabbitEnvironment();
 

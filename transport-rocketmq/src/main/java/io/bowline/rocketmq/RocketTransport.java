@@ -24,6 +24,7 @@ import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.ConsumingConnection;
+import io.bowline.transport.GroupStarting;
 import io.bowline.transport.Growth;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
@@ -38,6 +39,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +52,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** RocketMQ through its proxies. Thread-safe. */
-final class RocketTransport implements Transport {
+final class RocketTransport implements Transport, GroupStarting {
   private static final Logger log = LoggerFactory.getLogger(RocketTransport.class);
 
   private final RocketSettings settings;
@@ -181,7 +183,7 @@ final class RocketTransport implements Transport {
     RocketSubscription subscription =
         new RocketSubscription(member, receivers, intake, news, messages, listener);
     subscription.start();
-    return subscription;
+    return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
   }
 
   /** Prepares the group of a member again, in the background and once at a time. */
@@ -223,7 +225,7 @@ final class RocketTransport implements Transport {
   }
 
   @Override
-  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+  public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
     lanes(spec.topic()); // refuses a missing topic
     return admin.start(RocketNames.topic(spec.topic()), RocketNames.group(spec.group()), time);
   }

@@ -30,6 +30,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -138,7 +139,7 @@ final class RocketExistingIT {
             transport.subscribe(new SubscriptionSpec(topic, group, 100), Reading.ANY_LANE)) {
       List<Delivery> got = Reading.receive(member, some -> some.size() >= MESSAGES);
 
-      assertFalse(member.handsOutInTurns());
+      assertFalse(Capabilities.lossFacts(member).deliversInTurns());
       assertEquals(1, got.stream().map(Delivery::lane).distinct().count(), "lanes of one key");
     }
   }

@@ -18,6 +18,7 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,14 +118,14 @@ final class RocketLanesIT {
   void inAnOrderedGroupALaneWithoutRoomHoldsUpItsQueueAndNoOther() throws Exception {
     create(true);
     try (Subscription member = subscribe(transport, 32_000)) {
-      assertEquals(LANES, member.pausableLanes());
+      assertEquals(LANES, Capabilities.lanePausing(member).laneCount());
       send(LANES, i -> i, 1);
       acceptUntil(member, lane -> 100, () -> got.size() == LANES);
       String held = queue(got.stream().filter(each -> each.lane() == 0).findAny().orElseThrow());
       Set<Integer> elsewhere =
           lanes(got.stream().filter(each -> !queue(each).equals(held)).toList());
       assertTrue(elsewhere.size() < LANES - 1, "lane 0 shares its queue");
-      assertEquals(Optional.empty(), member.limitReached(0));
+      assertEquals(Optional.empty(), Capabilities.lanePausing(member).laneLimit(0));
       got.clear();
 
       send(100, i -> 0, 1);
@@ -132,10 +133,15 @@ final class RocketLanesIT {
       acceptUntil(
           member,
           RocketLanesIT::allButFirst,
-          () -> got.size() >= elsewhere.size() && member.limitReached(0).isPresent());
+          () ->
+              got.size() >= elsewhere.size()
+                  && Capabilities.lanePausing(member).laneLimit(0).isPresent());
       assertEquals(elsewhere, lanes(got));
-      assertTrue(member.limitReached(0).orElseThrow().contains("queue " + held));
-      assertEquals(Optional.empty(), member.limitReached(elsewhere.iterator().next()));
+      assertTrue(
+          Capabilities.lanePausing(member).laneLimit(0).orElseThrow().contains("queue " + held));
+      assertEquals(
+          Optional.empty(),
+          Capabilities.lanePausing(member).laneLimit(elsewhere.iterator().next()));
 
       acceptUntil(member, lane -> 100, () -> got.size() == 100 + LANES - 1);
       List<Long> offsets =
@@ -177,7 +183,7 @@ final class RocketLanesIT {
       send(LANES - 1, i -> i + 1, 1);
       acceptUntil(member, RocketLanesIT::allButFirst, () -> got.size() >= LANES - 1);
       assertEquals(IntStream.range(1, LANES).boxed().collect(Collectors.toSet()), lanes(got));
-      assertEquals(Optional.empty(), member.limitReached(0));
+      assertEquals(Optional.empty(), Capabilities.lanePausing(member).laneLimit(0));
 
       acceptUntil(member, lane -> 100, () -> got.size() == 400 + LANES - 1);
       assertTrue(got.stream().allMatch(each -> each.attempt() == 1));
@@ -191,8 +197,15 @@ final class RocketLanesIT {
     try (Transport brief = open("15s");
         Subscription member = subscribe(brief, 32_000)) {
       send(2_100, i -> 0, 1);
-      acceptUntil(member, RocketLanesIT::allButFirst, () -> member.limitReached(0).isPresent());
-      assertTrue(member.limitReached(0).orElseThrow().contains("2,000 RocketMQ leases"));
+      acceptUntil(
+          member,
+          RocketLanesIT::allButFirst,
+          () -> Capabilities.lanePausing(member).laneLimit(0).isPresent());
+      assertTrue(
+          Capabilities.lanePausing(member)
+              .laneLimit(0)
+              .orElseThrow()
+              .contains("2,000 RocketMQ leases"));
       try (Subscription other = subscribe(transport, 32_000)) {
         acceptUntil(
             other, lane -> 100, () -> member.poll(0, Duration.ZERO).isEmpty() && got.size() >= 100);
@@ -206,10 +219,13 @@ final class RocketLanesIT {
     create(false);
     try (Subscription member = subscribe(transport, 32_000)) {
       send(40, i -> 0, 1 << 20);
-      acceptUntil(member, RocketLanesIT::allButFirst, () -> member.limitReached(0).isPresent());
-      assertTrue(member.limitReached(0).orElseThrow().contains("32 MiB"));
+      acceptUntil(
+          member,
+          RocketLanesIT::allButFirst,
+          () -> Capabilities.lanePausing(member).laneLimit(0).isPresent());
+      assertTrue(Capabilities.lanePausing(member).laneLimit(0).orElseThrow().contains("32 MiB"));
       acceptUntil(member, lane -> 100, () -> got.size() == 40);
-      assertEquals(Optional.empty(), member.limitReached(0));
+      assertEquals(Optional.empty(), Capabilities.lanePausing(member).laneLimit(0));
     }
   }
 

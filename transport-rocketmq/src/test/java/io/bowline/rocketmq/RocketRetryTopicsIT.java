@@ -20,6 +20,7 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.engine.Capabilities;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Messages that a broker keeps for a group beside its topic: retries and its own dead letters. */
+@SuppressWarnings("deprecation") // tests release
 final class RocketRetryTopicsIT {
   private static final String ADDRESS = Servers.rocketmq().address();
 
@@ -120,7 +122,7 @@ final class RocketRetryTopicsIT {
       List<Delivery> got = Reading.receive(member, some -> some.size() >= MANY);
       assertEquals(IntStream.range(0, MANY).mapToObj(i -> "m" + i).toList(), texts(got));
       assertEquals(2, got.get(0).attempt());
-      assertFalse(member.handsOutInTurns());
+      assertFalse(Capabilities.lossFacts(member).deliversInTurns());
     }
     assertEquals(0, transport.admin().backlog(topic, group).messages());
     assertEquals(List.of(), losses.all);

@@ -24,17 +24,17 @@ final class TransportKitsTest {
     assertAllRun("Outage");
   }
 
-  /** The kit skips its tests of start positions for a transport that inherits the method. */
+  /** The kit skips its tests of start positions for a transport without the capability. */
   @Test
   void everyTransportStartsGroups() {
     List<SourceFile> files = Repository.files();
     Set<String> without = transports(files);
     files.stream()
         .filter(file -> file.name().endsWith("Transport.java"))
-        .filter(file -> file.text().contains("public boolean startGroup("))
+        .filter(file -> file.text().contains(", GroupStarting"))
         .map(SourceFile::module)
         .forEach(without::remove);
-    assertEquals(Set.of(), without, "transports without startGroup");
+    assertEquals(Set.of(), without, "transports without GroupStarting");
   }
 
   private static Set<String> transports(List<SourceFile> files) {

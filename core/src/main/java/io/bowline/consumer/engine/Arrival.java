@@ -16,6 +16,7 @@ import io.bowline.message.Watermark;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Fence;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.engine.Capabilities;
 import io.bowline.transport.engine.Seals;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,7 +89,10 @@ final class Arrival {
       }
     }
     for (ArrivalListener listener : listeners) {
-      listener.arrived(messages, !subscription.holdsLanesAlone(), subscription.pausableLanes());
+      listener.arrived(
+          messages,
+          !subscription.holdsLanesAlone(),
+          Capabilities.lanePausing(subscription).laneCount());
     }
     worker.add(messages, held.messages());
   }
@@ -108,7 +112,9 @@ final class Arrival {
       if (Fence.read(value, delivery.lane()).isEmpty()) {
         lane.sealed();
       } else {
-        listeners.forEach(listener -> listener.passedFence(lane, subscription.pausableLanes()));
+        listeners.forEach(
+            listener ->
+                listener.passedFence(lane, Capabilities.lanePausing(subscription).laneCount()));
       }
     } else if (warnings.allows("mark")) {
       log.warn(

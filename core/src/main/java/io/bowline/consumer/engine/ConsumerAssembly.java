@@ -45,6 +45,7 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Connected;
+import io.bowline.transport.Growable;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -256,7 +257,7 @@ public final class ConsumerAssembly {
             alarm.policy(),
             new BacklogNotifier(alarm.listener(), broker.machine()),
             (owned, lanes) -> team(gate, owned, lanes),
-            () -> broker.transport().growable().isPresent());
+            () -> broker.transport().capability(Growable.class).isPresent());
     return new BacklogMonitor(asked, broker.machine(), notifying, shed);
   }
 

@@ -3,6 +3,7 @@ package io.bowline.consumer.engine;
 
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -31,8 +32,8 @@ public record GroupStart(Optional<Instant> time) {
               .formatted(spec.group(), spec.topic(), time.get()));
     }
     String where = time.map(Instant::toString).orElse("the newest message");
-    if (transport.startGroup(
-        spec, time.map(at -> at.isBefore(Instant.EPOCH) ? Instant.EPOCH : at))) {
+    if (Capabilities.groupStarting(transport)
+        .start(spec, time.map(at -> at.isBefore(Instant.EPOCH) ? Instant.EPOCH : at))) {
       log.info(
           "Group {} is new on topic {}, and starts at {}: earlier messages are skipped",
           spec.group(),

@@ -8,6 +8,7 @@ import io.bowline.message.Lanes;
 import io.bowline.message.Received;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.engine.Capabilities;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -49,7 +50,7 @@ final class MisplacedMessages {
     }
     boolean binaryKeyFits =
         delivery.raw().key().filter(bytes -> Lanes.of(bytes, lanes) == delivery.lane()).isPresent();
-    int lanesOfTopic = subscription.pausableLanes();
+    int lanesOfTopic = Capabilities.lanePausing(subscription).laneCount();
     boolean addedByHand = lanesOfTopic % lanes != 0;
     if (message.stamp().isEmpty() || binaryKeyFits || addedByHand) {
       return;

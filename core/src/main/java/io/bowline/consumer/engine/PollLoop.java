@@ -28,14 +28,18 @@ import io.bowline.machine.Machine;
 import io.bowline.report.SentLog;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.LanePausing;
+import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.Transport;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +80,8 @@ final class PollLoop implements LaneAssignments.Settler {
   private final FinishedMessages finished = new FinishedMessages();
 
   private final Subscription subscription;
+  private final LanePausing pausing;
+  private final Optional<Prefetching> prefetching;
   private final Arrival arrival;
   private final PollWait pollWait;
   private final boolean holdsLanesAlone;
@@ -131,7 +137,9 @@ final class PollLoop implements LaneAssignments.Settler {
     this.meters = shared.meters;
     this.heldBacklog = shared.backlog.heldBacklog();
     this.subscription = transport.subscribe(settings.subscription(), lanes);
-    this.pollWait = new PollWait(subscription.handsOutAfterSettling());
+    this.pausing = Capabilities.lanePausing(subscription);
+    this.prefetching = subscription.capability(Prefetching.class);
+    this.pollWait = new PollWait(pausing.deliversAfterSettling());
     this.holdsLanesAlone = subscription.holdsLanesAlone();
 
     gaps.begin(subscription);
@@ -187,9 +195,7 @@ final class PollLoop implements LaneAssignments.Settler {
       awaitRoom(allPaused ? PollWait.FULL : PollWait.CATCH_UP);
       room = room();
     }
-    if (subscription.prefetches()) {
-      reportDemand();
-    }
+    prefetching.ifPresent(this::reportDemand);
     Duration wait = awaits ? Duration.ZERO : pollWait.next(held.messages());
     List<Delivery> deliveries = subscription.poll(room, rooms, wait);
     if (room > 0 && deliveries.isEmpty() && !awaits) {
@@ -204,7 +210,7 @@ final class PollLoop implements LaneAssignments.Settler {
   }
 
   private int room() {
-    int room = rooms.update(subscription.pausableLanes());
+    int room = rooms.update(pausing.laneCount());
     return gate.isPaused() ? 0 : room;
   }
 
@@ -218,11 +224,11 @@ final class PollLoop implements LaneAssignments.Settler {
   /** Whether whatever the broker had of this lane could arrive. */
   private boolean wasRead(int lane) {
     return rooms.takeUnpaused(lane)
-        && subscription.limitReached(lane).isEmpty()
-        && !subscription.waiting().containsKey(lane);
+        && pausing.laneLimit(lane).isEmpty()
+        && !pausing.fencedLanes().containsKey(lane);
   }
 
-  private void reportDemand() {
+  private void reportDemand(Prefetching ahead) {
     Instant now = clock.instant();
     if (now.isBefore(nextDemand)) {
       return;
@@ -230,7 +236,7 @@ final class PollLoop implements LaneAssignments.Settler {
     nextDemand = now.plus(DEMAND_INTERVAL);
     boolean wanted = rooms.left() > 0 && !isHalted();
     Set<Integer> starvedLanes = wanted ? runnable.starved(held.all(), now) : Set.of();
-    subscription.demand(wanted && running(held.all()) < settings.concurrency(), starvedLanes);
+    ahead.reportDemand(wanted && running(held.all()) < settings.concurrency(), starvedLanes);
   }
 
   private boolean isHalted() {
@@ -243,7 +249,7 @@ final class PollLoop implements LaneAssignments.Settler {
    */
   @Override
   public Duration finishBeforeLeaving(IntPredicate leaving, Duration longest) {
-    if (closed || !(subscription.prefetches() || wouldRedeliverMany(leaving))) {
+    if (closed || !(prefetching.isPresent() || wouldRedeliverMany(leaving))) {
       return longest;
     }
     Instant start = clock.instant();
@@ -251,7 +257,7 @@ final class PollLoop implements LaneAssignments.Settler {
     Instant graceEnds = in(RETRY_GRACE);
     while (!isHalted() && clock.instant().isBefore(deadline)) {
       int room = rooms.left();
-      take(subscription.pollPrefetched(room));
+      prefetching.ifPresent(ahead -> take(ahead.takePrefetched(room)));
       List<LaneMessages> left =
           held.all().stream().filter(lane -> leaving.test(lane.lane) && lane.messages > 0).toList();
       if (left.stream().anyMatch(lane -> RunnableMessages.in(lane) > 0)) {
@@ -377,7 +383,7 @@ final class PollLoop implements LaneAssignments.Settler {
     // Other transports are not polled meanwhile, which they must bear for as long as in a
     // rebalance.
     Duration finishing =
-        subscription.prefetches()
+        prefetching.isPresent()
             ? longest
             : Collections.min(List.of(longest, settings.leaveWithin()));
     whileClosing(() -> finishBeforeLeaving(lane -> true, finishing));
@@ -397,7 +403,7 @@ final class PollLoop implements LaneAssignments.Settler {
   private void awaitRunning(List<LaneMessages> leaving) {
     while (running(leaving) > 0 && clock.instant().isBefore(leaveBy)) {
       settle(finished.await(machine, 1, PollWait.BUSY));
-      if (held.messages() > 0 || !subscription.prefetches()) { // or it would fetch more to return
+      if (held.messages() > 0 || prefetching.isEmpty()) { // or it would fetch more to return
         subscription.poll(0, Duration.ZERO);
       }
     }

@@ -17,6 +17,7 @@ import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.engine.StoringConsumer;
+import io.bowline.transport.LetterQueues;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
@@ -135,7 +136,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     try {
       transport.lanes(copies.topic());
       transport
-          .letterQueues()
+          .capability(LetterQueues.class)
           .ifPresent(queues -> queues.keepLetters(copies.topic(), settings.group()));
     } catch (TransportException missing) {
       throw new TransportException(

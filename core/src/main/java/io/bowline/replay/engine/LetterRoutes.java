@@ -27,7 +27,7 @@ final class LetterRoutes {
   private final Map<String, Boolean> filtered = new BoundedMap<>(MAX_TOPICS);
 
   LetterRoutes(Transport transport, Selection selection) {
-    this.queues = transport.letterQueues();
+    this.queues = transport.capability(LetterQueues.class);
     this.admin = transport.admin();
     this.selection = selection;
     this.lastCopies =

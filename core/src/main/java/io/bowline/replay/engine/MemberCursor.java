@@ -3,13 +3,16 @@ package io.bowline.replay.engine;
 
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.DryRunning;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
+import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -57,7 +60,7 @@ final class MemberCursor implements BacklogCursor, LaneListener {
             this);
     this.lastHeard = time.now();
     try {
-      subscription.onlyLooks();
+      subscription.capability(DryRunning.class).ifPresent(DryRunning::beginDryRun);
     } catch (RuntimeException refused) {
       subscription.close();
       throw refused;
@@ -73,9 +76,9 @@ final class MemberCursor implements BacklogCursor, LaneListener {
   public List<Delivery> next(Duration wait) {
     int room = (int) Math.min(BATCH, limits.maxUnacknowledged() - countdown.passed());
     requireMore(room);
-    if (subscription.prefetches()) {
-      subscription.demand(true, Set.copyOf(lanes));
-    }
+    subscription
+        .capability(Prefetching.class)
+        .ifPresent(ahead -> ahead.reportDemand(true, Set.copyOf(lanes)));
     List<Delivery> fresh = new ArrayList<>();
     for (Delivery delivery : subscription.poll(room, wait)) {
       lastHeard = time.now();
@@ -98,7 +101,10 @@ final class MemberCursor implements BacklogCursor, LaneListener {
     }
     if (countdown.isKnown() && time.hasPassed(lastHeard, limits.quiet())) {
       Optional<String> limit =
-          lanes.stream().map(subscription::limitReached).flatMap(Optional::stream).findFirst();
+          lanes.stream()
+              .map(Capabilities.lanePausing(subscription)::laneLimit)
+              .flatMap(Optional::stream)
+              .findFirst();
       if (limit.isPresent()) {
         throw incomplete("a lane delivers no more without acknowledgements, as " + limit.get());
       }

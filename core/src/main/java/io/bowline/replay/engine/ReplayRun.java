@@ -19,6 +19,7 @@ import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -251,7 +252,7 @@ final class ReplayRun implements LaneListener {
   }
 
   private boolean awaitsOwnCopy() {
-    return rotation.awaitsOwnCopy(subscription.handsOutAfterSettling());
+    return rotation.awaitsOwnCopy(Capabilities.lanePausing(subscription).deliversAfterSettling());
   }
 
   private boolean isSilentFor(Duration span) {

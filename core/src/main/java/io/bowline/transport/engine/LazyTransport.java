@@ -6,7 +6,6 @@ import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Growable;
 import io.bowline.transport.LaneListener;
-import io.bowline.transport.LetterQueues;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.SendCallback;
@@ -15,7 +14,6 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -115,16 +113,6 @@ public final class LazyTransport implements Transport {
   }
 
   @Override
-  public byte[] encodeHeaderValue(Object value) {
-    return opened().encodeHeaderValue(value);
-  }
-
-  @Override
-  public Object decodeHeaderValue(byte[] encoded) {
-    return opened().decodeHeaderValue(encoded);
-  }
-
-  @Override
   public boolean keepsPipelinedOrder() {
     Transport known = open;
     return known != null && known.keepsPipelinedOrder();
@@ -141,20 +129,10 @@ public final class LazyTransport implements Transport {
     return opened().subscribe(spec, lanes);
   }
 
+  /** Producers ask for {@link Growable} on threads that must not wait for the connection. */
   @Override
-  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
-    return opened().startGroup(spec, time);
-  }
-
-  @Override
-  public Optional<Growable> growable() {
-    Transport known = open;
-    return known == null ? Optional.empty() : known.growable();
-  }
-
-  @Override
-  public Optional<LetterQueues> letterQueues() {
-    return opened().letterQueues();
+  public <C> Optional<C> capability(Class<C> type) {
+    return open == null && type == Growable.class ? Optional.empty() : opened().capability(type);
   }
 
   @Override

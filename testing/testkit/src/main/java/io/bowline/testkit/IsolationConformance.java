@@ -11,6 +11,7 @@ import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Traffic;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportConfig;
+import io.bowline.transport.engine.Capabilities;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -64,7 +65,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   private boolean deliversInBatches() {
     if (deliversInBatches == null) {
       try (Subscription subscription = subscribe(env().place(1))) {
-        deliversInBatches = subscription.handsOutAfterSettling();
+        deliversInBatches = Capabilities.lanePausing(subscription).deliversAfterSettling();
       }
     }
     return deliversInBatches;

@@ -18,6 +18,7 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportConfig;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -104,7 +105,10 @@ abstract class LaneRoomConformance extends FaultConformance {
               "a first delivery",
               () -> !take(subscription, MAX_POLL, lane -> 3, traffic).isEmpty(),
               () -> "none");
-      assertEquals(Traffic.LANES, subscription.pausableLanes(), "lanes that can be paused");
+      assertEquals(
+          Traffic.LANES,
+          Capabilities.lanePausing(subscription).laneCount(),
+          "lanes that can be paused");
       traffic.sendSpread(1, 100);
       traffic.sendSpread(2, 100);
       traffic.awaitHandled(

@@ -22,6 +22,7 @@ import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Member;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -202,7 +203,8 @@ abstract class SelectingConformance extends CopyingConformance {
   }
 
   private boolean startGroup(Place place, Optional<Instant> time) {
-    return ifSupported(() -> env().transport().startGroup(place.spec(), time));
+    return ifSupported(
+        () -> Capabilities.groupStarting(env().transport()).start(place.spec(), time));
   }
 
   @Test
@@ -216,7 +218,8 @@ abstract class SelectingConformance extends CopyingConformance {
     env().store(place, 0, "new");
     env().store(place, 1, "first of its lane");
     awaitBacklog(place.topic(), place.group(), 3);
-    assertFalse(env().transport().startGroup(fresh.spec(), Optional.empty()));
+    assertFalse(
+        Capabilities.groupStarting(env().transport()).start(fresh.spec(), Optional.empty()));
 
     awaitBacklog(place.topic(), fresh.group(), 2);
   }

@@ -16,6 +16,7 @@ import io.bowline.testkit.engine.broker.Samples;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -157,12 +158,12 @@ abstract class SharingConformance extends SettlingConformance {
     Place place = env().place(1);
     env().store(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
-      Duration before = subscription.lateness();
+      Duration before = Capabilities.lossFacts(subscription).maxLateness();
       env().awaitOne(subscription);
-      assertEquals(before, subscription.lateness());
+      assertEquals(before, Capabilities.lossFacts(subscription).maxLateness());
       assertTrue(before.toMillis() > 0, before::toString);
       assertTrue(before.compareTo(fixture().patience()) <= 0, before::toString);
-      if (subscription.handsOutInTurns()) {
+      if (Capabilities.lossFacts(subscription).deliversInTurns()) {
         assertTrue(before.compareTo(fixture().lease()) > 0, before::toString);
       }
     }

@@ -128,7 +128,7 @@ final class BrokenIsolation {
         }
 
         @Override
-        public int pausableLanes() {
+        public int laneCount() {
           return 0;
         }
       };

@@ -11,6 +11,7 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.Transport;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ final class BrokenSelections {
       TagFilter filter = spec.tags();
       return new Reading(healthy.subscribe(spec, lanes)) {
         @Override
-        public boolean filtersAtBroker() {
+        public boolean isFiltered() {
           return admits(filter);
         }
 
@@ -79,14 +80,14 @@ final class BrokenSelections {
 
   /** A transport that starts groups wrongly. */
   private abstract static class Starting extends BrokenKit {
-    abstract boolean start(Transport healthy, SubscriptionSpec spec);
+    abstract boolean startOn(Transport healthy, SubscriptionSpec spec);
 
     @Override
     Transport broken(Transport healthy) {
       return new Forwarding(healthy) {
         @Override
-        public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
-          return start(healthy, spec);
+        public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
+          return startOn(healthy, spec);
         }
       };
     }
@@ -95,8 +96,8 @@ final class BrokenSelections {
   @CaughtBy({"onlyANewGroupStartsAtTheNewestMessage", "aNewGroupStartsAtATime"})
   static final class StartsAtTheOldest extends Starting {
     @Override
-    boolean start(Transport healthy, SubscriptionSpec spec) {
-      return healthy.startGroup(spec, Optional.of(Instant.EPOCH));
+    boolean startOn(Transport healthy, SubscriptionSpec spec) {
+      return Capabilities.groupStarting(healthy).start(spec, Optional.of(Instant.EPOCH));
     }
   }
 
@@ -106,8 +107,8 @@ final class BrokenSelections {
   })
   static final class SkipsAtEachStart extends Starting {
     @Override
-    boolean start(Transport healthy, SubscriptionSpec spec) {
-      boolean isNew = healthy.startGroup(spec, Optional.empty());
+    boolean startOn(Transport healthy, SubscriptionSpec spec) {
+      boolean isNew = Capabilities.groupStarting(healthy).start(spec, Optional.empty());
       try (Subscription member = healthy.subscribe(spec, new IgnoringListener())) {
         member.poll(100, Duration.ZERO).forEach(member::accept);
       }

@@ -14,6 +14,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Transports that settle wrongly, one defect each. */
+@SuppressWarnings("deprecation") // tests release
 final class BrokenSettlements {
   private BrokenSettlements() {}
 

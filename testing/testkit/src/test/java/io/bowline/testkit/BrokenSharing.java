@@ -64,7 +64,7 @@ final class BrokenSharing {
     Subscription broken(Subscription healthy) {
       return new Reading(healthy) {
         @Override
-        public Duration lateness() {
+        public Duration maxLateness() {
           return Duration.ofDays(1);
         }
       };
@@ -79,7 +79,7 @@ final class BrokenSharing {
         private int asked;
 
         @Override
-        public Duration lateness() {
+        public Duration maxLateness() {
           return Duration.ofMillis(100L * ++asked);
         }
       };

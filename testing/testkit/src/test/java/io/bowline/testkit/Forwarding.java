@@ -3,12 +3,16 @@ package io.bowline.testkit;
 
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.GroupStarting;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.LanePausing;
+import io.bowline.transport.LossFacts;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntUnaryOperator;
 
 /** A transport that does what another does, for those that do one thing wrong. */
-class Forwarding implements Transport {
+class Forwarding implements Transport, GroupStarting {
   final Transport healthy;
 
   Forwarding(Transport healthy) {
@@ -40,8 +44,8 @@ class Forwarding implements Transport {
   }
 
   @Override
-  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
-    return healthy.startGroup(spec, time);
+  public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
+    return Capabilities.groupStarting(healthy).start(spec, time);
   }
 
   @Override
@@ -55,7 +59,7 @@ class Forwarding implements Transport {
   }
 
   /** A subscription that does what another does. */
-  static class Reading implements Subscription {
+  static class Reading implements Subscription, LanePausing, LossFacts {
     final Subscription healthy;
 
     Reading(Subscription healthy) {
@@ -73,13 +77,13 @@ class Forwarding implements Transport {
     }
 
     @Override
-    public int pausableLanes() {
-      return healthy.pausableLanes();
+    public int laneCount() {
+      return Capabilities.lanePausing(healthy).laneCount();
     }
 
     @Override
-    public Optional<String> limitReached(int lane) {
-      return healthy.limitReached(lane);
+    public Optional<String> laneLimit(int lane) {
+      return Capabilities.lanePausing(healthy).laneLimit(lane);
     }
 
     @Override
@@ -93,6 +97,7 @@ class Forwarding implements Transport {
     }
 
     @Override
+    @SuppressWarnings("deprecation")
     public boolean release(Delivery delivery, Duration delay) {
       return healthy.release(delivery, delay);
     }
@@ -103,13 +108,13 @@ class Forwarding implements Transport {
     }
 
     @Override
-    public boolean handsOutInTurns() {
-      return healthy.handsOutInTurns();
+    public boolean deliversInTurns() {
+      return Capabilities.lossFacts(healthy).deliversInTurns();
     }
 
     @Override
-    public Duration lateness() {
-      return healthy.lateness();
+    public Duration maxLateness() {
+      return Capabilities.lossFacts(healthy).maxLateness();
     }
 
     @Override

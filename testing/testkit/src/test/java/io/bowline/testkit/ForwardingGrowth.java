@@ -16,12 +16,7 @@ class ForwardingGrowth extends Forwarding implements Growable {
 
   ForwardingGrowth(Transport healthy) {
     super(healthy);
-    this.broker = healthy.growable().orElseThrow();
-  }
-
-  @Override
-  public Optional<Growable> growable() {
-    return Optional.of(this);
+    this.broker = healthy.capability(Growable.class).orElseThrow();
   }
 
   @Override
@@ -34,7 +29,7 @@ class ForwardingGrowth extends Forwarding implements Growable {
 
       @Override
       public Optional<Growable> growable() {
-        return ForwardingGrowth.this.growable();
+        return capability(Growable.class);
       }
     };
   }

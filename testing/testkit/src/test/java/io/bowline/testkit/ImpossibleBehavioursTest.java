@@ -5,11 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectMethod;
 
-import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,20 +36,13 @@ final class ImpossibleBehavioursTest {
     }
   }
 
-  /** As a transport that was written before {@code startGroup} existed. */
   static final class WithoutStarts extends BrokenKit {
     @Override
     Transport broken(Transport healthy) {
-      Transport older =
-          (Transport)
-              Proxy.newProxyInstance(
-                  Transport.class.getClassLoader(),
-                  new Class<?>[] {Transport.class},
-                  InvocationHandler::invokeDefault);
       return new Forwarding(healthy) {
         @Override
-        public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
-          return older.startGroup(spec, time);
+        public <C> Optional<C> capability(Class<C> type) {
+          return Optional.empty();
         }
       };
     }

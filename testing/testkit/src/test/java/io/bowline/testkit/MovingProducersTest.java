@@ -114,7 +114,7 @@ final class MovingProducersTest {
     topic.send(producer);
     AtomicInteger failures = new AtomicInteger();
     broker.failMatching(message -> message.lane() == 3 && failures.incrementAndGet() > 0);
-    Growable growth = env.transport().growable().orElseThrow();
+    Growable growth = env.transport().capability(Growable.class).orElseThrow();
     growth.advance(topic.name(), new Growth(2, 4, Growth.State.PLANNED));
     growth.advance(topic.name(), new Growth(2, 4, Growth.State.MOVING));
     Patience.until("a fence has failed", () -> failures.get() > 0);

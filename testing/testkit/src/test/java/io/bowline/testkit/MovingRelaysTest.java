@@ -73,7 +73,7 @@ final class MovingRelaysTest {
   }
 
   private void beginGrowth() {
-    Growable growth = env.transport().growable().orElseThrow();
+    Growable growth = env.transport().capability(Growable.class).orElseThrow();
     growth.advance(topic.name(), new Growth(2, 4, Growth.State.PLANNED));
     growth.advance(topic.name(), new Growth(2, 4, Growth.State.MOVING));
   }

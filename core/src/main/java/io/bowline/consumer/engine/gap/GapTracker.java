@@ -17,6 +17,7 @@ import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Loss;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -91,14 +92,19 @@ public final class GapTracker {
 
   /** Starts as the subscription allows. */
   public void begin(Subscription subscription) {
-    detector = new GapDetector(settings.topic(), settings.group(), subscription.lateness());
-    awaited = new LossesAwaitingNumbers(losses, subscription.lateness().toMillis());
-    compacts = subscription::compacts;
-    if (subscription.filtersAtBroker()) {
+    detector =
+        new GapDetector(
+            settings.topic(), settings.group(), Capabilities.lossFacts(subscription).maxLateness());
+    awaited =
+        new LossesAwaitingNumbers(
+            losses, Capabilities.lossFacts(subscription).maxLateness().toMillis());
+    compacts = Capabilities.lossFacts(subscription)::isCompacted;
+    if (Capabilities.lossFacts(subscription).isFiltered()) {
       logFilter();
       return;
     }
-    boolean inTurns = !subscription.holdsLanesAlone() && subscription.handsOutInTurns();
+    boolean inTurns =
+        !subscription.holdsLanesAlone() && Capabilities.lossFacts(subscription).deliversInTurns();
     if (inTurns && claims != null) {
       turns = new RotatingLanes(subscription, detector, claims, held);
     }

@@ -7,6 +7,7 @@ import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.engine.GapDetector;
 import io.bowline.message.Watermark;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.engine.Capabilities;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -40,7 +41,7 @@ public final class RotatingLanes {
   /** A batch arrives; whether the broker still delivers in turns. */
   public boolean arriving() {
     begun.clear();
-    boolean kept = subscription.handsOutInTurns();
+    boolean kept = Capabilities.lossFacts(subscription).deliversInTurns();
     if (!kept) {
       claims.lanes().forEach(this::forget);
     }

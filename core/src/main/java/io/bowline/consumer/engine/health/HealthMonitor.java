@@ -14,7 +14,9 @@ import io.bowline.consumer.engine.held.Call;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -188,9 +190,13 @@ public final class HealthMonitor {
     held = sweep.over(memory, ofOtherSources.get(), heldSince, now);
     flow =
         new Flow(
-            waitingLanes.over(memory, subscription::limitReached, subscription.prefetches(), now),
+            waitingLanes.over(
+                memory,
+                Capabilities.lanePausing(subscription)::laneLimit,
+                subscription.capability(Prefetching.class).isPresent(),
+                now),
             subscription.readFailure().map(why -> unreadable(why, now)).orElse(null),
-            fenced(subscription.waiting(), now));
+            fenced(Capabilities.lanePausing(subscription).fencedLanes(), now));
     return true;
   }
 

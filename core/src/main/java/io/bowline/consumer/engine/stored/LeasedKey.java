@@ -12,6 +12,7 @@ import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredMessage;
 import io.bowline.retrystore.engine.Envelope;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -80,7 +81,10 @@ final class LeasedKey implements InFlightMessage.Source {
   void add(StoredMessage row, StoreParts parts) {
     StoredMessage.Content content = row.content();
     Delivery delivery =
-        Envelope.read(content.envelope(), content.body(), parts.transport()::decodeHeaderValue);
+        Envelope.read(
+            content.envelope(),
+            content.body(),
+            Capabilities.headerCodec(parts.transport())::decode);
     Received original = delivery.asReceived();
     Received message =
         row.skipped() ? original : row.editedBody().map(original::withBody).orElse(original);

@@ -16,6 +16,7 @@ import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredKey;
+import io.bowline.transport.Growable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -71,7 +72,8 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
 
   @Override
   public void arrived(List<InFlightMessage> messages, boolean shared, int ofTopic) {
-    if (lanes.arrived(messages, shared, parts.transport().growable().isPresent() ? ofTopic : 0)) {
+    if (lanes.arrived(
+        messages, shared, parts.transport().capability(Growable.class).isPresent() ? ofTopic : 0)) {
       thread.wake();
     }
   }

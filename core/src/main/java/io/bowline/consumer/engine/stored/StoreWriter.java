@@ -12,6 +12,7 @@ import io.bowline.retrystore.RetryQueues.Append;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredMessage.Content;
 import io.bowline.retrystore.engine.Envelope;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -298,7 +299,7 @@ final class StoreWriter {
   private Content encode(InFlightMessage inFlight) {
     return new Content(
         inFlight.message.id(),
-        Envelope.of(inFlight.delivery, parts.transport()::encodeHeaderValue),
+        Envelope.of(inFlight.delivery, Capabilities.headerCodec(parts.transport())::encode),
         inFlight.message.body(),
         inFlight.countedCalls(),
         inFlight.deferrals);

@@ -88,7 +88,7 @@ final class LaneCounts {
           Verdict.NOT_STORED,
           "topic " + topic.name + " has " + count + " lanes, by what the broker says");
     }
-    Growable broker = transport.growable().orElse(null);
+    Growable broker = transport.capability(Growable.class).orElse(null);
     if (broker == null) {
       topic.resume(count);
       return;
@@ -155,7 +155,7 @@ final class LaneCounts {
 
   /** A broker that has not heard of new lanes yet must not undo a move. */
   private boolean mayBeOutdated(TopicRoute topic, int count) {
-    Growable broker = transport.growable().orElse(null);
+    Growable broker = transport.capability(Growable.class).orElse(null);
     if (broker == null) {
       return false;
     }

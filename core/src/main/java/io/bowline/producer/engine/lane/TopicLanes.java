@@ -124,7 +124,7 @@ public final class TopicLanes {
       try {
         if (known.get(name) == topic) { // otherwise another lookup has failed meanwhile
           counts.start(topic);
-          transport.growable().ifPresent(this::planChecks);
+          transport.capability(Growable.class).ifPresent(this::planChecks);
           return topic;
         }
       } finally {
@@ -138,7 +138,7 @@ public final class TopicLanes {
 
   /** Later messages wait for a lookup that begins after this call, if topics can grow. */
   public void lookUpAgain() {
-    if (transport.growable().isPresent()) {
+    if (transport.capability(Growable.class).isPresent()) {
       lookups.clear();
     }
   }

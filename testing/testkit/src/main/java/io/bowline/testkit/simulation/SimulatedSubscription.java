@@ -5,6 +5,7 @@ import io.bowline.testkit.simulation.SimulatedBroker.Kept;
 import io.bowline.testkit.simulation.SimulatedBroker.Lane;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.LanePausing;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
@@ -23,7 +24,7 @@ import java.util.TreeSet;
 import java.util.function.IntUnaryOperator;
 
 /** A member of the simulated group. Its settlements reach the broker with its next poll. */
-final class SimulatedSubscription implements Subscription {
+final class SimulatedSubscription implements Subscription, LanePausing {
   private final SimulatedBroker broker;
   private final SimulatedMachine machine;
   private final SubscriptionSpec spec;
@@ -111,7 +112,7 @@ final class SimulatedSubscription implements Subscription {
   /** Takes one message of each lane in turn, as far as each has room. */
   private List<Delivery> take(int max, IntUnaryOperator room) {
     int extra = broker.flaw() == BrokerFlaw.HANDS_OUT_TOO_MANY ? spec.maxUnsettled() : 0;
-    int lanes = pausableLanes();
+    int lanes = laneCount();
     Deque<Deque<Kept>> turns = new ArrayDeque<>();
     for (int i = 0; i < lanes; i++) {
       int lane = (turn + i) % lanes;
@@ -239,18 +240,6 @@ final class SimulatedSubscription implements Subscription {
     return true;
   }
 
-  @Override
-  public boolean release(Delivery delivery, Duration delay) {
-    SimulatedDelivery ours = (SimulatedDelivery) delivery;
-    if (!isOurs(ours)) {
-      return false;
-    }
-    ours.settled = true;
-    unsettled--;
-    machine.time().after(broker.machine(), delay, () -> ours.kept.holder = null);
-    return true;
-  }
-
   private void flush() {
     if (broker.isDown() || !broker.isMember(this)) {
       return;
@@ -266,12 +255,12 @@ final class SimulatedSubscription implements Subscription {
   }
 
   @Override
-  public int pausableLanes() {
+  public int laneCount() {
     return broker.lanes(spec.topic()).size();
   }
 
   @Override
-  public Optional<String> limitReached(int lane) {
+  public Optional<String> laneLimit(int lane) {
     boolean reached = lane(lane).next > endOfSpan(lane) && !anyFree(lane);
     return reached && !broker.has(IsolationFlaw.HIDES_THE_LIMIT_OF_A_LANE)
         ? Optional.of("its span of " + spec.maxSpan() + " messages is used up")

@@ -178,8 +178,10 @@ final class SimulatedTransport implements Transport {
   }
 
   @Override
-  public Optional<Growable> growable() {
-    return broker.growth().map(any -> new SimulatedGrowth(broker, this));
+  public <C> Optional<C> capability(Class<C> type) {
+    return type == Growable.class
+        ? broker.growth().map(any -> type.cast(new SimulatedGrowth(broker, this)))
+        : Optional.empty();
   }
 
   @Override

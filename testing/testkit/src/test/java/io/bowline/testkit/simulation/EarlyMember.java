@@ -42,13 +42,8 @@ final class EarlyMember implements Transport {
     }
 
     @Override
-    public int pausableLanes() {
-      return real.pausableLanes();
-    }
-
-    @Override
-    public Optional<String> limitReached(int lane) {
-      return real.limitReached(lane);
+    public <C> Optional<C> capability(Class<C> type) {
+      return real.capability(type);
     }
 
     @Override
@@ -58,11 +53,6 @@ final class EarlyMember implements Transport {
 
     @Override
     public boolean accept(Delivery delivery) {
-      return true;
-    }
-
-    @Override
-    public boolean release(Delivery delivery, Duration delay) {
       return true;
     }
 

@@ -9,6 +9,7 @@ import io.bowline.testkit.simulation.RetryLedger.Sent;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.LanePausing;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
@@ -197,7 +198,7 @@ final class RetryBroker {
   }
 
   /** Its acknowledgements reach the broker at the end of its next poll. */
-  private final class Member implements Subscription {
+  private final class Member implements Subscription, LanePausing {
     final SimulatedMachine machine;
     final Set<Integer> assigned = new TreeSet<>();
     private final LaneListener listener;
@@ -345,12 +346,7 @@ final class RetryBroker {
     }
 
     @Override
-    public boolean release(Delivery delivery, Duration delay) {
-      throw new UnsupportedOperationException("Consumers release no delivery");
-    }
-
-    @Override
-    public int pausableLanes() {
+    public int laneCount() {
       return LANES;
     }
 

@@ -23,7 +23,6 @@ final class GroupLane {
   static final class Pending {
     final StoredMessage stored;
     int attempts;
-    long notBefore = System.nanoTime();
     @Nullable Membership holder;
     final @Nullable Fence fence;
 
@@ -78,20 +77,15 @@ final class GroupLane {
         : OptionalLong.of(pending.firstEntry().getValue().stored.since());
   }
 
-  /** Delivers the oldest message that is due at this time and before any closed fence; or null. */
-  @Nullable MemoryDelivery take(Membership member, long now, Predicate<Fence> open) {
-    for (Pending next : available.values()) {
-      if (next.fence != null && !open.test(next.fence)) {
-        return null;
-      }
-      if (next.notBefore - now <= 0) {
-        available.remove(next.stored.offset());
-        next.holder = member;
-        next.attempts++;
-        return new MemoryDelivery(next.stored, next.attempts, member);
-      }
+  /** Delivers the oldest available message; null if there is none, or it is a closed fence. */
+  @Nullable MemoryDelivery take(Membership member, Predicate<Fence> open) {
+    if (available.isEmpty() || !nextFence().map(open::test).orElse(true)) {
+      return null;
     }
-    return null;
+    Pending next = available.pollFirstEntry().getValue();
+    next.holder = member;
+    next.attempts++;
+    return new MemoryDelivery(next.stored, next.attempts, member);
   }
 
   /** Whether the member still holds this delivery. */
@@ -103,22 +97,11 @@ final class GroupLane {
         && owner == delivery.member();
   }
 
-  /** Releases a delivery, for redelivery after this many nanoseconds at the earliest. */
-  void putBack(MemoryDelivery delivery, long delayNanos) {
-    Pending held = pending.get(delivery.offset());
-    if (held != null) {
-      held.holder = null;
-      held.notBefore = System.nanoTime() + delayNanos;
-      available.put(delivery.offset(), held);
-    }
-  }
-
   /** Releases all deliveries of an owner that has gone. */
   void free() {
     for (Pending held : pending.values()) {
       if (held.holder != null) {
         held.holder = null;
-        held.notBefore = System.nanoTime();
         available.put(held.stored.offset(), held);
       }
     }

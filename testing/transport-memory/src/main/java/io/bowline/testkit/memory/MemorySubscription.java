@@ -4,6 +4,8 @@ package io.bowline.testkit.memory;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Fence;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.LanePausing;
+import io.bowline.transport.LossFacts;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -19,23 +21,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntUnaryOperator;
 
 /** A member of a group. Settlements are sent with the next poll, as with a real broker. */
-final class MemorySubscription implements Subscription {
-  /** The longest wait before leases and delays are checked again. */
+final class MemorySubscription implements Subscription, LanePausing, LossFacts {
+  /** The longest wait before leases are checked again. */
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final MemoryTransport transport;
   private final InMemoryBroker broker;
   private final Group group;
   private final LaneListener listener;
-  private final List<Settlement> settlements = new ArrayList<>();
+  private final List<MemoryDelivery> settlements = new ArrayList<>();
   private final Set<Integer> assigned = new TreeSet<>();
   private Membership member;
   private boolean closed;
 
   /** The lane whose turn is next. */
   private int turn;
-
-  private record Settlement(MemoryDelivery delivery, boolean accepted, long delayNanos) {}
 
   /** Joins the group. The caller holds the broker's lock. */
   MemorySubscription(MemoryTransport transport, Group group, LaneListener listener) {
@@ -103,10 +103,9 @@ final class MemorySubscription implements Subscription {
       open += left[lane] > 0 ? 1 : 0;
     }
     List<MemoryDelivery> taken = new ArrayList<>();
-    long now = System.nanoTime();
     for (int lane = turn; open > 0 && taken.size() < max; lane = (lane + 1) % left.length) {
       if (left[lane] > 0) {
-        MemoryDelivery next = group.lanes.get(lane).take(member, now, group::isOpen);
+        MemoryDelivery next = group.lanes.get(lane).take(member, group::isOpen);
         left[lane] = next == null ? 0 : left[lane] - 1;
         open -= left[lane] == 0 ? 1 : 0;
         if (next != null) {
@@ -174,12 +173,22 @@ final class MemorySubscription implements Subscription {
 
   @Override
   public boolean accept(Delivery delivery) {
-    return settle(new Settlement(ours(delivery), true, 0));
+    if (!isUnsettled(delivery)) {
+      return false;
+    }
+    MemoryDelivery ours = ours(delivery);
+    ours.settled = true;
+    settlements.add(ours);
+    return true;
   }
 
-  @Override
-  public boolean release(Delivery delivery, Duration delay) {
-    return settle(new Settlement(ours(delivery), false, delay.toNanos()));
+  /** Whether this member could still accept a delivery. */
+  boolean isUnsettled(Delivery delivery) {
+    MemoryDelivery ours = ours(delivery);
+    return !closed
+        && !ours.settled
+        && ours.member() == member
+        && broker.locked(() -> stillOurs(ours));
   }
 
   private static MemoryDelivery ours(Delivery delivery) {
@@ -187,19 +196,6 @@ final class MemorySubscription implements Subscription {
       return ours;
     }
     throw new IllegalArgumentException("Not a delivery of this subscription: " + delivery);
-  }
-
-  private boolean settle(Settlement settlement) {
-    MemoryDelivery delivery = settlement.delivery;
-    if (closed || delivery.settled || delivery.member() != member) {
-      return false;
-    }
-    boolean held = broker.locked(() -> stillOurs(delivery));
-    if (held) {
-      delivery.settled = true;
-      settlements.add(settlement);
-    }
-    return held;
   }
 
   private boolean stillOurs(MemoryDelivery delivery) {
@@ -221,26 +217,20 @@ final class MemorySubscription implements Subscription {
         });
   }
 
-  private void apply(Settlement settlement) {
-    MemoryDelivery delivery = settlement.delivery;
-    GroupLane lane = group.lanes.get(delivery.lane());
-    if (!lane.owns(delivery)) {
-      return;
-    }
-    if (settlement.accepted) {
-      lane.forget(delivery.offset());
-    } else {
-      lane.putBack(delivery, settlement.delayNanos);
+  private void apply(MemoryDelivery accepted) {
+    GroupLane lane = group.lanes.get(accepted.lane());
+    if (lane.owns(accepted)) {
+      lane.forget(accepted.offset());
     }
   }
 
   @Override
-  public int pausableLanes() {
+  public int laneCount() {
     return broker.locked(group.lanes::size);
   }
 
   @Override
-  public Map<Integer, Integer> waiting() {
+  public Map<Integer, Integer> fencedLanes() {
     return broker.locked(
         () -> {
           Map<Integer, Integer> parents = new TreeMap<>();
@@ -267,7 +257,7 @@ final class MemorySubscription implements Subscription {
 
   /** A lane is delivered in the order of its offsets, so nothing arrives late. */
   @Override
-  public Duration lateness() {
+  public Duration maxLateness() {
     return Duration.ofSeconds(1);
   }
 

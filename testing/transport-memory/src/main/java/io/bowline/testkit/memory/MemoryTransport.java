@@ -5,6 +5,7 @@ import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.ConsumingConnection;
+import io.bowline.transport.GroupStarting;
 import io.bowline.transport.Growable;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
@@ -19,6 +20,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,7 +36,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /** A client of an {@link InMemoryBroker}. */
-final class MemoryTransport implements Transport {
+final class MemoryTransport implements Transport, GroupStarting {
   private static final String LEASE = "lease.ms";
   private static final Duration DEFAULT_LEASE = Duration.ofSeconds(10);
 
@@ -102,22 +104,25 @@ final class MemoryTransport implements Transport {
 
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
-    return answered(
-        "Subscribing to " + spec.topic(),
-        () ->
-            new MemorySubscription(this, broker.existing(spec.topic()).group(spec.group()), lanes));
+    MemorySubscription subscription =
+        answered(
+            "Subscribing to " + spec.topic(),
+            () ->
+                new MemorySubscription(
+                    this, broker.existing(spec.topic()).group(spec.group()), lanes));
+    return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
   }
 
   @Override
-  public boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
+  public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
     return answered(
         "Starting group " + spec.group(),
         () -> broker.existing(spec.topic()).start(spec.group(), time));
   }
 
   @Override
-  public Optional<Growable> growable() {
-    return growth;
+  public <C> Optional<C> capability(Class<C> type) {
+    return type == Growable.class ? growth.map(type::cast) : Transport.super.capability(type);
   }
 
   @Override

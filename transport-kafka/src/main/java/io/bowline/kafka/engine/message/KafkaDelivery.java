@@ -150,9 +150,4 @@ public final class KafkaDelivery implements Delivery {
     settled = true;
     return first;
   }
-
-  /** A delivery of this record for one more attempt. */
-  public KafkaDelivery again() {
-    return new KafkaDelivery(record, generation, attempt + 1);
-  }
 }

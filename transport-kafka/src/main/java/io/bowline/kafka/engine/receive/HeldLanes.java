@@ -110,16 +110,6 @@ final class HeldLanes {
     return attempts == null ? 0 : attempts;
   }
 
-  /** Hands out a released delivery for another attempt. */
-  KafkaDelivery handOutAgain(KafkaDelivery delivery) {
-    KafkaDelivery again = delivery.again();
-    PartitionProgress progress = held.get(delivery.lane());
-    if (progress != null) {
-      progress.handedOut(again.offset(), again.attempt());
-    }
-    return again;
-  }
-
   /** Everything below this offset was handed out; the rest are gaps. */
   void nothingBefore(int lane, OffsetAndMetadata next) {
     PartitionProgress progress = held.get(lane);

@@ -8,8 +8,11 @@ import io.bowline.kafka.engine.connect.ReadAhead;
 import io.bowline.kafka.engine.connect.Uninterrupted;
 import io.bowline.kafka.engine.message.KafkaDelivery;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.DryRunning;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.LanePausing;
 import io.bowline.transport.Loss;
+import io.bowline.transport.LossFacts;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
@@ -43,10 +46,9 @@ import org.slf4j.LoggerFactory;
 /**
  * A member of a consumer group. Accepting a message only marks it. Polls commit, for each lane, the
  * offset of the oldest message that was not accepted, once in {@link
- * SubscriptionSpec#commitInterval}. A released message is kept here, which also holds back the
- * commit. Confined to the polling thread.
+ * SubscriptionSpec#commitInterval}. Confined to the polling thread.
  */
-public final class KafkaSubscription implements Subscription {
+public final class KafkaSubscription implements Subscription, LanePausing, LossFacts, DryRunning {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSubscription.class);
 
   /** The pause after an exception from which the client may recover. */
@@ -75,7 +77,6 @@ public final class KafkaSubscription implements Subscription {
   private final ReadAhead readAhead;
   private final FetchedRecords fetched;
   private final Fences fences;
-  private final HeldDeliveries released = new HeldDeliveries();
   private OffsetCommits commits;
   private final StartPositions positions;
   private final Rebalances rebalances;
@@ -170,12 +171,12 @@ public final class KafkaSubscription implements Subscription {
   }
 
   @Override
-  public int pausableLanes() {
+  public int laneCount() {
     return Math.max(readAhead.lanes(), watch.lanes());
   }
 
   @Override
-  public Optional<String> limitReached(int lane) {
+  public Optional<String> laneLimit(int lane) {
     if (lanes.atSpanLimit(lane)) {
       return Optional.of(
           String.format(
@@ -183,19 +184,11 @@ public final class KafkaSubscription implements Subscription {
               "it was read %,d offsets beyond its oldest unsettled message (maxSpan)",
               spec.maxSpan()));
     }
-    return holdsTooMany(lane)
-        ? Optional.of("its released messages use up its share of maxUnsettled")
-        : Optional.empty();
-  }
-
-  /** Released messages are kept here, so a lane with more than its share gets no new ones. */
-  private boolean holdsTooMany(int lane) {
-    return released.size() >= spec.maxUnsettled()
-        && released.size(lane) >= Math.max(1, spec.maxUnsettled() / pausableLanes());
+    return Optional.empty();
   }
 
   @Override
-  public Map<Integer, Integer> waiting() {
+  public Map<Integer, Integer> fencedLanes() {
     return fences.waiting();
   }
 
@@ -214,7 +207,7 @@ public final class KafkaSubscription implements Subscription {
   }
 
   @Override
-  public void onlyLooks() {
+  public void beginDryRun() {
     lanes.commitNothing();
     fences.ignore();
   }
@@ -253,13 +246,11 @@ public final class KafkaSubscription implements Subscription {
   }
 
   private void gather(int max, IntUnaryOperator room, long end, List<Delivery> found) {
-    IntUnaryOperator forFetched = lane -> holdsTooMany(lane) ? 0 : room.applyAsInt(lane);
     long now = System.nanoTime();
     long wait = Math.max(0, Math.min(end - now, commits.untilDue(now)));
     fences.check(now);
-    if (max > 0) {
-      boolean ready = fetched.ready(forFetched) > 0 || released.anyDue(now, room);
-      wait = ready ? 0 : Math.min(wait, released.untilNext(now).orElse(Long.MAX_VALUE));
+    if (max > 0 && fetched.ready(room) > 0) {
+      wait = 0;
     }
     boolean fetches = max == 0 || !fetched.haveEnoughOfQuickLanes(now);
     if (fetches) {
@@ -267,27 +258,10 @@ public final class KafkaSubscription implements Subscription {
     } else {
       LockSupport.parkNanos(Math.min(WAITING_POLL_NANOS, wait));
     }
-    if (released.size() == 0) {
-      fetched.handOut(max, room, found);
-    } else {
-      Map<Integer, Integer> again = handOutReleased(max, room, found);
-      IntUnaryOperator left = lane -> forFetched.applyAsInt(lane) - again.getOrDefault(lane, 0);
-      fetched.handOut(max - found.size(), left, found);
-    }
+    fetched.handOut(max, room, found);
     if (fetches) {
       orEnd(this::trim);
     }
-  }
-
-  /** Returns how many of each lane were handed out. */
-  private Map<Integer, Integer> handOutReleased(
-      int max, IntUnaryOperator room, List<Delivery> found) {
-    Map<Integer, Integer> counts = new HashMap<>();
-    for (KafkaDelivery delivery : released.take(System.nanoTime(), max, room)) {
-      found.add(lanes.handOutAgain(delivery));
-      counts.merge(delivery.lane(), 1, Integer::sum);
-    }
-    return counts;
   }
 
   private void orEnd(Runnable call) {
@@ -398,7 +372,6 @@ public final class KafkaSubscription implements Subscription {
     Set<Integer> one = Set.of(lane);
     lanes.forget(one);
     fetched.drop(one);
-    released.drop(one);
     lanes.assign(one);
     lanes.startsAt(lane, offset, false);
     rebalances.startOver(lane);
@@ -460,14 +433,9 @@ public final class KafkaSubscription implements Subscription {
     return lanes.isOurs(ours) && ours.settle() && lanes.succeeded(ours);
   }
 
-  @Override
-  public boolean release(Delivery delivery, Duration delay) {
-    KafkaDelivery ours = ours(delivery);
-    if (!lanes.isOurs(ours) || !ours.settle()) {
-      return false;
-    }
-    released.hold(ours, System.nanoTime() + Math.max(0, delay.toNanos()));
-    return true;
+  /** Whether this member could still accept a delivery. */
+  public boolean isUnsettled(Delivery delivery) {
+    return lanes.isOurs(ours(delivery));
   }
 
   private static KafkaDelivery ours(Delivery delivery) {
@@ -516,14 +484,13 @@ public final class KafkaSubscription implements Subscription {
   void drop(Set<Integer> gone) {
     lanes.drop(gone);
     fetched.drop(gone);
-    released.drop(gone);
     failedPolls.drop(gone);
     paused.gone(gone);
     positions.drop(gone);
   }
 
   @Override
-  public boolean compacts() {
+  public boolean isCompacted() {
     return compaction.compacts();
   }
 
@@ -533,7 +500,7 @@ public final class KafkaSubscription implements Subscription {
   }
 
   @Override
-  public Duration lateness() {
+  public Duration maxLateness() {
     return Duration.ofSeconds(1); // partitions are read by offset: nothing arrives late
   }
 

@@ -34,6 +34,7 @@ import io.bowline.testkit.servers.LocalKafkaListener;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Credentials;
+import io.bowline.transport.Growable;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Part.State;
 import io.bowline.transport.Receipt;
@@ -43,6 +44,7 @@ import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -404,7 +406,7 @@ final class KafkaSecurityIT {
       kafka.plain.store(own, 0, "b");
       try (Member member = new Member(transport, own, own)) {
         member.receive("b");
-        assertFalse(member.subscription.compacts());
+        assertFalse(Capabilities.lossFacts(member.subscription).isCompacted());
       }
     }
     assertEquals(
@@ -429,9 +431,10 @@ final class KafkaSecurityIT {
             });
       }
       try (Member member = new Member(transport, own, own)) {
-        assertFalse(member.subscription.compacts(), "the policy cannot be read");
+        assertFalse(
+            Capabilities.lossFacts(member.subscription).isCompacted(), "the policy cannot be read");
         member.receive("last");
-        assertTrue(member.subscription.compacts());
+        assertTrue(Capabilities.lossFacts(member.subscription).isCompacted());
       }
     }
   }
@@ -516,7 +519,7 @@ final class KafkaSecurityIT {
       kafka.grant(
           "grower", own, AclOperation.ALTER, AclOperation.DESCRIBE_CONFIGS, AclOperation.READ);
       assertGrowthNeeds(transport, own, "Read on group " + KafkaGrowth.group(own));
-      assertEquals(2, transport.growable().orElseThrow().lanes(own));
+      assertEquals(2, transport.capability(Growable.class).orElseThrow().lanes(own));
 
       try (Transport writer = with("shop", AclOperation.WRITE);
           ReliableProducer producer =

@@ -65,7 +65,6 @@ final class CommitModel {
   private final StringBuilder trace = new StringBuilder();
   private final ForgetfulCoordinator coordinator = new ForgetfulCoordinator();
   private final HeldLanes held = new HeldLanes("t", SubscriptionSpec.DEFAULT_MAX_SPAN);
-  private final HeldDeliveries waiting = new HeldDeliveries();
   private final OffsetCommits commits =
       new OffsetCommits(coordinator, held, "t of g", Duration.ZERO);
   private final Lane[] lanes = new Lane[LANES];
@@ -89,7 +88,6 @@ final class CommitModel {
     for (Lane lane : lanes) {
       assign(lane);
       fetch(lane, lane.offsets.size());
-      comeBack();
       List.copyOf(lane.open.values()).forEach(delivery -> accept(lane, delivery));
     }
     commits.commit();
@@ -104,10 +102,8 @@ final class CommitModel {
   private void step(Lane lane) {
     switch (random.nextInt(20)) {
       case 0, 1, 2, 3, 4 -> fetch(lane, 1 + random.nextInt(4));
-      case 5, 6, 7, 8, 9 -> any(lane).ifPresent(delivery -> accept(lane, delivery));
-      case 10 -> any(lane).ifPresent(delivery -> release(lane, delivery));
-      case 11 -> comeBack();
-      case 12 -> acceptWhatIsOver();
+      case 5, 6, 7, 8, 9, 10 -> any(lane).ifPresent(delivery -> accept(lane, delivery));
+      case 11, 12 -> acceptWhatIsOver();
       case 13, 14 -> commit();
       case 15 -> revoke(lane);
       case 16 -> lose(lane);
@@ -117,12 +113,8 @@ final class CommitModel {
   }
 
   private Optional<KafkaDelivery> any(Lane lane) {
-    List<KafkaDelivery> open = lane.open.values().stream().filter(this::isHandedOut).toList();
+    List<KafkaDelivery> open = List.copyOf(lane.open.values());
     return open.isEmpty() ? Optional.empty() : Optional.of(open.get(random.nextInt(open.size())));
-  }
-
-  private boolean isHandedOut(KafkaDelivery delivery) {
-    return !over.contains(delivery);
   }
 
   private void fetch(Lane lane, int most) {
@@ -174,19 +166,6 @@ final class CommitModel {
       KafkaDelivery delivery = over.get(random.nextInt(over.size()));
       note("accept what is over", lanes[delivery.lane()], delivery.offset());
       must(!accepted(delivery), "what is settled, or of another assignment, is not accepted");
-    }
-  }
-
-  private void release(Lane lane, KafkaDelivery delivery) {
-    note("release", lane, delivery.offset());
-    must(held.isOurs(delivery) && delivery.settle(), "a delivery of ours is released");
-    waiting.hold(delivery, 0);
-    over.add(delivery); // and yet its offset stays open
-  }
-
-  private void comeBack() {
-    for (KafkaDelivery delivery : waiting.take(0, Integer.MAX_VALUE, lane -> Integer.MAX_VALUE)) {
-      handedOut(lanes[delivery.lane()], held.handOutAgain(delivery));
     }
   }
 
@@ -248,7 +227,6 @@ final class CommitModel {
     over.addAll(lane.open.values());
     lane.open.clear();
     lane.ours = false;
-    waiting.drop(Set.of(lane.number));
   }
 
   /** The topic was made again: its offsets mean other messages. */

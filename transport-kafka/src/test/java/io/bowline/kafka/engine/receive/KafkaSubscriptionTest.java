@@ -14,9 +14,12 @@ import io.bowline.transport.ConsumingConnection;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
+import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +44,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A subscription on Kafka's own stand-in for a consumer, for what a broker does seldom. */
+@SuppressWarnings("deprecation") // tests release
 final class KafkaSubscriptionTest {
   private static final TopicPartition LANE_0 = new TopicPartition("orders", 0);
   private static final TopicPartition LANE_1 = new TopicPartition("orders", 1);
@@ -69,9 +73,10 @@ final class KafkaSubscriptionTest {
   private final Recorder lanes = new Recorder();
   private final ScriptedConsumer consumer = new ScriptedConsumer();
   private final ScriptedConsumer second = new ScriptedConsumer();
-  private final KafkaSubscription subscription =
-      subscription(
-          new SubscriptionSpec("orders", "billing", 100, MAX_SPAN), lanes, consumer, second);
+  private final SubscriptionSpec billing = new SubscriptionSpec("orders", "billing", 100, MAX_SPAN);
+  private final KafkaSubscription member = subscription(billing, lanes, consumer, second);
+  private final Subscription subscription =
+      new ReleasingSubscription(member, member::isUnsettled, billing);
 
   private KafkaSubscription subscription(
       SubscriptionSpec spec, LaneListener listener, ScriptedConsumer... clients) {
@@ -94,7 +99,7 @@ final class KafkaSubscriptionTest {
   @BeforeEach
   void join() {
     broker.commit = new OffsetAndMetadata(0, watch.commit(TOPIC));
-    subscription.start();
+    member.start();
     consumer.updateBeginningOffsets(Map.of(LANE_0, 0L, LANE_1, 0L));
     consumer.schedulePollTask(() -> consumer.rebalance(List.of(LANE_0, LANE_1)));
     assertEquals(List.of(), subscription.poll(10, SHORT));
@@ -212,10 +217,10 @@ final class KafkaSubscriptionTest {
     assertEquals(List.of("1/0"), places(subscription.poll(10, PATIENCE)));
     assertEquals(
         Optional.of("it was read 1,000 offsets beyond its oldest unsettled message (maxSpan)"),
-        subscription.limitReached(0));
-    assertEquals(Optional.empty(), subscription.limitReached(1));
+        Capabilities.lanePausing(subscription).laneLimit(0));
+    assertEquals(Optional.empty(), Capabilities.lanePausing(subscription).laneLimit(1));
     subscription.accept(two.get(0));
-    assertEquals(Optional.empty(), subscription.limitReached(0));
+    assertEquals(Optional.empty(), Capabilities.lanePausing(subscription).laneLimit(0));
     assertEquals(List.of("0/1001"), places(subscription.poll(10, PATIENCE)));
   }
 
@@ -232,7 +237,7 @@ final class KafkaSubscriptionTest {
     assertEquals(List.of("1/0", "1/1"), places(subscription.poll(2, PATIENCE)));
     assertEquals(
         List.of("0/3", "1/2", "1/3"), places(subscription.poll(9, lane -> lane + 1, PATIENCE)));
-    assertEquals(2, subscription.pausableLanes());
+    assertEquals(2, Capabilities.lanePausing(subscription).laneCount());
   }
 
   @Test
@@ -250,7 +255,6 @@ final class KafkaSubscriptionTest {
     subscription.poll(100, PATIENCE).forEach(one -> subscription.release(one, Duration.ofHours(1)));
     store(LANE_1, 0, 1);
     assertEquals(List.of("1/0"), places(subscription.poll(9, PATIENCE)));
-    assertTrue(subscription.limitReached(0).isPresent());
   }
 
   @Test

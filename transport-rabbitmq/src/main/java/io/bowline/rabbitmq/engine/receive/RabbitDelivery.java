@@ -18,7 +18,6 @@ final class RabbitDelivery implements Delivery {
   private final long tag;
   private final Content content;
   private final int returns;
-  private final int attempt;
   private final int size;
   private boolean settled;
 
@@ -47,15 +46,11 @@ final class RabbitDelivery implements Delivery {
    * @param returns how often the message was returned to its queue, as far as the broker counts
    */
   RabbitDelivery(String channel, long tag, Content content, int returns) {
-    this(channel, tag, content, returns, returns + 1);
-  }
 
-  private RabbitDelivery(String channel, long tag, Content content, int returns, int attempt) {
     this.returns = returns;
     this.channel = channel;
     this.tag = tag;
     this.content = content;
-    this.attempt = attempt;
     this.size = content.size();
   }
 
@@ -71,16 +66,6 @@ final class RabbitDelivery implements Delivery {
 
   boolean isSpilled() {
     return content.body == SPILLED;
-  }
-
-  /** The next delivery of the same message. */
-  RabbitDelivery again() {
-    return attempt(attempt + 1);
-  }
-
-  /** A copy with another attempt number. */
-  RabbitDelivery attempt(int counted) {
-    return new RabbitDelivery(channel, tag, content, returns, counted);
   }
 
   /** Settles it; returns false if it was settled before. */
@@ -105,11 +90,6 @@ final class RabbitDelivery implements Delivery {
 
   int returns() {
     return returns;
-  }
-
-  /** Lane and id, which identify a message after a reconnect; null if it has no id. */
-  @Nullable String identity() {
-    return content.messageId == null ? null : content.lane + "/" + content.messageId;
   }
 
   @Override
@@ -154,7 +134,7 @@ final class RabbitDelivery implements Delivery {
 
   @Override
   public int attempt() {
-    return attempt;
+    return returns + 1;
   }
 
   /** Includes the name of the channel, because tags start at 1 on each one. */
@@ -173,6 +153,6 @@ final class RabbitDelivery implements Delivery {
   @Override
   public String toString() {
     return "RabbitDelivery[%s, lane=%d, position=%s, attempt=%d]"
-        .formatted(content.topic, content.lane, position(), attempt);
+        .formatted(content.topic, content.lane, position(), attempt());
   }
 }

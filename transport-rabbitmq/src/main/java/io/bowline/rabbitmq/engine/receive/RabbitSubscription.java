@@ -12,7 +12,11 @@ import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
 import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.DryRunning;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.LanePausing;
+import io.bowline.transport.LossFacts;
+import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -35,11 +39,9 @@ import org.slf4j.LoggerFactory;
  * A member of a group. It consumes the queues of all lanes, and each queue has one active consumer:
  * a lane belongs to this member from its first delivery on. A member with more than its share
  * releases lanes, and waits for them behind the others.
- *
- * <p>A released message stays unacknowledged, and is delivered again from memory: returning it to
- * its queue would count against the delivery limit, at which the broker drops it.
  */
-public final class RabbitSubscription implements Subscription {
+public final class RabbitSubscription
+    implements Subscription, LanePausing, LossFacts, Prefetching, DryRunning {
   private static final Logger log = LoggerFactory.getLogger(RabbitSubscription.class);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
@@ -56,8 +58,6 @@ public final class RabbitSubscription implements Subscription {
   private final Signal signal = new Signal();
   private final LaneShares shares;
   private final GroupMembers members;
-  private final HeldReleases held = new HeldReleases();
-  private final Attempts attempts;
   private final OncePerMinute warnings = new OncePerMinute();
   private final long clockStart = System.nanoTime();
   private final DeliveryLimits deliveryLimits;
@@ -102,12 +102,11 @@ public final class RabbitSubscription implements Subscription {
     this.shares = new LaneShares(target, consuming, signal, limit, deliveryLimits);
     shares.spread(reservation.forLanes());
     this.members = new GroupMembers(target.members(), consuming, signal);
-    this.attempts = new Attempts(limit.total());
   }
 
   /**
    * Starts consuming on an open connection. Where a dry run would be refused, that is left to the
-   * first poll: {@link #onlyLooks} may follow, and a prefetched message counts as delivered.
+   * first poll: {@link #beginDryRun} may follow, and a prefetched message counts as delivered.
    */
   public void open(Connection connection) {
     lateness = USUAL_LATENESS.plusSeconds(2L * connection.getHeartbeat());
@@ -126,7 +125,7 @@ public final class RabbitSubscription implements Subscription {
   }
 
   @Override
-  public void onlyLooks() {
+  public void beginDryRun() {
     dryRun.enforce();
   }
 
@@ -167,30 +166,28 @@ public final class RabbitSubscription implements Subscription {
       heard = signal.rings();
       reopen();
       shares.adapt(new PollDemand(idle, wanted, room, settles, System.nanoTime()));
-      collect(max, room, true, polled);
+      collect(max, room, polled);
       // An empty poll promises that no acknowledgement waits.
       filling = polled.isEmpty() && shares.anyChannel(ConsumeChannel::isFilling);
     } while (polled.isEmpty()
         && (filling || now() < end)
-        && signal.await(heard, filling ? SHORT_INTERVAL.toNanos() : untilNext(max, room, end)));
+        && signal.await(heard, filling ? SHORT_INTERVAL.toNanos() : untilNext(end)));
     return polled;
   }
 
   /** Neither a reopened connection nor the end of redeliveries sends a signal. */
-  private long untilNext(int max, IntUnaryOperator room, long end) {
-    long now = now();
+  private long untilNext(long end) {
     boolean acksWait = shares.anyChannel(ConsumeChannel::hasAccepted);
-    long atMost = Math.min(end - now, (acksWait ? SHORT_INTERVAL : CHECK_INTERVAL).toNanos());
-    return max > 0 ? held.untilNext(room, now, atMost) : atMost;
+    return Math.min(end - now(), (acksWait ? SHORT_INTERVAL : CHECK_INTERVAL).toNanos());
   }
 
   @Override
-  public int pausableLanes() {
+  public int laneCount() {
     return target.lanes();
   }
 
   @Override
-  public Optional<String> limitReached(int lane) {
+  public Optional<String> laneLimit(int lane) {
     ConsumeChannel channel = shares.of(lane).channel();
     return channel == null ? Optional.empty() : channel.limitReached(lane);
   }
@@ -213,19 +210,14 @@ public final class RabbitSubscription implements Subscription {
   }
 
   @Override
-  public boolean prefetches() {
-    return true;
-  }
-
-  @Override
-  public void demand(boolean idle, Set<Integer> starved) {
+  public void reportDemand(boolean idle, Set<Integer> starved) {
     this.idle = idle;
     this.starved = starved;
   }
 
   /** Sends no acknowledgement, so the broker sends no more than the prefetch. */
   @Override
-  public List<Delivery> pollPrefetched(int max) {
+  public List<Delivery> takePrefetched(int max) {
     List<Delivery> polled = new ArrayList<>();
     long heard;
     do {
@@ -234,7 +226,7 @@ public final class RabbitSubscription implements Subscription {
       if (!shares.allChannels(ConsumeChannel::collect)) {
         return polled;
       }
-      collect(max, lane -> leaving.test(lane) ? max : 0, false, polled);
+      collect(max, lane -> leaving.test(lane) ? max : 0, polled);
     } while (polled.isEmpty()
         && max > 0
         && shares.anyChannel(channel -> channel.expectsMore(leaving))
@@ -242,15 +234,10 @@ public final class RabbitSubscription implements Subscription {
     return polled;
   }
 
-  /**
-   * Fills an empty list from the lanes in turn.
-   *
-   * @param released whether released messages are delivered again if they are due
-   */
-  private void collect(int max, IntUnaryOperator room, boolean released, List<Delivery> polled) {
+  /** Fills an empty list from the lanes in turn. */
+  private void collect(int max, IntUnaryOperator room, List<Delivery> polled) {
     Set<Integer> ours = new TreeSet<>();
     List<RabbitDelivery> fresh = new ArrayList<>();
-    long now = now();
     int first = turn;
     for (int i = 0; i < target.lanes() && polled.size() < max; i++) {
       int lane = (first + i) % target.lanes();
@@ -259,14 +246,12 @@ public final class RabbitSubscription implements Subscription {
       if (wanted <= 0 || channel == null) {
         continue;
       }
-      List<RabbitDelivery> due = released ? held.take(lane, wanted, now) : List.of();
       fresh.clear();
-      channel.take(lane, wanted - due.size(), fresh);
-      if (due.isEmpty() && fresh.isEmpty()) {
+      channel.take(lane, wanted, fresh);
+      if (fresh.isEmpty()) {
         continue;
       }
-      due.forEach(delivery -> polled.add(delivery.again()));
-      fresh.forEach(delivery -> polled.add(attempts.counted(delivery)));
+      polled.addAll(fresh);
       turn = (lane + 1) % target.lanes();
       if (shares.of(lane).assign(lane)) {
         ours.add(lane);
@@ -324,7 +309,6 @@ public final class RabbitSubscription implements Subscription {
           ended.values().iterator().next());
     }
     if (!lost.isEmpty()) {
-      held.forget(lost);
       listener.lost(lost);
     }
   }
@@ -375,7 +359,6 @@ public final class RabbitSubscription implements Subscription {
       leaving = lanes::contains;
       listener.revoking(lanes);
       leaving = lane -> true;
-      held.forget(lanes);
     }
     LaneShares.leave(released);
   }
@@ -396,19 +379,12 @@ public final class RabbitSubscription implements Subscription {
     if (ours == null || channel == null || !how.test(channel, ours)) {
       return false;
     }
-    attempts.forget(ours);
     return ours.settle();
   }
 
-  @Override
-  public boolean release(Delivery delivery, Duration delay) {
-    RabbitDelivery ours = ours(delivery);
-    if (ours == null || !ours.settle()) {
-      return false;
-    }
-    attempts.remember(ours);
-    held.hold(ours, now() + Math.max(0, delay.toNanos()));
-    return true;
+  /** Whether this member could still accept a delivery. */
+  public boolean isUnsettled(Delivery delivery) {
+    return ours(delivery) != null;
   }
 
   /** The delivery, if it was received on an open channel and is not settled. */
@@ -423,7 +399,7 @@ public final class RabbitSubscription implements Subscription {
   }
 
   @Override
-  public boolean filtersAtBroker() {
+  public boolean isFiltered() {
     return filtered;
   }
 
@@ -437,7 +413,7 @@ public final class RabbitSubscription implements Subscription {
    * heartbeats.
    */
   @Override
-  public Duration lateness() {
+  public Duration maxLateness() {
     return lateness;
   }
 
@@ -454,7 +430,6 @@ public final class RabbitSubscription implements Subscription {
     } finally {
       reservation.release();
     }
-    held.clear();
     deliveryLimits.reportAll();
     log.info("Stopped consuming {} for {}", target.topic(), target.group());
   }

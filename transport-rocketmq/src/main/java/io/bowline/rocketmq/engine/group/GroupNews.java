@@ -21,7 +21,7 @@ public final class GroupNews {
   private final Queue<Loss> losses = new ConcurrentLinkedQueue<>();
 
   private final CountDownLatch closing = new CountDownLatch(1);
-  private volatile RetryBatch retries = new RetryBatch(List.of(), 0);
+  private volatile RetryBatch retries = new RetryBatch(List.of());
   private boolean locking;
 
   /**

@@ -23,34 +23,29 @@ public final class RetryBatch {
   }
 
   private static final class Entry {
-    RocketDelivery delivery;
+    final RocketDelivery delivery;
     State state = State.WAITING;
-    long readyAt;
 
-    Entry(RocketDelivery delivery, long now) {
+    Entry(RocketDelivery delivery) {
       this.delivery = delivery;
-      readyAt = now;
     }
   }
 
   private final List<Entry> entries;
   private boolean abandoned;
 
-  RetryBatch(List<RocketDelivery> deliveries, long now) {
-    entries = deliveries.stream().map(each -> new Entry(each, now)).toList();
+  RetryBatch(List<RocketDelivery> deliveries) {
+    entries = deliveries.stream().map(Entry::new).toList();
   }
 
-  /**
-   * Returns the messages that are due and have room, oldest first, and marks them as handed out.
-   */
-  public synchronized List<Delivery> next(int max, IntUnaryOperator room, long now) {
+  /** Returns the messages that have room, oldest first, and marks them as handed out. */
+  public synchronized List<Delivery> next(int max, IntUnaryOperator room) {
     List<Delivery> next = new ArrayList<>();
     Map<Integer, Integer> due = new HashMap<>();
     for (Entry entry : entries) {
       int lane = entry.delivery.lane();
       if (next.size() < max
           && entry.state == State.WAITING
-          && now - entry.readyAt >= 0
           && due.merge(lane, 1, Integer::sum) <= room.applyAsInt(lane)) {
         entry.state = State.OUT;
         next.add(entry.delivery);
@@ -59,15 +54,11 @@ public final class RetryBatch {
     return next;
   }
 
-  /**
-   * The time until a message with room is due, in nanoseconds; the largest number if none waits.
-   */
-  public synchronized long untilReady(IntUnaryOperator room, long now) {
+  /** Whether a message with room waits to be handed out. */
+  public synchronized boolean hasNext(IntUnaryOperator room) {
     return entries.stream()
-        .filter(entry -> entry.state == State.WAITING && room.applyAsInt(entry.delivery.lane()) > 0)
-        .mapToLong(entry -> Math.max(0, entry.readyAt - now))
-        .min()
-        .orElse(Long.MAX_VALUE);
+        .anyMatch(
+            entry -> entry.state == State.WAITING && room.applyAsInt(entry.delivery.lane()) > 0);
   }
 
   /** Whether it has a message of this lane that is not accepted. */
@@ -88,17 +79,9 @@ public final class RetryBatch {
     return false;
   }
 
-  /** False if this is not an unsettled delivery of this batch. */
-  public synchronized boolean release(Delivery delivery, long readyAt) {
-    for (Entry entry : entries) {
-      if (isOut(entry, delivery)) {
-        entry.delivery = entry.delivery.again();
-        entry.state = State.WAITING;
-        entry.readyAt = readyAt;
-        return true;
-      }
-    }
-    return false;
+  /** Whether this is an unsettled delivery of this batch. */
+  public synchronized boolean isOut(Delivery delivery) {
+    return entries.stream().anyMatch(entry -> isOut(entry, delivery));
   }
 
   private boolean isOut(Entry entry, Delivery delivery) {

@@ -205,7 +205,7 @@ final class RetryReader {
   /** Hands the messages over, and commits them as they are accepted; false if the member closes. */
   private boolean settle(GroupQueue queue, long start, List<RocketDelivery> deliveries)
       throws InterruptedException {
-    RetryBatch batch = new RetryBatch(deliveries, System.nanoTime());
+    RetryBatch batch = new RetryBatch(deliveries);
     news.offer(batch);
     int committed = 0;
     boolean closed = false;

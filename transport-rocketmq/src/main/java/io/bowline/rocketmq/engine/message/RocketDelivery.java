@@ -37,11 +37,6 @@ public record RocketDelivery(
         topic, lane, key, headers, body, properties, place, attempt, size, queue);
   }
 
-  /** The next delivery of the same message. */
-  public RocketDelivery again() {
-    return withAttempt(attempt + 1);
-  }
-
   /** A delivery of the same message with this number. */
   public RocketDelivery withAttempt(int number) {
     return number == attempt

@@ -13,7 +13,9 @@ import io.bowline.rocketmq.engine.receive.UnsettledMessages.Held;
 import io.bowline.rocketmq.engine.receive.UnsettledMessages.State;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.LanePausing;
 import io.bowline.transport.Loss;
+import io.bowline.transport.LossFacts;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -37,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * keep them invisible to other members. It holds all lanes, because the broker distributes messages
  * instead of lanes.
  */
-public final class RocketSubscription implements Subscription {
+public final class RocketSubscription implements Subscription, LanePausing, LossFacts {
   private static final Logger log = LoggerFactory.getLogger(RocketSubscription.class);
   private static final int REMEMBERED_LOSSES = 256;
   private static final String HELD_RETRIES =
@@ -141,17 +143,14 @@ public final class RocketSubscription implements Subscription {
     }
   }
 
-  /**
-   * Waits until a message arrives, or a released one or a renewal is due; false if the time is
-   * over.
-   */
+  /** Waits until a message arrives, or a renewal is due; false if the time is over. */
   private boolean awaitSomething(IntUnaryOperator room, long end) {
     long now = System.nanoTime();
     long left = end - now;
     if (left <= 0 || receivers.broken() != null || Thread.currentThread().isInterrupted()) {
       return false;
     }
-    long ready = Math.min(heldMessages.untilReady(now), news.retries().untilReady(room, now));
+    long ready = news.retries().hasNext(room) ? 0 : Long.MAX_VALUE;
     if (heldMessages.waiting().size() > 0) {
       ready = Math.min(ready, UndeliveredMessages.STALLED_AFTER.toNanos());
     }
@@ -292,7 +291,7 @@ public final class RocketSubscription implements Subscription {
 
   private List<Delivery> handedOut(int max, IntUnaryOperator room) {
     long now = System.nanoTime();
-    List<Delivery> deliveries = news.retries().next(max, room, now);
+    List<Delivery> deliveries = news.retries().next(max, room);
     if (deliveries.isEmpty()) {
       heldMessages.next(max, room, now).forEach(held -> deliveries.add(held.delivery));
     } else {
@@ -305,7 +304,7 @@ public final class RocketSubscription implements Subscription {
   /** The messages of stalled lanes, if another lane could take what lies behind them. */
   private int toReadPast(IntUnaryOperator room, long now) {
     int stalled = heldMessages.waiting().stalled(room, now);
-    return stalled > 0 && IntStream.range(0, pausableLanes()).map(room).anyMatch(free -> free > 0)
+    return stalled > 0 && IntStream.range(0, laneCount()).map(room).anyMatch(free -> free > 0)
         ? stalled
         : 0;
   }
@@ -316,12 +315,12 @@ public final class RocketSubscription implements Subscription {
   }
 
   @Override
-  public int pausableLanes() {
+  public int laneCount() {
     return member.topic().lanes();
   }
 
   @Override
-  public Optional<String> limitReached(int lane) {
+  public Optional<String> laneLimit(int lane) {
     return intake
         .limitReached(unsettled, heldMessages.waiting())
         .or(() -> heldMessages.queueHeldBy(lane).map(RocketSubscription::heldQueue))
@@ -356,14 +355,9 @@ public final class RocketSubscription implements Subscription {
     return true;
   }
 
-  @Override
-  public boolean release(Delivery delivery, Duration delay) {
-    Held held = stillOurs(delivery);
-    if (held == null) {
-      return news.retries().release(delivery, System.nanoTime() + delay.toNanos());
-    }
-    heldMessages.release(held, System.nanoTime() + delay.toNanos());
-    return true;
+  /** Whether this member could still accept a delivery. */
+  public boolean isUnsettled(Delivery delivery) {
+    return stillOurs(delivery) != null || news.retries().isOut(delivery);
   }
 
   /** The held message of a delivery; null, and dropped, if it is settled or lost. */
@@ -406,7 +400,7 @@ public final class RocketSubscription implements Subscription {
    * expired.
    */
   @Override
-  public boolean handsOutInTurns() {
+  public boolean deliversInTurns() {
     return ordered && !retried && !scattered;
   }
 
@@ -415,17 +409,17 @@ public final class RocketSubscription implements Subscription {
    * expired.
    */
   @Override
-  public Duration lateness() {
+  public Duration maxLateness() {
     return USUAL_LATENESS.plus(member.invisible());
   }
 
   @Override
-  public boolean filtersAtBroker() {
+  public boolean isFiltered() {
     return member.filtered();
   }
 
   @Override
-  public boolean handsOutAfterSettling() {
+  public boolean deliversAfterSettling() {
     return true; // in an ordered group, a queue has only one batch in flight
   }
 

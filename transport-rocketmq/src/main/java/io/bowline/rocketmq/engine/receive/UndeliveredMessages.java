@@ -21,7 +21,6 @@ final class UndeliveredMessages {
 
   private static final class Lane {
     private final int number;
-    private final Deque<Held> released = new ArrayDeque<>();
     private final Deque<Held> fresh = new ArrayDeque<>();
     private long movedAt;
 
@@ -33,7 +32,7 @@ final class UndeliveredMessages {
     }
 
     private int size() {
-      return released.size() + fresh.size();
+      return fresh.size();
     }
   }
 
@@ -50,11 +49,6 @@ final class UndeliveredMessages {
     laneFor(one, now).fresh.add(one);
   }
 
-  /** Adds a released message that is due, ahead of those that were never handed out. */
-  void addReleased(Held one, long now) {
-    laneFor(one, now).released.add(one);
-  }
-
   private Lane laneFor(Held one, long now) {
     Lane lane = lanes.computeIfAbsent(one.delivery.lane(), Lane::new);
     if (lane.size() == 0) {
@@ -69,7 +63,7 @@ final class UndeliveredMessages {
   /** Removes a message, if it is here. */
   void remove(Held one) {
     Lane lane = lanes.get(one.delivery.lane());
-    if (lane != null && (lane.released.remove(one) || lane.fresh.remove(one))) {
+    if (lane != null && lane.fresh.remove(one)) {
       uncount(one);
       if (lane.size() == 0) {
         turns.remove(lane);
@@ -96,7 +90,7 @@ final class UndeliveredMessages {
         full.add(lane);
         continue;
       }
-      Held one = lane.released.isEmpty() ? lane.fresh.remove() : lane.released.remove();
+      Held one = lane.fresh.remove();
       uncount(one);
       next.add(one);
       lane.movedAt = now;

@@ -5,12 +5,10 @@ import io.bowline.engine.BoundedMap;
 import io.bowline.rocketmq.engine.message.MessagePosition;
 import io.bowline.rocketmq.engine.message.RocketDelivery;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
 import org.apache.rocketmq.client.apis.message.MessageView;
@@ -38,7 +36,7 @@ final class UnsettledMessages {
 
   /** The state of a message. */
   enum State {
-    /** Waits to be handed out, at once or after a delay. */
+    /** Waits to be handed out. */
     WAITING,
     /** With the core. */
     OUT,
@@ -60,7 +58,6 @@ final class UnsettledMessages {
 
     State state = State.WAITING;
     int attempt;
-    long readyAt;
     boolean acknowledging;
 
     /** Whether it is unsettled. */
@@ -109,8 +106,6 @@ final class UnsettledMessages {
   private final Map<String, Batch> batches = new HashMap<>();
   private final List<Batch> superseded = new ArrayList<>();
   private final UndeliveredMessages waiting = new UndeliveredMessages();
-  private final PriorityQueue<Held> released =
-      new PriorityQueue<>(Comparator.comparingLong((Held each) -> each.readyAt));
   private final Map<MessagePosition, Boolean> accepted = new BoundedMap<>(REMEMBERED);
 
   /** When the broker confirmed an acknowledgement, by {@link System#nanoTime}. */
@@ -229,12 +224,6 @@ final class UnsettledMessages {
 
   /** Returns the next messages of the lanes with room, and marks them as handed out. */
   List<Held> next(int max, IntUnaryOperator room, long now) {
-    while (untilReady(now) == 0) {
-      Held due = released.remove();
-      if (due.state == State.WAITING) {
-        waiting.addReleased(due, now);
-      }
-    }
     List<Held> next = waiting.next(max, room, now);
     for (Held one : next) {
       one.state = State.OUT;
@@ -257,26 +246,10 @@ final class UnsettledMessages {
         .findAny();
   }
 
-  /**
-   * The time until a released message is due, in nanoseconds; the largest number if there is none.
-   */
-  long untilReady(long now) {
-    Held first = released.peek();
-    return first == null ? Long.MAX_VALUE : Math.max(0, first.readyAt - now);
-  }
-
   /** The core accepted it. */
   void accept(Held one) {
     one.state = State.ACCEPTED;
     accepted.put(one.place, true);
-  }
-
-  /** The core released it until this time. */
-  void release(Held one, long readyAt) {
-    one.state = State.WAITING;
-    one.attempt++;
-    one.readyAt = readyAt;
-    released.add(one);
   }
 
   /**

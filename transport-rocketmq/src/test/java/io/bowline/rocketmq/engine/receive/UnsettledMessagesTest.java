@@ -4,7 +4,6 @@ package io.bowline.rocketmq.engine.receive;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.rocketmq.Views;
@@ -196,30 +195,13 @@ final class UnsettledMessagesTest {
   }
 
   @Test
-  void aReleasedOneWaitsForItsTime() {
-    handOut(2);
-    RocketDelivery first = at(0).delivery;
-    heldMessages.release(at(0), 500);
-    assertNull(heldMessages.out(first), "it is settled");
-    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 499));
-    assertEquals(1, heldMessages.untilReady(499));
-    List<Held> again = heldMessages.next(10, lane -> 99, 500);
-    assertEquals(List.of(0L), offsets(again));
-    assertEquals(2, again.get(0).attempt);
-  }
-
-  @Test
   void attemptsDoNotFallWhenTheBrokerCountsLess() {
     handOut(1);
-    for (int i = 0; i < 4; i++) {
-      heldMessages.release(at(0), 0);
-      assertEquals(1, heldMessages.next(1, lane -> 99, 0).size());
-    }
-    heldMessages.release(at(0), 0);
+    arrive(Views.popped(ids.get(0), 0, 6, 6));
     assertEquals(6, at(0).attempt);
-    assertEquals(List.of(0L), offsets(heldMessages.lose(at(0))));
-    MessageView again = Views.popped(ids.get(0), 0, 2, 2);
-    assertEquals(Arrival.NEW, arrive(again));
+    heldMessages.lose(at(0));
+    heldMessages.end(at(0));
+    assertEquals(Arrival.NEW, arrive(Views.popped(ids.get(0), 0, 2, 2)));
     assertEquals(7, at(0).attempt);
   }
 

@@ -10,6 +10,7 @@ import io.bowline.transport.Transport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
 
 /**
  * A subscription with its thread, which polls continuously, stores what arrives, accepts or holds
@@ -118,8 +120,20 @@ public final class Member implements AutoCloseable {
     return ours;
   }
 
+  /** Releases a delivery; skips the rest of the test if the transport cannot. */
+  @SuppressWarnings("deprecation")
   public boolean release(Arrival arrival, Duration delay) {
-    return call(subscription -> subscription.release(arrival.delivery(), delay));
+    Optional<Boolean> released =
+        call(
+            subscription -> {
+              try {
+                return Optional.of(subscription.release(arrival.delivery(), delay));
+              } catch (UnsupportedOperationException optional) {
+                return Optional.empty();
+              }
+            });
+    return released.orElseGet(
+        () -> Assumptions.abort("This transport does not implement the deprecated release"));
   }
 
   /** Leaves, and then tries to accept this delivery. */

@@ -16,6 +16,7 @@ import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Samples;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -63,7 +64,7 @@ public final class LossScenario {
     }
     env.atEnd(producer::close);
     try (Subscription asked = env.subscribe(place)) {
-      lateness = asked.lateness();
+      lateness = Capabilities.lossFacts(asked).maxLateness();
     }
   }
 

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * A {@linkplain Transport#capability capability} of a transport that can choose where a new group
+ * starts. Without it, a consumer with {@code fromNewest()} or {@code from(time)} is refused.
+ * Thread-safe.
+ */
+public interface GroupStarting {
+  /**
+   * Gives a new group its position in all lanes of a topic, before its first member subscribes. A
+   * group with a position in any lane is left as it is, so lanes that are added later are read from
+   * their oldest message. Calls at the same time must skip nothing that is sent after the first of
+   * them has returned.
+   *
+   * @param time the group starts with the first message of each lane from this time on, which is
+   *     not before 1970; if empty, after the newest message
+   * @return whether the group was new
+   * @throws TransportException REFUSED if the broker cannot start a group there, or the topic does
+   *     not exist; UNKNOWN if the broker did not answer
+   */
+  boolean start(SubscriptionSpec spec, Optional<Instant> time);
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport;
+
+import java.util.List;
+import java.util.Set;
+
+/**
+ * A {@linkplain Subscription#capability capability} of a subscription whose broker sends messages
+ * ahead of the polls, and may drop one that is returned too often. The consumer then finishes what
+ * was sent ahead before it gives up a lane. Confined to the polling thread.
+ */
+public interface Prefetching {
+  /**
+   * Reports what the handlers need, so that the prefetch can follow them. It is called before a
+   * poll, several times a second.
+   *
+   * @param idle whether some handlers have no work; holds until the next call
+   * @param starved the lanes that should deliver more although nothing of them is settled, for
+   *     example because their messages wait for a retry; holds for the next poll only
+   */
+  void reportDemand(boolean idle, Set<Integer> starved);
+
+  /**
+   * Returns deliveries that the broker has sent ahead, and asks for no more: settlements may wait
+   * until the next poll, or until the lanes are given up. Inside {@link LaneListener#revoking}
+   * these are the deliveries of the revoked lanes; otherwise those of all lanes, before the
+   * subscription is closed. It waits only for deliveries that are on their way, and calls the
+   * listener as a poll does.
+   *
+   * @param max the most deliveries to return; 0 returns none
+   * @return deliveries, those of a lane in order; empty if none is left
+   */
+  List<Delivery> takePrefetched(int max);
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport.engine;
+
+import io.bowline.transport.GroupStarting;
+import io.bowline.transport.HeaderCodec;
+import io.bowline.transport.LanePausing;
+import io.bowline.transport.LossFacts;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.nio.charset.StandardCharsets;
+
+/** Returns a capability, or what applies to a transport without it. */
+public final class Capabilities {
+  /** It counts no lanes, since none can be paused. */
+  public static final LanePausing NO_PAUSING = () -> 0;
+
+  public static final LossFacts USUAL_FACTS = new LossFacts() {};
+
+  public static final GroupStarting NO_STARTING =
+      (spec, time) -> {
+        throw new TransportException(
+            Verdict.REFUSED,
+            "This transport cannot choose where group %s of topic %s starts: leave out fromNewest() and from(time)"
+                .formatted(spec.group(), spec.topic()));
+      };
+
+  public static final HeaderCodec AS_TEXT =
+      new HeaderCodec() {
+        @Override
+        public byte[] encode(Object value) {
+          return value.toString().getBytes(StandardCharsets.UTF_8);
+        }
+
+        @Override
+        public Object decode(byte[] encoded) {
+          return new String(encoded, StandardCharsets.UTF_8);
+        }
+      };
+
+  private Capabilities() {}
+
+  public static LanePausing lanePausing(Subscription subscription) {
+    return subscription.capability(LanePausing.class).orElse(NO_PAUSING);
+  }
+
+  public static LossFacts lossFacts(Subscription subscription) {
+    return subscription.capability(LossFacts.class).orElse(USUAL_FACTS);
+  }
+
+  public static GroupStarting groupStarting(Transport transport) {
+    return transport.capability(GroupStarting.class).orElse(NO_STARTING);
+  }
+
+  public static HeaderCodec headerCodec(Transport transport) {
+    return transport.capability(HeaderCodec.class).orElse(AS_TEXT);
+  }
+}

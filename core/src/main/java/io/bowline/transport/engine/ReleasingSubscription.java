@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport.engine;
+
+import io.bowline.engine.BoundedMap;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Adds the deprecated {@code release} to a subscription. A released message stays unsettled at the
+ * broker, and is delivered again from memory. Until the first release, every call is only passed
+ * on. Confined to the polling thread.
+ */
+public final class ReleasingSubscription implements Subscription {
+  private final Subscription member;
+  private final Predicate<Delivery> unsettled;
+  private final int maxWaiting;
+
+  /** In the order of their release. */
+  private final List<Waiting> waiting = new ArrayList<>();
+
+  /** For each released delivery of the member, the only one by which it can be settled. */
+  private final IdentityHashMap<Delivery, Redelivery> successors = new IdentityHashMap<>();
+
+  /** The last attempt of released messages, which the broker does not count. */
+  private final Map<String, Integer> attempts;
+
+  /** The lane whose released messages go first. */
+  private int turn;
+
+  private record Waiting(Redelivery delivery, long dueNanos) {}
+
+  /**
+   * Wraps a subscription.
+   *
+   * @param unsettled whether the member could still accept one of its deliveries
+   */
+  public ReleasingSubscription(
+      Subscription member, Predicate<Delivery> unsettled, SubscriptionSpec spec) {
+    this.member = member;
+    this.unsettled = unsettled;
+    this.maxWaiting = spec.maxUnsettled();
+    this.attempts = new BoundedMap<>(maxWaiting);
+  }
+
+  @Override
+  @Deprecated
+  public boolean release(Delivery delivery, Duration delay) {
+    Delivery original = original(delivery);
+    if (isSuperseded(delivery) || !unsettled.test(original)) {
+      return false;
+    }
+    Redelivery next = new Redelivery(original, delivery.attempt() + 1);
+    successors.put(original, next);
+    attempts.put(identity(delivery), delivery.attempt());
+    waiting.add(new Waiting(next, System.nanoTime() + Math.max(0, delay.toNanos())));
+    return true;
+  }
+
+  private boolean isUnused() {
+    return successors.isEmpty() && attempts.isEmpty();
+  }
+
+  @Override
+  public List<Delivery> poll(int max, Duration timeout) {
+    if (isUnused()) {
+      return member.poll(max, timeout);
+    }
+    List<Delivery> polled = poll(max, lane -> max, timeout);
+    // Only this kind of poll promises that the settlements have reached the broker.
+    return polled.isEmpty() ? member.poll(0, Duration.ZERO) : polled;
+  }
+
+  @Override
+  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
+    if (isUnused() || max == 0) {
+      return member.poll(max, room, timeout);
+    }
+    long end = System.nanoTime() + timeout.toNanos();
+    List<Delivery> polled;
+    do {
+      polled = pollOnce(max, room, end);
+    } while (polled.isEmpty()
+        && end - System.nanoTime() > 0
+        && !Thread.currentThread().isInterrupted());
+    return polled;
+  }
+
+  private List<Delivery> pollOnce(int max, IntUnaryOperator room, long end) {
+    long now = System.nanoTime();
+    long wait = end - now;
+    List<Delivery> due = new ArrayList<>();
+    Map<Integer, Integer> used = new HashMap<>();
+    for (Waiting one : inTurn()) {
+      int lane = one.delivery.lane();
+      if (due.size() < max && used.getOrDefault(lane, 0) < room.applyAsInt(lane)) {
+        wait = Math.min(wait, one.dueNanos - now);
+        if (one.dueNanos - now <= 0) {
+          due.add(one.delivery);
+          used.merge(lane, 1, Integer::sum);
+          turn = lane + 1;
+        }
+      }
+    }
+    Set<Integer> full = fullLanes();
+    IntUnaryOperator left =
+        lane ->
+            full.contains(lane)
+                ? 0
+                : Math.max(0, room.applyAsInt(lane) - used.getOrDefault(lane, 0));
+    List<Delivery> fresh = member.poll(max - due.size(), left, Duration.ofNanos(Math.max(0, wait)));
+
+    // That poll may have given up lanes.
+    successors.keySet().removeIf(unsettled.negate());
+    Set<Delivery> taken = Set.copyOf(due);
+    waiting.removeIf(
+        one -> taken.contains(one.delivery) || !successors.containsKey(one.delivery.original()));
+    due.removeIf(delivery -> !successors.containsKey(original(delivery)));
+    return Stream.concat(due.stream(), fresh.stream()).map(this::counted).toList();
+  }
+
+  private List<Waiting> inTurn() {
+    return waiting.stream()
+        .sorted(Comparator.comparingLong(one -> Integer.toUnsignedLong(one.delivery.lane() - turn)))
+        .toList();
+  }
+
+  /** At the bound, a lane with its share of the waiting messages gets no new ones. */
+  private Set<Integer> fullLanes() {
+    if (waiting.size() < maxWaiting) {
+      return Set.of();
+    }
+    int share = maxWaiting / Math.max(1, Capabilities.lanePausing(member).laneCount());
+    Map<Integer, Integer> counts = new HashMap<>();
+    waiting.forEach(one -> counts.merge(one.delivery.lane(), 1, Integer::sum));
+    counts.values().removeIf(count -> count < share);
+    return counts.keySet();
+  }
+
+  /** Keeps the attempt number from falling when the broker itself delivers a message again. */
+  private Delivery counted(Delivery delivery) {
+    Integer before = attempts.get(identity(delivery));
+    if (before == null) {
+      return delivery;
+    }
+    Delivery counted =
+        delivery instanceof Redelivery || before < delivery.attempt()
+            ? delivery
+            : new Redelivery(delivery, before + 1);
+    attempts.put(identity(delivery), counted.attempt());
+    return counted;
+  }
+
+  @Override
+  public boolean accept(Delivery delivery) {
+    return forget(delivery) && member.accept(original(delivery));
+  }
+
+  @Override
+  public boolean reject(Delivery delivery) {
+    return forget(delivery) && member.reject(original(delivery));
+  }
+
+  /** Drops what is kept of a delivery that is being settled; false if its release settled it. */
+  private boolean forget(Delivery delivery) {
+    if (isUnused()) {
+      return true;
+    }
+    if (isSuperseded(delivery)) {
+      return false;
+    }
+    if (unsettled.test(original(delivery))) {
+      attempts.remove(identity(delivery));
+      successors.remove(original(delivery));
+    }
+    return true;
+  }
+
+  private boolean isSuperseded(Delivery delivery) {
+    Redelivery latest = successors.get(original(delivery));
+    return latest != null && !latest.equals(delivery);
+  }
+
+  private static Delivery original(Delivery delivery) {
+    return delivery instanceof Redelivery again ? again.original() : delivery;
+  }
+
+  private static String identity(Delivery delivery) {
+    return delivery.lane() + "/" + delivery.nativeId();
+  }
+
+  @Override
+  public Optional<String> readFailure() {
+    return member.readFailure();
+  }
+
+  @Override
+  public boolean holdsLanesAlone() {
+    return member.holdsLanesAlone();
+  }
+
+  @Override
+  public <C> Optional<C> capability(Class<C> type) {
+    return member.capability(type);
+  }
+
+  @Override
+  public void close() {
+    member.close();
+    waiting.clear();
+    successors.clear();
+  }
+}
