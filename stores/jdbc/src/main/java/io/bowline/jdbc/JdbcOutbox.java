@@ -5,6 +5,7 @@ import io.bowline.engine.ChangeLog;
 import io.bowline.engine.CurrentCall;
 import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
+import io.bowline.engine.Threads;
 import io.bowline.engine.UserText;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
@@ -46,6 +47,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -303,14 +305,22 @@ public final class JdbcOutbox extends RelayOperations {
         settings.telemetry(),
         named,
         traced -> join(connection, appends, what, t -> append(t, traced)));
-    wake(); // not committed yet, but the relay queries often for a while
+    wake(); // not committed yet, but the relay queries again after growing pauses
     return named.stream().map(message -> message.id().orElseThrow()).toList();
   }
 
   private boolean append(Transaction transaction, List<Message> named) throws SQLException {
-    settings.bound().admit(new OutboxRows(transaction, name)::count, named.size());
+    settings
+        .bound()
+        .admit(new OutboxRows(transaction, name)::count, this::countApart, named.size());
     new OutboxAppend(transaction, name).append(named, settings.source());
     return true;
+  }
+
+  private CompletableFuture<Long> countApart(long most) {
+    return CompletableFuture.supplyAsync(
+        () -> appends.run("Counting outbox " + name, t -> new OutboxRows(t, name).count(most)),
+        task -> Threads.start("bowline-outbox-count-" + name, task));
   }
 
   /** Runs statements in the transaction of the caller. */

@@ -6,8 +6,10 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxFull;
 import io.bowline.outbox.Pending;
 import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,12 +21,18 @@ import org.slf4j.LoggerFactory;
  * <p>Counting reads all waiting rows, so it costs more the fuller the outbox is. It is repeated
  * when a part of the remaining room may be used up, when the last count is old, and once a second
  * while the outbox is full; other appends use the last result.
+ *
+ * <p>An append counts only the first rows. A longer backlog is counted in the background, unless
+ * that has failed, or the append would be refused for a result that may be outdated.
  */
 public final class OutboxBound {
   private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
 
   /** The least number of appended messages between two counts. */
   private static final long COUNTED_AFTER = 1_000;
+
+  /** The most rows that an append counts by itself. */
+  static final long COUNTED_IN_APPEND = 10_000;
 
   private static final int PART_OF_ROOM = 16;
   private static final long OLD_AFTER_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -38,6 +46,7 @@ public final class OutboxBound {
   private final AtomicLong countAt;
   private final OncePerMinute warnings = new OncePerMinute();
   private volatile boolean full;
+  private volatile CompletableFuture<?> background = CompletableFuture.completedFuture(null);
 
   public OutboxBound(String outbox, long most, boolean refuses) {
     this(outbox, most, refuses, System::nanoTime);
@@ -83,14 +92,17 @@ public final class OutboxBound {
   /**
    * Checks that messages may be appended.
    *
+   * @param counting counts in the transaction of the append
+   * @param apart starts a count, up to a limit, on another thread and connection
    * @throws OutboxFull if not
    */
-  public void admit(Counting counting, int messages) throws SQLException {
+  public void admit(Counting counting, LongFunction<CompletableFuture<Long>> apart, int messages)
+      throws SQLException {
     boolean isFull = full;
     long before = left.getAndAdd(-messages);
     boolean usedUp = !isFull && before >= 0 && before < messages; // true for one thread
     if (usedUp || isOld()) {
-      isFull = counted(counting.count(most), messages);
+      isFull = count(counting, apart, messages);
     }
     if (isFull && refuses) {
       throw new OutboxFull(outbox, most);
@@ -102,6 +114,25 @@ public final class OutboxBound {
           most,
           outbox);
     }
+  }
+
+  private boolean count(
+      Counting counting, LongFunction<CompletableFuture<Long>> apart, int messages)
+      throws SQLException {
+    boolean failed = background.isCompletedExceptionally();
+    long limit = failed || (full && refuses) ? most : Math.min(most, COUNTED_IN_APPEND);
+    long pending = counting.count(limit);
+    if (failed) {
+      background = CompletableFuture.completedFuture(null);
+    }
+    if (pending < limit || limit == most) {
+      return counted(pending, messages);
+    }
+    left.set(COUNTED_AFTER);
+    if (background.isDone()) {
+      background = apart.apply(most).thenAccept(all -> counted(all, messages));
+    }
+    return full;
   }
 
   /** True for one of several concurrent callers. */

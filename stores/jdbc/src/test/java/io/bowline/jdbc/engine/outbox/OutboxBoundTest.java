@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.OutboxFull;
 import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 
 final class OutboxBoundTest {
@@ -16,9 +18,13 @@ final class OutboxBoundTest {
   private long now = Long.MAX_VALUE - SECOND; // it wraps
   private long pending;
   private int counted;
+  private long mostCounted;
+  private LongFunction<CompletableFuture<Long>> apart =
+      most -> CompletableFuture.completedFuture(Math.min(most, pending));
 
   private long count(long most) throws SQLException {
     counted++;
+    mostCounted = Math.max(mostCounted, Math.min(most, pending));
     if (pending < 0) {
       throw new SQLException("away");
     }
@@ -30,7 +36,7 @@ final class OutboxBoundTest {
   }
 
   private void append(OutboxBound bound, int messages) throws SQLException {
-    bound.admit(this::count, messages);
+    bound.admit(this::count, apart, messages);
     pending += messages;
   }
 
@@ -99,5 +105,30 @@ final class OutboxBoundTest {
     now += SECOND;
     append(bound, 1);
     assertEquals(2, counted);
+  }
+
+  @Test
+  void aLongBacklogIsCountedInTheBackground() throws SQLException {
+    CompletableFuture<Long> result = new CompletableFuture<>();
+    apart = most -> result;
+    OutboxBound bound = bound(500_000);
+    pending = 500_000;
+    append(bound, 1);
+    result.complete(pending);
+    assertThrows(OutboxFull.class, () -> append(bound, 1));
+    assertEquals(OutboxBound.COUNTED_IN_APPEND, mostCounted);
+    pending = 400_000;
+    now += SECOND;
+    append(bound, 1); // an outdated result refuses nothing
+  }
+
+  @Test
+  void theLimitHoldsThoughCountsInTheBackgroundFail() throws SQLException {
+    apart = most -> CompletableFuture.failedFuture(new SQLException("no connection"));
+    OutboxBound bound = bound(500_000);
+    pending = 500_000;
+    append(bound, 1);
+    now += SECOND;
+    assertThrows(OutboxFull.class, () -> append(bound, 1));
   }
 }
