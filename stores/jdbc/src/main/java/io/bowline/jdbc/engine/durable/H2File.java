@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.durable;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.sql.LockWait;
 import java.io.PrintWriter;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -25,6 +26,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -48,6 +50,15 @@ public final class H2File implements DataSource, AutoCloseable {
    */
   private static final Pattern FORGETFUL = Pattern.compile("2\\.5\\.25[0-2]\\b.*");
 
+  /**
+   * Each commit appends all pages that it has changed, so they are small and compressed. A message
+   * outside its row would cost further pages, also each time that it is read. A connection keeps
+   * such copies until their timeout.
+   */
+  private static final String TUNING =
+      ";PAGE_SIZE=1024;COMPRESS=TRUE;MAX_LENGTH_INPLACE_LOB=4096;QUERY_CACHE_SIZE=64"
+          + ";LOB_TIMEOUT=1000";
+
   /** H2's error code for a file that another process has open. */
   private static final int IN_USE = 90_020;
 
@@ -61,6 +72,9 @@ public final class H2File implements DataSource, AutoCloseable {
   private final ReentrantLock turns = new ReentrantLock(true);
   private Connection holder;
   private boolean closed;
+
+  /** The last connection, kept for its parsed statements; null while it is in use. */
+  private @Nullable Connection spare;
 
   /**
    * Opens the file, or creates it.
@@ -143,7 +157,7 @@ public final class H2File implements DataSource, AutoCloseable {
   }
 
   private Connection open() throws SQLException {
-    Connection connection = connected(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0");
+    Connection connection = connected(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0" + TUNING);
     try (Statement statement = connection.createStatement()) {
       statement.execute("set write_delay 0");
       warnOf(connection.getMetaData().getDatabaseProductVersion());
@@ -180,8 +194,7 @@ public final class H2File implements DataSource, AutoCloseable {
     turns.lock();
     boolean given = false;
     try {
-      demandOpen();
-      Connection connection = inTurn(connected(url));
+      Connection connection = inTurn(take());
       given = true;
       return connection;
     } finally {
@@ -191,14 +204,34 @@ public final class H2File implements DataSource, AutoCloseable {
     }
   }
 
-  private void demandOpen() throws SQLException {
+  private Connection take() throws SQLException {
     synchronized (lock) {
       if (closed) {
         throw new SQLException("The file " + path + ".mv.db was closed", "08003");
       }
       if (holder.isClosed()) {
+        spare = null;
         holder = opened(); // H2 closes a file that it could not write
       }
+      Connection kept = spare;
+      spare = null;
+      return kept == null || kept.isClosed()
+          ? connected(url + ";LOCK_TIMEOUT=" + LockWait.DEFAULT.toMillis())
+          : kept;
+    }
+  }
+
+  private void giveBack(Connection connection) throws SQLException {
+    try {
+      synchronized (lock) {
+        if (!closed && spare == null && !connection.isClosed() && connection.getAutoCommit()) {
+          spare = connection;
+        } else {
+          connection.close();
+        }
+      }
+    } finally {
+      turns.unlock();
     }
   }
 
@@ -207,14 +240,19 @@ public final class H2File implements DataSource, AutoCloseable {
     AtomicBoolean open = new AtomicBoolean(true);
     InvocationHandler calls =
         (proxy, method, arguments) -> {
+          if (method.getName().equals("close")) {
+            if (open.getAndSet(false)) {
+              giveBack(connection);
+            }
+            return null;
+          }
+          if (method.getName().equals("isClosed") && !open.get()) {
+            return true;
+          }
           try {
             return method.invoke(connection, arguments);
           } catch (InvocationTargetException failure) {
             throw failure.getCause();
-          } finally {
-            if (method.getName().equals("close") && open.getAndSet(false)) {
-              turns.unlock();
-            }
           }
         };
     return (Connection)
@@ -246,7 +284,13 @@ public final class H2File implements DataSource, AutoCloseable {
       try {
         uninterrupted(
             () -> {
-              holder.close();
+              try {
+                if (spare != null) {
+                  spare.close();
+                }
+              } finally {
+                holder.close();
+              }
               return true;
             });
       } catch (SQLException failure) {

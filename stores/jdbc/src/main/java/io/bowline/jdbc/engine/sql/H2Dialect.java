@@ -123,6 +123,9 @@ final class H2Dialect extends Dialect {
   Undo waitForLocks(Connection connection, int seconds) throws SQLException {
     Connection session = GuardedConnection.behind(connection);
     String before = text(session, "select lock_timeout()").orElseThrow();
+    if (Long.parseLong(before) == seconds * 1_000L) {
+      return () -> {}; // each setting empties the caches of parsed statements
+    }
     execute(session, "set lock_timeout " + seconds * 1_000);
     return () -> execute(session, "set lock_timeout " + before);
   }
