@@ -40,6 +40,7 @@ public final class OutboxRelayBuilder {
   private int threads = DEFAULT_THREADS;
   private Duration warnAfter = DEFAULT_WARN_AFTER;
   private Retry retry = Retry.forever().backoff(DEFAULT_FIRST_BACKOFF, DEFAULT_LONGEST_BACKOFF);
+  private Duration leastPause = Duration.ofMillis(2);
   private @Nullable MeterRegistry registry;
   private final ProducerBuilder producer;
 
@@ -112,6 +113,17 @@ public final class OutboxRelayBuilder {
   }
 
   /**
+   * The shortest time between two polls, however often the relay is woken. The default is 2 ms.
+   *
+   * @hidden for the durable producer, whose relay and senders take turns at one file
+   */
+  @SuppressWarnings("InvalidBlockTag")
+  public OutboxRelayBuilder leastPause(Duration pause) {
+    this.leastPause = Objects.requireNonNull(pause);
+    return this;
+  }
+
+  /**
    * Opens the producer and starts sending. If the store does not answer, it is retried.
    *
    * @throws RuntimeException if the producer cannot be opened
@@ -124,6 +136,7 @@ public final class OutboxRelayBuilder {
     }
     return new OutboxRelay(
         RelayEngine.start(
-            new RelaySettings(store, producer, lease, threads, warnAfter, retry, registry)));
+            new RelaySettings(
+                store, producer, lease, threads, warnAfter, retry, leastPause, registry)));
   }
 }

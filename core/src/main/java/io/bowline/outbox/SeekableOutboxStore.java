@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox;
 
+import io.bowline.sequence.SequenceKey;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * An outbox store that can read a lane from any id on. With it a relay skips any number of messages
@@ -24,4 +26,16 @@ public interface SeekableOutboxStore extends OutboxStore {
    * read has left them out, at the latest.
    */
   long sumOfIds(LaneLease lease, long last);
+
+  /**
+   * As {@link #read}, but without the rows of some keys. With it a relay finds the messages behind
+   * the backlog of a busy key. The default finds none, so that they wait for that backlog.
+   *
+   * @param keys at least one key, and fewer than 1,000
+   * @param after only rows with higher ids are read; 0 for the start of the lane
+   */
+  default List<OutboxRow> readExcept(
+      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
+    return List.of();
+  }
 }

@@ -14,4 +14,13 @@ public interface SendCallback {
    * that means.
    */
   void failed(TransportException failure);
+
+  /**
+   * Whether later sends of the lane must fail if this one is refused. The answer never changes, and
+   * matters only to a transport that {@linkplain Transport#keepsOrderAfterRefusal offers that}. The
+   * default is false.
+   */
+  default boolean hasDependents() {
+    return false;
+  }
 }

@@ -83,6 +83,16 @@ public interface Transport extends AutoCloseable {
   }
 
   /**
+   * Whether {@link #keepsStrictOrder} holds, and also after the refusal of a send that {@linkplain
+   * SendCallback#hasDependents has dependents}: no send of its lane that was handed over after it,
+   * and before the refusal was reported, is stored. Then an outbox relay has several messages of a
+   * key in flight. The default is false.
+   */
+  default boolean keepsOrderAfterRefusal() {
+    return false;
+  }
+
+  /**
    * Joins a group. Several subscriptions of one transport are independent members.
    *
    * @throws TransportException REFUSED if the topic does not exist or the group may not read it

@@ -290,6 +290,11 @@ final class KafkaTransport implements Transport, GroupStarting {
   }
 
   @Override
+  public boolean keepsOrderAfterRefusal() {
+    return true;
+  }
+
+  @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener listener) {
     requireOpen("Subscribing to topic " + spec.topic());
     lanes.remove(spec.topic());

@@ -7,7 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Bowline;
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryOutboxStore;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -22,11 +27,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Beside a faulty message or topic, all other sends are confirmed and stored once, in order. */
 final class KafkaNeighboursIT {
@@ -80,6 +88,41 @@ final class KafkaNeighboursIT {
       assertStoredOnceInOrder(otherLane);
       assertStoredOnceInOrder(otherTopic);
       refused.forEach(send -> assertTrue(failure(send).isOfMessage(), failure(send)::toString));
+    }
+  }
+
+  /**
+   * If the relay's connection knows the new limit, the later rows wait in the transport. Otherwise
+   * the client has them already.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void rowsOfAnOutboxDoNotPassOneThatALoweredLimitRefuses(boolean limitIsKnown) {
+    InMemoryOutboxStore outbox = new InMemoryOutboxStore("orders");
+    Message small = Message.to(topic).key("k").text("small");
+    Message large = small.body(new byte[200_000]);
+    try (Bowline bowline = Patience.connect(Servers.kafka().address());
+        Bowline second = Patience.connect(Servers.kafka().address());
+        ReliableProducer probe = (limitIsKnown ? bowline : second).producer("probe").open();
+        OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("shop")).start()) {
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(1));
+      outbox.append(List.of(large.id("first")));
+      Patience.until("it is sent", () -> outbox.pending().rows() == 0, relay::health);
+      kafka.set(topic, "max.message.bytes", "150000");
+      Patience.until(
+          "the limit applies",
+          () -> probe.send(large).handle((stored, failure) -> failure != null).join());
+      long before = kafka.end(topic, 0);
+
+      outbox.append(
+          IntStream.range(0, 15).mapToObj(i -> (i == 3 ? large : small).id("m" + i)).toList());
+      Patience.until("the key is parked", () -> !outbox.parked(1).isEmpty(), relay::health);
+      assertEquals("m3", outbox.parked(1).get(0).messageId());
+      assertEquals(before + 3, kafka.end(topic, 0));
+
+      assertTrue(outbox.drop(outbox.parked(1).get(0).token(), "m3", "test"));
+      Patience.until("the rest is sent", () -> outbox.pending().rows() == 0, relay::health);
+      assertEquals(before + 14, kafka.end(topic, 0));
     }
   }
 

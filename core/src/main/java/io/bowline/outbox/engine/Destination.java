@@ -44,6 +44,9 @@ final class Destination {
   /** Whether the last result was a confirm. */
   private boolean proven;
 
+  /** The largest size that it has stored since its last refusal; -1 if it gets no runs. */
+  private long largestStored = -1;
+
   private boolean paused;
   private long pausedSince;
   private int failedProbes;
@@ -98,6 +101,26 @@ final class Destination {
       progress = now;
     }
     return true;
+  }
+
+  /** A message of this size was stored, by a producer that sends runs. */
+  synchronized void stored(long size) {
+    largestStored = Math.max(largestStored, size);
+  }
+
+  /** A message was refused for its own fault, so the limit may have changed. */
+  synchronized void refused() {
+    largestStored = -1;
+  }
+
+  /**
+   * Whether a message may follow one of this size in a run; if so, it counts as in flight. Nothing
+   * follows a message that is likely to be refused, since stopping a run disturbs other sends.
+   */
+  synchronized boolean admitAfter(long size) {
+    boolean admitted = proven && !paused && size <= largestStored;
+    inFlight += admitted ? 1 : 0;
+    return admitted;
   }
 
   /** Whether an admitted message is still to be sent. */

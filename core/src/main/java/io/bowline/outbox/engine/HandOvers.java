@@ -3,6 +3,7 @@ package io.bowline.outbox.engine;
 
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.RelayWork.Sending;
+import io.bowline.producer.engine.send.RunPlace;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
@@ -37,6 +38,9 @@ final class HandOvers {
   interface OfRow extends HandOver {
     OutboxRow row();
 
+    /** Null if it is the only message of its key in flight. */
+    @Nullable RunPlace place();
+
     /** It was sent in a batch, instead of by {@link #send}. */
     void sent(Sending sending);
   }
@@ -44,7 +48,7 @@ final class HandOvers {
   /** The batch path of the producer. */
   interface Batches {
     /** Sends the first of these, as many as need no wait. Never throws. */
-    List<Sending> sendNow(List<OutboxRow> rows);
+    List<Sending> sendNow(List<OfRow> rows);
   }
 
   HandOvers(Executor threads, Batches batches) {
@@ -82,8 +86,7 @@ final class HandOvers {
     }
     List<OfRow> rows =
         batch.stream().takeWhile(OfRow.class::isInstance).map(OfRow.class::cast).toList();
-    List<Sending> taken =
-        rows.isEmpty() ? List.of() : batches.sendNow(rows.stream().map(OfRow::row).toList());
+    List<Sending> taken = rows.isEmpty() ? List.of() : batches.sendNow(rows);
     for (int i = batch.size() - 1; i >= taken.size(); i--) {
       waiting.addFirst(batch.get(i));
     }

@@ -6,9 +6,11 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.engine.LaneQueue.Kept;
 import io.bowline.outbox.engine.LaneQueue.Stalls;
+import io.bowline.sequence.SequenceKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -161,6 +163,20 @@ final class LaneBypass {
     queue.read(fresh);
     count();
     return rows;
+  }
+
+  /**
+   * Adds rows behind the position that are neither of these keys nor skipped. The position stays,
+   * so these keys are read as before.
+   */
+  void readExcept(LaneLease lease, Set<SequenceKey> busy, int most, long now) {
+    List<OutboxRow> rows =
+        store.readExcept(lease, busy, skipped.position(), most, ReadPacing.READ_BYTES).stream()
+            .filter(row -> groupOf(row) == null)
+            .toList();
+    if (!isActive() || (!rows.isEmpty() && queue.unfinished() == 0 && !wentBack(lease, now))) {
+      queue.read(rows);
+    }
   }
 
   private @Nullable Object groupOf(OutboxRow row) {

@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.outbox.OutboxRow;
+import io.bowline.sequence.SequenceKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,7 +14,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -22,13 +22,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The messages of a lane that a relay knows: which may be sent, which are confirmed and to be
- * deleted, and which are to be parked. One message of a key is in flight at a time, and after a
- * failure later ones wait. Destinations take turns. Times are nanoseconds of one steady clock. Not
- * thread-safe.
+ * deleted, and which are to be parked. One run of a key is in flight at a time, which is a single
+ * message unless its destination admits more. After a failure, all unconfirmed messages of the run
+ * wait again. Destinations take turns. Times are nanoseconds of one steady clock. Not thread-safe.
  */
 final class LaneQueue {
-  /** The most messages of a lane in flight, apart from overdue ones: 256. */
+  /** The most keys of a lane in flight, apart from overdue ones: 256. */
   static final int MAX_IN_FLIGHT = 256;
+
+  /** The most messages of a run: 500. */
+  static final int LONGEST_RUN = 500;
+
+  /** A run ends once its bodies have 256 KiB. */
+  private static final long RUN_BYTES = 256 << 10;
 
   /** The most keys of a stalled destination whose first message is kept, to probe it. */
   private static final int PROBES = 4;
@@ -53,9 +59,10 @@ final class LaneQueue {
   /** Evicted rows whose numbers the producer has seen. */
   private final Set<Identity> evictedAgain = new HashSet<>();
 
+  /** The keys in flight. */
   private int inFlight;
 
-  /** Messages in flight that the producer holds for long. Its window limits their number. */
+  /** Keys in flight that the producer holds for long. Its window limits their number. */
   private int overdue;
 
   private long bytes;
@@ -71,6 +78,9 @@ final class LaneQueue {
   /** The rows that an eviction left in memory. */
   record Kept(int rows, long bytes) {}
 
+  /** Keys with many rows in memory, and the number of all other rows there. */
+  record Busy(Set<SequenceKey> keys, int otherRows) {}
+
   /** A message that the broker refused. */
   record Refused(OutboxRow row, String reason) {}
 
@@ -82,7 +92,15 @@ final class LaneQueue {
   private static final class Line {
     final Object name;
     final TreeMap<Long, OutboxRow> waiting = new TreeMap<>();
-    @Nullable OutboxRow current;
+
+    /** The unconfirmed rows of the run in flight. Failed ones stay until all have their results. */
+    final TreeMap<Long, OutboxRow> run = new TreeMap<>();
+
+    int unanswered;
+
+    /** It is 1 after a failure, and doubles with each run that is confirmed. */
+    int longestRun = LONGEST_RUN;
+
     boolean stopped;
     long notBefore;
     Destination destination;
@@ -102,15 +120,18 @@ final class LaneQueue {
     }
 
     OutboxRow first() {
-      return current == null ? waiting.firstEntry().getValue() : current;
+      return (run.isEmpty() ? waiting : run).firstEntry().getValue();
     }
 
     int rows() {
-      return waiting.size() + (current == null ? 0 : 1);
+      return waiting.size() + run.size();
     }
 
     long bytes() {
-      long all = current == null ? 0 : Rows.size(current);
+      long all = 0;
+      for (OutboxRow row : run.values()) {
+        all += Rows.size(row);
+      }
       for (OutboxRow row : waiting.values()) {
         all += Rows.size(row);
       }
@@ -145,7 +166,7 @@ final class LaneQueue {
       known.put(row.id(), new Place(row, line));
       bytes += Rows.size(row);
       line.waiting.put(row.id(), row);
-      if (line.current == null && line.waiting.size() == 1) {
+      if (line.run.isEmpty() && line.waiting.size() == 1) {
         ready(line);
       }
     }
@@ -204,19 +225,35 @@ final class LaneQueue {
         || recentlyDeleted.contains(Rows.line(row));
   }
 
-  /** The next message to send, which then counts as in flight, here and at its destination. */
-  Optional<OutboxRow> next(long now) {
+  /** The next run to send, or none. It then counts as in flight, here and at its destination. */
+  List<OutboxRow> next(long now) {
     held.removeIf(line -> dueAgain(line, now));
     Line line = inFlight - overdue < MAX_IN_FLIGHT ? admitted(now) : null;
     if (line == null) {
-      return Optional.empty();
+      return List.of();
     }
-    OutboxRow row = line.waiting.pollFirstEntry().getValue();
-    line.current = row;
+    OutboxRow last;
+    long size = 0;
+    do {
+      last = line.waiting.pollFirstEntry().getValue();
+      line.run.put(last.id(), last);
+      size += Rows.size(last);
+    } while (size < RUN_BYTES && extendsRun(line, last));
+    line.unanswered = line.run.size();
+    line.notBefore = now;
     line.since = line.tried ? line.since : now;
     line.tried = true;
     inFlight++;
-    return Optional.of(row);
+    return List.copyOf(line.run.values());
+  }
+
+  /** A row with an old number goes alone, since the producer orders its retries by number. */
+  private static boolean extendsRun(Line line, OutboxRow last) {
+    return !line.waiting.isEmpty()
+        && line.run.size() < line.longestRun
+        && !last.again()
+        && !line.waiting.firstEntry().getValue().again()
+        && line.destination.admitAfter(Rows.sizeWithHeaders(last));
   }
 
   private @Nullable Line admitted(long now) {
@@ -257,12 +294,13 @@ final class LaneQueue {
 
   /** The message was confirmed. */
   void confirmed(long id) {
-    Place place = ended(id);
+    Place place = answered(id);
     if (place != null) {
+      place.line.run.remove(id);
       forget(place);
       confirmed.add(id);
       undeleted.put(id, Rows.messageId(place.row));
-      sendNext(place.line);
+      endRunIfAnswered(place.line);
     }
   }
 
@@ -286,11 +324,12 @@ final class LaneQueue {
 
   /** The message failed and may be retried at this time; nothing of its key is sent before. */
   void failed(long id, long notBefore) {
-    Place place = ended(id);
+    Place place = answered(id);
     if (place != null) {
-      place.line.waiting.put(id, place.row);
-      place.line.notBefore = notBefore;
-      held.add(place.line);
+      Line line = place.line;
+      line.run.put(id, place.row);
+      line.notBefore = notBefore - line.notBefore > 0 ? notBefore : line.notBefore;
+      endRunIfAnswered(line);
     }
   }
 
@@ -306,27 +345,42 @@ final class LaneQueue {
     held.clear();
   }
 
-  /** The broker refused the message: nothing of its key is sent any more. */
+  /** The broker refused a message that was sent alone: nothing of its key is sent any more. */
   void refused(long id, String reason) {
-    Place place = ended(id);
+    Place place = answered(id);
     if (place != null) {
+      place.line.run.clear();
       place.line.stopped = true;
       refused.add(new Refused(place.row, reason));
     }
   }
 
-  /** Removes a message from those in flight. */
-  private @Nullable Place ended(long id) {
+  /**
+   * Counts the result of a message; with the last one of its run, the key is no longer in flight.
+   */
+  private @Nullable Place answered(long id) {
     Place place = known.get(id);
-    OutboxRow current = place == null ? null : place.line.current;
-    if (place == null || current == null || current.id() != id) {
+    if (place == null || !place.line.run.containsKey(id)) {
       return null;
     }
-    place.line.current = null;
-    overdue -= place.line.overdue ? 1 : 0;
-    place.line.overdue = false;
-    inFlight--;
+    if (--place.line.unanswered == 0) {
+      overdue -= place.line.overdue ? 1 : 0;
+      place.line.overdue = false;
+      inFlight--;
+    }
     return place;
+  }
+
+  private void endRunIfAnswered(Line line) {
+    if (line.run.isEmpty()) {
+      line.longestRun = Math.min(LONGEST_RUN, 2 * line.longestRun);
+      sendNext(line);
+    } else if (line.unanswered == 0) {
+      line.longestRun = 1;
+      line.waiting.putAll(line.run);
+      line.run.clear();
+      held.add(line);
+    }
   }
 
   private void forget(Place place) {
@@ -380,12 +434,27 @@ final class LaneQueue {
     if (!line.tried || now - line.since <= Destination.STALLED_AFTER) {
       return;
     }
-    boolean unanswered = line.current != null && (paused || !line.destination.handOvers().isBusy());
+    boolean unanswered = !line.run.isEmpty() && (paused || !line.destination.handOvers().isBusy());
     if (unanswered && !line.overdue) {
       line.overdue = true;
       overdue++;
     }
     line.stalled |= !paused && (unanswered || line.cause != null);
+  }
+
+  /** The keys with so many rows in memory that they need no more for now. */
+  Busy busy() {
+    Set<SequenceKey> keys = new LinkedHashSet<>();
+    int others = size();
+    for (Line line : lines.values()) {
+      if (line.name instanceof SequenceKey key
+          && line.rows() > 1
+          && ReadPacing.areMany(line.rows(), line.bytes())) {
+        keys.add(key);
+        others -= line.rows();
+      }
+    }
+    return new Busy(keys, others);
   }
 
   /** Whether the producer holds a message for long. */
@@ -408,7 +477,7 @@ final class LaneQueue {
       if (line.stopped || !(whole || groups.contains(line.name))) {
         continue;
       }
-      boolean keepsFirst = line.current == null && (!whole || isProbe(line, probes));
+      boolean keepsFirst = line.run.isEmpty() && (!whole || isProbe(line, probes));
       while (line.waiting.size() > (keepsFirst ? 1 : 0)) {
         OutboxRow row = line.waiting.pollLastEntry().getValue();
         evict(row);
@@ -533,9 +602,9 @@ final class LaneQueue {
   void lost() {
     for (Line line : List.copyOf(lines.values())) {
       drop(line);
-      OutboxRow current = line.current;
+
       line.waiting.clear();
-      if (current != null) {
+      if (!line.run.isEmpty()) {
         lines.put(line.name, line);
       }
     }

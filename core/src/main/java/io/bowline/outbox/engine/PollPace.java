@@ -9,29 +9,34 @@ final class PollPace {
   /** The longest: 1 s. */
   static final long LONGEST_MILLIS = 1_000;
 
-  /**
-   * This many queries follow an append at the shortest interval, since its commit may take a
-   * moment.
-   */
-  private static final int EAGER = 50;
+  /** The longest while other instances append, since they cannot wake this relay: 80 ms. */
+  static final long SHARED_MILLIS = 80;
+
+  /** After a minute without a message, an outbox counts as idle. */
+  static final long IDLE_MILLIS = 60_000;
 
   private long pause = SHORTEST_MILLIS;
-  private int eager;
+  private long quietFor;
 
-  /** Messages were appended by this process and will be committed soon. */
+  /** Messages were appended by this process, and are committed or will be soon. */
   void expected() {
-    pause = SHORTEST_MILLIS;
-    eager = EAGER;
+    pause = SHORTEST_MILLIS / 2;
+    quietFor = 0;
   }
 
-  /** The delay in milliseconds, after a query that returned something or nothing. */
-  long after(boolean found) {
-    if (found || eager > 0) {
-      eager = Math.max(0, eager - 1);
-      pause = SHORTEST_MILLIS;
-    } else {
-      pause = Math.min(2 * pause, LONGEST_MILLIS);
-    }
+  boolean isIdle() {
+    return quietFor >= IDLE_MILLIS;
+  }
+
+  /**
+   * The delay in milliseconds, after a query that returned new rows or none.
+   *
+   * @param shared whether the outbox has other relays
+   */
+  long after(boolean found, boolean shared) {
+    quietFor = found ? 0 : quietFor + pause;
+    long longest = shared && !isIdle() ? SHARED_MILLIS : LONGEST_MILLIS;
+    pause = found ? SHORTEST_MILLIS : Math.min(2 * pause, longest);
     return pause;
   }
 }

@@ -50,8 +50,16 @@ final class ReadPacing {
   /** The wait after a query that found nothing new, while rows are known. */
   private static final long AGAIN_AFTER = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** The least pause after a search behind busy keys that found nothing: 100 ms. */
+  private static final long SEARCHED_AFTER = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private long searchAt;
   private long progress;
   private long lastEmptyRead;
+  private long readAt;
+
+  /** Whether the last query returned many rows, and reached the end of the lane. */
+  private boolean readAll;
 
   /** The average size of the messages that were read last. */
   private long size;
@@ -65,6 +73,7 @@ final class ReadPacing {
 
   ReadPacing(long now) {
     this.progress = now;
+    this.searchAt = now + SEARCHED_AFTER;
     this.lastEmptyRead = now - AGAIN_AFTER;
   }
 
@@ -123,12 +132,34 @@ final class ReadPacing {
     if (queue.unfinished() * size >= READ_BYTES) {
       return false; // a query would return no others; there is another turn once they are gone
     }
+    if (readAll && queue.size() + queue.unfinished() > 0 && now - readAt < AGAIN_AFTER) {
+      return false; // a query would return mostly the same rows
+    }
     if (queue.size() == 0) {
       return asked;
     }
     int most = now - progress > STUCK_AFTER ? MOST_KNOWN : FEW;
     boolean due = now - lastEmptyRead >= AGAIN_AFTER * (1 + queue.bytes() / LARGE);
     return asked && due && !full && queue.size() <= most && queue.bytes() < MOST_BYTES;
+  }
+
+  /** Whether it is time to look for rows behind those of busy keys; if so, a pause begins. */
+  boolean beginsSearch(LaneQueue queue, long now) {
+    boolean due = many && now - searchAt >= 0;
+    searchAt = due ? now + SEARCHED_AFTER : searchAt;
+    return due && queue.size() <= 2 * MOST_KNOWN && queue.bytes() < 2 * MOST_BYTES;
+  }
+
+  /** How many rows to request behind busy keys; 0 if there are none, or enough other rows. */
+  int rowsToSearch(LaneQueue.Busy busy) {
+    return busy.keys().isEmpty() || busy.otherRows() > FEW
+        ? 0
+        : busy.otherRows() + Math.min(FEW, newRows());
+  }
+
+  /** A search has ended. */
+  void searched(boolean learned, long notBefore) {
+    searchAt = learned || notBefore - searchAt > 0 ? notBefore : searchAt;
   }
 
   /** A query starts. */
@@ -161,6 +192,13 @@ final class ReadPacing {
     }
     size = bytes / rows.size();
     large = size > LARGE_MESSAGE;
+  }
+
+  /** A query for so many rows from the start of the lane has ended. */
+  void ended(int most, List<OutboxRow> rows, boolean learned, long now) {
+    ended(rows, learned, now);
+    readAll = rows.size() > FEW && rows.size() < most && rows.size() * size < READ_BYTES / 2;
+    readAt = now;
   }
 
   /** A query has ended. */

@@ -52,13 +52,13 @@ public final class RelayEngine {
   /** Leases are renewed, and the lanes shared, after this part of a lease. */
   private static final int BEATS = 10;
 
+  /** The only relay of an idle outbox does one in so many renewals. */
+  private static final int IDLE_BEAT = 3;
+
   /** The interval of turns for lanes with messages that are not deleted yet. */
   private static final long BUSY_MILLIS = 100;
 
   private static final long COUNTED_NANOS = OutboxRelay.COUNTED_EVERY.toNanos();
-
-  /** The shortest time between two queries, however often the relay is woken. */
-  private static final long LEAST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /** The most threads that wait for a destination; beyond that the threads of the lanes wait. */
   private static final int MOST_WAITING = 512;
@@ -75,6 +75,7 @@ public final class RelayEngine {
   private final ReliableProducer producer;
   private final Duration lease;
   private final Duration warnAfter;
+  private final Duration leastPause;
   private final String relay;
   private final Machine machine;
   private final SteadyClock clock;
@@ -96,6 +97,9 @@ public final class RelayEngine {
   private volatile boolean closing;
   private volatile boolean starting = true;
   private volatile boolean beats = true;
+  private volatile boolean shared;
+  private volatile boolean idle;
+  private int ticks;
   private volatile Pending pending = NOTHING;
   private @Nullable Listening listening;
 
@@ -104,6 +108,7 @@ public final class RelayEngine {
     this.producer = producer;
     this.lease = settings.lease();
     this.warnAfter = settings.warnAfter();
+    this.leastPause = settings.leastPause();
     this.machine = settings.producer().machine();
     this.clock = machine.clock();
     this.relay = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
@@ -152,7 +157,7 @@ public final class RelayEngine {
     meters.shows("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
     listening = store.listen(this::wake);
     long every = lease.dividedBy(BEATS).toNanos();
-    var unused = keeper.scheduleWithFixedDelay(this::beat, 0, every, TimeUnit.NANOSECONDS);
+    var unused = keeper.scheduleWithFixedDelay(this::beatIfDue, 0, every, TimeUnit.NANOSECONDS);
     reader.execute(this::readLoop);
     long pause = DueReleases.PAUSE.toNanos();
     unused = releaser.scheduleWithFixedDelay(this::releaseDue, 0, pause, TimeUnit.NANOSECONDS);
@@ -165,6 +170,13 @@ public final class RelayEngine {
 
   // Leases.
 
+  private void beatIfDue() {
+    ticks = (ticks + 1) % IDLE_BEAT;
+    if (ticks == 0 || !idle || shared || !beats || held() < lanes.size()) {
+      beat();
+    }
+  }
+
   private void beat() {
     try {
       long begun = clock.nanos();
@@ -173,6 +185,7 @@ public final class RelayEngine {
       work.heldUntil(begun + LeaseMargin.usableNanos(lease));
       beats = true;
       starting = false;
+      shared = standing.relays() > 1;
       adopt(standing);
       if (!closing) {
         share(standing);
@@ -271,9 +284,10 @@ public final class RelayEngine {
           log.warn("Outbox {} cannot be read; it is retried", store.name(), failure);
         }
       }
-      long pause = pace.after(found);
+      long pause = pace.after(found, shared);
       boolean busy = lanes.stream().anyMatch(RelayLane::isBusy);
-      if (awaitWakeUp(busy ? Math.min(BUSY_MILLIS, pause) : pause, begun + LEAST_PAUSE_NANOS)) {
+      idle = pace.isIdle() && !busy;
+      if (awaitWakeUp(busy ? Math.min(BUSY_MILLIS, pause) : pause, begun + leastPause.toNanos())) {
         pace.expected();
       }
     }
@@ -321,7 +335,7 @@ public final class RelayEngine {
     try {
       boolean woken = machine.poll(wakeUps, Duration.ofMillis(millis)) != null;
       long early = notBefore - clock.nanos();
-      if (woken && early > 0) {
+      if (early > 0) {
         Threads.pause(machine, Duration.ofNanos(early));
       }
       return woken;

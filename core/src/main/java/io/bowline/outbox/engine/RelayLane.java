@@ -7,6 +7,7 @@ import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.engine.LaneQueue.Refused;
 import io.bowline.outbox.engine.LaneQueue.Stalls;
 import io.bowline.producer.SendException;
+import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.transport.TransportException;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * one at a time. Events between two turns are queued. Thread-safe.
  */
 final class RelayLane {
-  /** With this many confirmed messages, they are deleted at once in a transaction of their own. */
+  /** With this many confirmed messages, they are deleted at once. */
   private static final int FINISHED_AT_ONCE = 256;
 
   /** The longest time until a confirmed message is deleted. */
@@ -242,6 +243,7 @@ final class RelayLane {
       leftIfIdle(mine);
       return;
     }
+    searchBehindBusyKeys(mine);
     send(mine);
     if (bypass != null && bypass.isActive()) {
       readPast(bypass, mine);
@@ -251,6 +253,27 @@ final class RelayLane {
     if (mine.equals(lease) && pacing.wantsMore(queue, work.memory().isFull(), work.nanos())) {
       read(mine);
       send(mine);
+    }
+  }
+
+  private void searchBehindBusyKeys(LaneLease mine) {
+    long begun = work.nanos();
+    if (bypass == null || work.memory().isFull() || !pacing.beginsSearch(queue, begun)) {
+      return;
+    }
+    LaneQueue.Busy keys = queue.busy();
+    int most = pacing.rowsToSearch(keys);
+    if (most == 0) {
+      return;
+    }
+    if (bypass.isActive()) {
+      settle(mine, true); // its comparison with the store does not know confirmed rows
+    }
+    int before = queue.size();
+    try {
+      bypass.readExcept(mine, keys.keys(), most, begun);
+    } finally {
+      pacing.searched(queue.size() > before, work.searches().spend(begun, work.nanos()));
     }
   }
 
@@ -324,7 +347,7 @@ final class RelayLane {
     long bytes = work.memory().isFull() ? 1 : ReadPacing.READ_BYTES + queue.bytes();
     pacing.begins();
     List<OutboxRow> rows = work.store().read(mine, most, bytes);
-    pacing.ended(rows, learned(rows), work.nanos());
+    pacing.ended(most, rows, learned(rows), work.nanos());
   }
 
   private boolean learned(List<OutboxRow> rows) {
@@ -337,17 +360,26 @@ final class RelayLane {
     long now = work.nanos();
     queue.unknownDestinations().forEach(unknown -> work.lookUp(lane, unknown));
     while (work.isHeld() && mine.equals(lease)) {
-      Optional<OutboxRow> next = queue.next(now);
-      if (next.isEmpty()) {
+      List<OutboxRow> run = queue.next(now);
+      if (run.isEmpty()) {
         return;
       }
-      Destination destination = queue.destination(next.get().id());
-      Attempt attempt = new Attempt(mine, next.get(), destination);
-      if (stalls.isEmpty() && Rows.size(next.get()) <= SMALL && destination.isFree()) {
-        attempt.send(); // saves a change of threads
-      } else {
-        destination.handOvers().add(attempt);
+      handOver(mine, run);
+    }
+  }
+
+  private void handOver(LaneLease mine, List<OutboxRow> run) {
+    OutboxRow first = run.get(0);
+    Destination destination = queue.destination(first.id());
+    if (run.size() > 1) {
+      List<RunPlace> places = RunPlace.ofRun(run.size());
+      for (int i = 0; i < run.size(); i++) {
+        destination.handOvers().add(new Attempt(mine, run.get(i), places.get(i), destination));
       }
+    } else if (stalls.isEmpty() && Rows.size(first) <= SMALL && destination.isFree()) {
+      new Attempt(mine, first, null, destination).send(); // saves a change of threads
+    } else {
+      destination.handOvers().add(new Attempt(mine, first, null, destination));
     }
   }
 
@@ -355,12 +387,14 @@ final class RelayLane {
   private final class Attempt implements HandOvers.OfRow {
     private final LaneLease reader;
     private final OutboxRow row;
+    private final @Nullable RunPlace place;
     private final Object line;
     private final Destination destination;
 
-    Attempt(LaneLease reader, OutboxRow row, Destination destination) {
+    Attempt(LaneLease reader, OutboxRow row, @Nullable RunPlace place, Destination destination) {
       this.reader = reader;
       this.row = row;
+      this.place = place;
       this.line = Rows.line(row);
       this.destination = destination;
     }
@@ -371,8 +405,32 @@ final class RelayLane {
     }
 
     @Override
+    public @Nullable RunPlace place() {
+      return place;
+    }
+
+    @Override
     public boolean isWanted() {
-      return work.isHeld() && reader.equals(lease) && !leaving && destination.accepts(line);
+      boolean wanted =
+          work.isHeld()
+              && reader.equals(lease)
+              && !leaving
+              && destination.accepts(line)
+              && !isCancelled();
+      if (!wanted) {
+        cancelLater(); // before it leaves the queue, from which another thread may take the next
+      }
+      return wanted;
+    }
+
+    private boolean isCancelled() {
+      return place != null && place.isCancelled();
+    }
+
+    private void cancelLater() {
+      if (place != null) {
+        place.cancelLater();
+      }
     }
 
     @Override
@@ -384,7 +442,7 @@ final class RelayLane {
 
     @Override
     public void send() {
-      sent(work.send(row));
+      sent(work.send(row, place));
     }
 
     @Override
@@ -404,21 +462,38 @@ final class RelayLane {
     private void ended(RelayWork.Sending sending, @Nullable Throwable failure) {
       long now = work.nanos();
       if (failure == null) {
+        if (work.sendsRuns()) {
+          destination.stored(Rows.sizeWithHeaders(row));
+        }
         destination.confirmed(now);
         report(known -> confirmed(known, row, now));
+      } else {
+        cancelLater();
+        failed(sending, failure, now);
+      }
+    }
+
+    private void failed(RelayWork.Sending sending, Throwable failure, long now) {
+      if (isOfMessage(failure)) {
+        destination.refused();
+      }
+      if (isCancelled() || (place != null && isOfMessage(failure))) {
+        giveBack(); // a key is parked only at its first row, when that is refused alone
       } else if (!ending && sending.isNumberUsed(failure)) {
         // Retrying it unchanged would block its key for as long as this relay runs.
         destination.released(line, now);
         work.numberUsed(row);
         report(known -> known.numberUsed(row.id(), now));
       } else if (isOfMessage(failure)) {
+
         destination.released(line, now);
         report(known -> known.refused(row.id(), work.reason(row, failure)));
       } else {
         String cause = Stall.causeOf(failure);
         destination.failed(line, cause, now);
         work.notSent(lane, destination, failure);
-        report(known -> known.failed(row.id(), cause, sending.usedUp(failure), now));
+        boolean numberTaken = place == null && sending.usedUp(failure);
+        report(known -> known.failed(row.id(), cause, numberTaken, now));
       }
     }
   }
@@ -453,18 +528,20 @@ final class RelayLane {
       queue.parked(one, work.queries().begun());
       work.parked(lane, one);
     }
-    List<Long> confirmed = queue.confirmed();
-    if (confirmed.isEmpty() || queue.isFinishing()) {
+    if (!queue.hasConfirmed() || queue.isFinishing()) {
       return;
     }
-    if (all || confirmed.size() >= FINISHED_AT_ONCE) {
+    if (all) {
+      List<Long> confirmed = queue.confirmed();
       if (work.store().finishMessages(Map.of(mine, queue.messageIds(confirmed))).isEmpty()) {
         queue.finished(confirmed, work.queries().begun());
       } else {
         lostTo(mine);
       }
-    } else if (queue.inFlight() == 0 || work.nanos() - firstConfirmed > FINISHED_WITHIN) {
-      finishWithOthers(mine, confirmed);
+    } else if (queue.inFlight() == 0
+        || queue.unfinished() >= FINISHED_AT_ONCE
+        || work.nanos() - firstConfirmed > FINISHED_WITHIN) {
+      finishWithOthers(mine, queue.confirmed());
     }
   }
 

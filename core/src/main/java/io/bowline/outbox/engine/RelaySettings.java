@@ -16,4 +16,5 @@ public record RelaySettings(
     int threads,
     Duration warnAfter,
     Retry retry,
+    Duration leastPause,
     @Nullable MeterRegistry registry) {}

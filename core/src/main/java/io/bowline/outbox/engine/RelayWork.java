@@ -15,6 +15,7 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.producer.engine.ImmediateSends;
 import io.bowline.producer.engine.ImmediateSends.Numbered;
+import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
@@ -53,9 +54,11 @@ final class RelayWork {
   private final RelayObservations observations;
   private final OncePerMinute warnings = new OncePerMinute();
   private final QueryCounter queries = new QueryCounter();
+  private final LanePolls polls;
   private final BatchedDeletes finished;
   private final RelayMemory memory = new RelayMemory();
   private final AtomicLong skipped = new AtomicLong();
+  private final SearchBudget searches;
   private final Destinations destinations;
   private final Runnable lookedUp;
   private final String source;
@@ -109,6 +112,8 @@ final class RelayWork {
     this.observations = new RelayObservations(settings.producer().telemetry());
     this.finished = new BatchedDeletes(store, this::execute);
     this.heldUntil = clock.nanos();
+    this.polls = new LanePolls(store, clock::nanos);
+    this.searches = new SearchBudget(clock.nanos());
   }
 
   OutboxStore store() {
@@ -121,6 +126,10 @@ final class RelayWork {
 
   Destinations destinations() {
     return destinations;
+  }
+
+  SearchBudget searches() {
+    return searches;
   }
 
   /** How many rows all lanes skip. */
@@ -150,11 +159,7 @@ final class RelayWork {
       BiConsumer<LaneLease, List<OutboxRow>> lanes) {
     queries.begin();
     try {
-      Map<LaneLease, List<OutboxRow>> first =
-          small.isEmpty()
-              ? Map.of()
-              : store.readFirst(small, ReadPacing.SHOWN, ReadPacing.READ_BYTES);
-      first.forEach(lanes);
+      polls.poll(small).forEach(lanes);
       List<Integer> ready = large.isEmpty() ? List.of() : store.ready(large.get(0).relay());
       large.stream()
           .filter(lease -> ready.contains(lease.lane()))
@@ -164,7 +169,7 @@ final class RelayWork {
               ? seekable.readAfter(skipping, 1, 1).keySet()
               : Set.of();
       behind.forEach(lease -> lanes.accept(lease, List.of()));
-      return !first.isEmpty() || !ready.isEmpty() || !behind.isEmpty();
+      return polls.foundNewRows() || !ready.isEmpty() || !behind.isEmpty();
     } finally {
       queries.end();
     }
@@ -213,25 +218,26 @@ final class RelayWork {
   }
 
   /** Sends a message, and waits while the producer's window is full. Never throws. */
-  Sending send(OutboxRow row) {
+  Sending send(OutboxRow row, @Nullable RunPlace place) {
     try {
-      return observations.around(row.message(), () -> sendWithNumber(row));
+      return observations.around(row.message(), () -> sendWithNumber(row, place));
     } catch (RuntimeException | Error failure) {
       return new Sending(CompletableFuture.failedFuture(failure), false);
     }
   }
 
   /** Sends the first of these, as many as need no wait and no trace of their own. Never throws. */
-  private List<Sending> sendNow(List<OutboxRow> rows) {
+  private List<Sending> sendNow(List<HandOvers.OfRow> rows) {
     if (!(producer instanceof ImmediateSends batches)) {
       return List.of();
     }
     List<Numbered> messages = new ArrayList<>(rows.size());
-    for (OutboxRow row : rows) {
+    for (HandOvers.OfRow one : rows) {
+      OutboxRow row = one.row();
       if (!needsNumber(row)) {
-        messages.add(new Numbered(row.message(), 0, false));
+        messages.add(new Numbered(row.message(), 0, false, one.place()));
       } else if (row.number() > 0) {
-        messages.add(new Numbered(row.message(), row.number(), row.again()));
+        messages.add(new Numbered(row.message(), row.number(), row.again(), one.place()));
       } else {
         break;
       }
@@ -253,15 +259,25 @@ final class RelayWork {
     return store.numbered() && row.message().key().isPresent();
   }
 
-  private Sending sendWithNumber(OutboxRow row) {
+  private Sending sendWithNumber(OutboxRow row, @Nullable RunPlace place) {
     if (!needsNumber(row)) {
-      return new Sending(producer.send(row.message()), false);
+      return new Sending(handOver(row, place), false);
     }
     if (row.number() == 0) {
       return new Sending(CompletableFuture.failedFuture(new NoNumber()), false);
     }
     return numbers.with(
-        row, () -> new Sending(producer.send(row.message()), numbers.isTaken() && !row.again()));
+        row, () -> new Sending(handOver(row, place), numbers.isTaken() && !row.again()));
+  }
+
+  private CompletableFuture<Receipt> handOver(OutboxRow row, @Nullable RunPlace place) {
+    return place == null
+        ? producer.send(row.message())
+        : ((ImmediateSends) producer).send(row.message(), place);
+  }
+
+  boolean sendsRuns() {
+    return producer instanceof ImmediateSends engine && engine.sendsRuns();
   }
 
   /** Logs that the numbers of a key went back. */

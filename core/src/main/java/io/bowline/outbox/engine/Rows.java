@@ -3,10 +3,11 @@ package io.bowline.outbox.engine;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.sequence.SequenceKey;
+import java.util.Map;
 
 /** Properties of the rows of an outbox. Pure. */
 final class Rows {
-  private record Line(String topic, String key) {}
 
   private Rows() {}
 
@@ -17,7 +18,7 @@ final class Rows {
   static Object line(OutboxRow row) {
     Message message = row.message();
     String key = message.key().orElse(null);
-    return key == null ? (Object) row.id() : new Line(message.topic(), key);
+    return key == null ? (Object) row.id() : new SequenceKey(message.topic(), key);
   }
 
   /** A copy that is marked as sent before under its number. */
@@ -32,5 +33,14 @@ final class Rows {
   /** The bytes of its body. */
   static int size(OutboxRow row) {
     return row.message().body().length;
+  }
+
+  /** Roughly the size that a broker compares with its limit. */
+  static long sizeWithHeaders(OutboxRow row) {
+    long size = (long) size(row) + row.message().key().orElse("").length();
+    for (Map.Entry<String, String> header : row.message().headers().entrySet()) {
+      size += header.getKey().length() + header.getValue().length();
+    }
+    return size;
   }
 }

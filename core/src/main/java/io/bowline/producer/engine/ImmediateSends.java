@@ -2,11 +2,13 @@
 package io.bowline.producer.engine;
 
 import io.bowline.message.Message;
+import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a relay needs of its producer. The batch path never waits for room, since a lease may end
@@ -18,8 +20,15 @@ public interface ImmediateSends {
    *
    * @param number 0 if it has no key, or if the producer has no store of key sequences
    * @param again whether it was sent under that number before
+   * @param place null unless it is part of a run
    */
-  record Numbered(Message message, long number, boolean again) {}
+  record Numbered(Message message, long number, boolean again, @Nullable RunPlace place) {}
+
+  /** Whether the messages of a {@linkplain RunPlace run} can be in flight together. */
+  boolean sendsRuns();
+
+  /** Sends a message of a run. Unlike the batch path, it waits for room. */
+  CompletableFuture<Receipt> send(Message message, RunPlace place);
 
   /**
    * Sends the first of these messages, as many as need no wait; perhaps none. No other thread may
@@ -37,7 +46,7 @@ public interface ImmediateSends {
 
   /**
    * Why attempts in a lane fail, which the futures do not show while they are repeated; empty after
-   * a confirm. Does not wait.
+   * a confirm. Without a failed attempt, a lost connection counts. Does not wait.
    *
    * @param lane negative for any lane
    */

@@ -17,15 +17,16 @@ import io.bowline.producer.engine.metrics.SendMeters;
 import io.bowline.producer.engine.metrics.SendObservations;
 import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.producer.engine.send.ProducerSettings;
+import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.producer.engine.send.SendBatch;
 import io.bowline.producer.engine.send.SendOutcomes;
 import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.KeySequences;
-import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -49,6 +50,7 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
   /** How long a closing waits for results that are being recorded. */
   private static final Duration CLOSING_GRACE = Duration.ofSeconds(5);
 
+  private final Connected broker;
   private final ProducerSettings settings;
   private final SteadyClock clock;
   private final SendThreads threads;
@@ -60,7 +62,6 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
   private final SendProgress progress;
   private final ProducerInstance instance;
   private final MessageInterceptors interceptors;
-  private final BrokerAddress address;
 
   public SendEngine(
       Connected broker,
@@ -69,7 +70,8 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
       MessageInterceptors interceptors) {
     this.interceptors = interceptors;
     this.settings = settings;
-    address = broker.config().address();
+
+    this.broker = broker;
     clock = broker.machine().clock();
     threads = new SendThreads(broker.machine(), settings.source());
     meters = new SendMeters(broker.telemetry(), settings.source());
@@ -100,7 +102,22 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
   public CompletableFuture<Receipt> send(Message message) {
     Message intercepted = interceptors.apply(message);
     requireNewId(intercepted);
-    LaneSend send = factory.create(intercepted);
+    return enter(factory.create(intercepted));
+  }
+
+  @Override
+  public CompletableFuture<Receipt> send(Message message, RunPlace place) {
+    LaneSend send = factory.create(message);
+    send.place = place;
+    return enter(send);
+  }
+
+  @Override
+  public boolean sendsRuns() {
+    return broker.transport().keepsOrderAfterRefusal();
+  }
+
+  private CompletableFuture<Receipt> enter(LaneSend send) {
     if (!send.hasFailed()) {
       entrance.enter(send);
     }
@@ -122,7 +139,7 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
     String id = message.id().orElse(null);
     if (id != null
         && CurrentCall.wouldSkip(message.topic(), id, message.tag().orElse(null))
-        && CurrentCall.readsFrom(address.toString())) {
+        && CurrentCall.readsFrom(broker.config().address().toString())) {
       throw new IllegalArgumentException(
           "Message %s is not sent: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString())"
               .formatted(UserText.shown(id, 200), message.topic()));
@@ -142,7 +159,18 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
 
   @Override
   public Optional<TransportException> lastFailure(String topic, int lane) {
-    return topics.lastFailure(topic, lane);
+    return topics.lastFailure(topic, lane).or(this::lostConnection);
+  }
+
+  @SuppressWarnings("deprecation") // uses a type that is deprecated only for users
+  private Optional<TransportException> lostConnection() {
+    return broker.state().away().stream()
+        .findFirst()
+        .map(
+            lost ->
+                "a connection to the broker is lost (%s). Check that the broker is available and accepts the login"
+                    .formatted(lost.why()))
+        .map(why -> new TransportException(Verdict.UNKNOWN, why));
   }
 
   private static CompletableFuture<?>[] completions(List<LaneSend> sends) {

@@ -85,6 +85,7 @@ final class SendFactory {
       }
       LaneSend send = send(one.message(), id, null, start);
       send.assign(one.number(), one.again());
+      send.place = one.place();
       sends.add(send);
     }
     return sends;

@@ -125,6 +125,12 @@ public final class LazyTransport implements Transport {
   }
 
   @Override
+  public boolean keepsOrderAfterRefusal() {
+    Transport known = open;
+    return known != null && known.keepsOrderAfterRefusal();
+  }
+
+  @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
     return opened().subscribe(spec, lanes);
   }

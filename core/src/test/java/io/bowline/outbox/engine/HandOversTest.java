@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.RelayWork.Sending;
+import io.bowline.producer.engine.send.RunPlace;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** How the messages of one destination reach the producer. */
@@ -22,7 +24,7 @@ final class HandOversTest {
   private boolean wanted = true;
   private Runnable whileBlocked = () -> {};
 
-  private List<Sending> sendNow(List<OutboxRow> rows) {
+  private List<Sending> sendNow(List<HandOvers.OfRow> rows) {
     int taken = Math.min(room, rows.size());
     room -= taken;
     events.add("batch of " + taken);
@@ -39,6 +41,11 @@ final class HandOversTest {
     @Override
     public OutboxRow row() {
       return new OutboxRow(id, 0, Message.to("orders").id("id-" + id));
+    }
+
+    @Override
+    public @Nullable RunPlace place() {
+      return null;
     }
 
     @Override

@@ -10,7 +10,6 @@ import io.bowline.outbox.OutboxRow;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -32,8 +31,8 @@ final class LaneQueueTest {
   /** All that may be sent now. */
   private List<Long> sent(long now) {
     List<Long> all = new ArrayList<>();
-    for (Optional<OutboxRow> next = queue.next(now); next.isPresent(); next = queue.next(now)) {
-      all.add(next.get().id());
+    for (List<OutboxRow> run = queue.next(now); !run.isEmpty(); run = queue.next(now)) {
+      run.forEach(row -> all.add(row.id()));
     }
     return all;
   }
@@ -46,6 +45,38 @@ final class LaneQueueTest {
     assertEquals(List.of(2L), sent(0));
     assertEquals(List.of(1L), queue.confirmed());
     assertEquals(4, queue.size());
+  }
+
+  private static LaneQueue withRuns() {
+    Destination proven = TestDestinations.one();
+    proven.admit("earlier", 0);
+    proven.confirmed(0);
+    proven.stored(100);
+    return new LaneQueue(row -> proven);
+  }
+
+  @Test
+  void aRunEndsWithAMessageThatIsLargerThanAnyStoredOne() {
+    LaneQueue runs = withRuns();
+    OutboxRow large = new OutboxRow(2, 0, row(2, "a").message().header("h", "x".repeat(100)));
+    runs.read(List.of(row(1, "a"), large, row(3, "a")));
+    assertEquals(List.of(1L, 2L), runs.next(0).stream().map(OutboxRow::id).toList());
+    runs.confirmed(1);
+    assertEquals(List.of(), runs.next(0));
+  }
+
+  @Test
+  void aFailedRunResumesAtItsFirstUnconfirmedRowThoughTheLaneWasLostMeanwhile() {
+    LaneQueue runs = withRuns();
+    runs.read(List.of(row(1, "a"), row(2, "a"), row(3, "a")));
+    assertEquals(3, runs.next(0).size());
+    runs.failed(2, 100);
+    runs.lost();
+    runs.failed(3, 0);
+    assertEquals(List.of(), runs.next(100));
+    runs.confirmed(1);
+    assertEquals(List.of(), runs.next(99));
+    assertEquals(List.of(2L), runs.next(100).stream().map(OutboxRow::id).toList());
   }
 
   @Test
@@ -170,7 +201,7 @@ final class LaneQueueTest {
     assertEquals(List.of(), sent(0));
     queue.finished(List.of(1L), 7);
     queue.read(restored);
-    assertEquals(Optional.of(other), queue.next(0));
+    assertEquals(List.of(other), queue.next(0));
   }
 
   @Test
@@ -227,7 +258,7 @@ final class LaneQueueTest {
       for (long now = 0; !table.isEmpty() && now < 100_000; now++) {
         switch (random.nextInt(7)) {
           case 0 -> queue.read(table.values().stream().limit(1 + random.nextInt(20)).toList());
-          case 1 -> queue.next(now).ifPresent(this::send);
+          case 1 -> queue.next(now).forEach(this::send);
           case 2 -> answer(now);
           case 3 -> {
             queue.confirmed().forEach(table::remove);

@@ -47,23 +47,41 @@ final class RelayDecisionsTest {
   @Test
   void anEmptyOutboxIsAskedLessAndLessOften() {
     PollPace pace = new PollPace();
-    assertEquals(20, pace.after(false));
-    assertEquals(40, pace.after(false));
+    assertEquals(20, pace.after(false, false));
+    assertEquals(40, pace.after(false, false));
     for (int i = 0; i < 9; i++) {
-      assertTrue(pace.after(false) <= PollPace.LONGEST_MILLIS);
+      assertTrue(pace.after(false, false) <= PollPace.LONGEST_MILLIS);
     }
-    assertEquals(PollPace.LONGEST_MILLIS, pace.after(false));
-    assertEquals(PollPace.SHORTEST_MILLIS, pace.after(true));
+    assertEquals(PollPace.LONGEST_MILLIS, pace.after(false, false));
+    assertEquals(PollPace.SHORTEST_MILLIS, pace.after(true, false));
   }
 
   @Test
-  void afterAnAppendItIsAskedOftenForAWhile() {
+  void anAppendCausesSevenQueriesInTheNextSecond() {
     PollPace pace = new PollPace();
     pace.expected();
-    for (int i = 0; i < 50; i++) {
-      assertEquals(PollPace.SHORTEST_MILLIS, pace.after(false));
+    int queries = 0;
+    for (long waited = 0; waited < 1_000; waited += pace.after(false, false)) {
+      queries++;
     }
-    assertEquals(2 * PollPace.SHORTEST_MILLIS, pace.after(false));
+    assertEquals(7, queries);
+  }
+
+  @Test
+  void aSharedOutboxIsAskedOftenUntilItIsIdle() {
+    PollPace pace = new PollPace();
+    long waited = 0;
+    while (waited < 59_000) {
+      long pause = pace.after(false, true);
+      assertTrue(pause <= 80);
+      waited += pause;
+    }
+    for (int i = 0; i < 20; i++) {
+      pace.after(false, true);
+    }
+    assertEquals(PollPace.LONGEST_MILLIS, pace.after(false, true));
+    pace.after(true, true);
+    assertFalse(pace.isIdle());
   }
 
   @Test

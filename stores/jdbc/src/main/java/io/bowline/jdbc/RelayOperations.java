@@ -13,6 +13,7 @@ import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
+import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -177,6 +178,17 @@ abstract class RelayOperations implements SeekableOutboxStore {
     return transactions.run(
         "Reading outbox " + name,
         t -> new OutboxRows(t, name).readFirst(leases, positions, most, bytes));
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public List<OutboxRow> readExcept(
+      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
+    return transactions.run(
+        "Searching lane " + lease.lane() + " of outbox " + name,
+        t -> new OutboxRows(t, name).readExcept(lease, keys, after, most, bytes));
   }
 
   /**

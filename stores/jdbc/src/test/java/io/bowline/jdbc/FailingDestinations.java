@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.Connected;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Outgoing;
@@ -21,9 +22,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** A scripted transport on which some sends are refused, or not answered until it recovers. */
 final class FailingDestinations implements Transport {
@@ -36,17 +39,30 @@ final class FailingDestinations implements Transport {
   private Predicate<Outgoing> silent = message -> false;
   private Predicate<Outgoing> refused = message -> false;
   private int refusals;
+  private volatile boolean runs;
+  private @Nullable BrokerEvents events;
   private volatile Consumer<String> lookup = topic -> {};
+
+  void loseConnection(String why) {
+    Objects.requireNonNull(events).lost("publishing", why);
+  }
 
   ProducerBuilder producer() {
     TransportConfig config =
         TransportConfig.of(BrokerAddress.parse("scripted://test"))
             .confirmTimeout(Duration.ofHours(1));
-    return new ProducerBuilder(new Connected(this, config, opened -> {}), "shop");
+    Connected connected = new Connected(this, config, opened -> {});
+    events = connected.state();
+    return new ProducerBuilder(connected, "shop");
   }
 
   synchronized void doesNotAnswer(Predicate<Outgoing> which) {
     silent = which;
+  }
+
+  /** Lets a relay send runs. It refuses at once, so nothing can pass a refusal. */
+  void allowRuns() {
+    runs = true;
   }
 
   synchronized void refuses(Predicate<Outgoing> which) {
@@ -70,6 +86,15 @@ final class FailingDestinations implements Transport {
     late.forEach(Runnable::run);
   }
 
+  /** Stores and confirms the oldest unanswered send, if there is one. */
+  void answerOne() {
+    Runnable oldest;
+    synchronized (this) {
+      oldest = unanswered.isEmpty() ? () -> {} : unanswered.remove(0);
+    }
+    oldest.run();
+  }
+
   synchronized int refusals() {
     return refusals;
   }
@@ -85,6 +110,16 @@ final class FailingDestinations implements Transport {
 
   synchronized List<Outgoing> stored() {
     return List.copyOf(stored);
+  }
+
+  @Override
+  public boolean keepsStrictOrder() {
+    return runs;
+  }
+
+  @Override
+  public boolean keepsOrderAfterRefusal() {
+    return runs;
   }
 
   @Override

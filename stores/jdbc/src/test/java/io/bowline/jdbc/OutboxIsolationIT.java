@@ -105,7 +105,7 @@ final class OutboxIsolationIT {
   private void count(String method, Object result) {
     if (method.equals("sumOfIds")) {
       sums.incrementAndGet();
-    } else if (method.equals("read")) {
+    } else if (result instanceof List<?> && method.matches("read|readExcept")) {
       rowsRead.addAndGet(((List<?>) result).size());
     } else if (method.startsWith("read")) {
       polls.addAndGet(method.equals("readAfter") ? 1 : 0);
@@ -255,6 +255,56 @@ final class OutboxIsolationIT {
     append(ORDERS, keys("alive-", 500, dead.negate()), 500, "alive");
     start(relay());
     awaitStored("alive", 500);
+    assertRecovers();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"H2", "POSTGRESQL", "MARIADB"})
+  void rowsOfBusyKeysDelayNoOtherKey(TestDatabases kind) throws Exception {
+    open(kind);
+    broker.doesNotAnswer(message -> message.topic().equals(AUDIT));
+    append(AUDIT, keys("first", 1), 1_500, "busy");
+    append(AUDIT, keys("second", 1), 300, "busy");
+    append(ORDERS, keys("other", 20), 200, "other");
+    start(relay());
+    Patience.until(
+        "the others are stored, while the busy keys move slowly",
+        () -> {
+          broker.answerOne();
+          return broker.stored("other") == 200;
+        });
+    assertTrue(broker.stored("busy") < 800, () -> broker.stored("busy") + " came first");
+    assertRecovers();
+  }
+
+  @Test
+  void aRunStopsAtARefusalAndResumesInOrder() throws Exception {
+    open(TestDatabases.H2);
+    outbox = outbox.keySequences("shop");
+    broker.allowRuns();
+    start(relay());
+    List<String> key = keys("k", 1);
+    append(ORDERS, key, 1, "the largest message");
+    Patience.until("it is confirmed", () -> outbox.pending().rows() == 0);
+    broker.doesNotAnswer(message -> true);
+    broker.refuses(message -> new String(message.body(), UTF_8).equals("run:4"));
+    append(ORDERS, key, 1_200, "run");
+    Patience.until("a run reaches the refusal", () -> broker.refusals() > 0);
+    assertEquals(3, broker.unanswered());
+    for (int i = 0; i < 3; i++) {
+      broker.answerOne();
+    }
+    assertRecovers();
+  }
+
+  @Test
+  void aLostConnectionIsNamedAsTheCauseOfUnansweredMessages() throws Exception {
+    open(TestDatabases.H2);
+    broker.doesNotAnswer(message -> true);
+    OutboxRelay relay = start(relay());
+    broker.loseConnection("the login was refused");
+    append(ORDERS, keys("k", 1), 1, "order");
+    awaitReason(relay, ORDERS, "the login was refused");
     assertRecovers();
   }
 

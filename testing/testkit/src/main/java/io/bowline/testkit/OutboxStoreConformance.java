@@ -16,6 +16,7 @@ import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
+import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.engine.store.Concurrently;
 import java.time.Duration;
 import java.time.Instant;
@@ -502,6 +503,12 @@ public abstract class OutboxStoreConformance {
     assertEquals(List.of("1", "2"), idsAfter(store, lease, 0));
     assertEquals(List.of("2", "3"), idsAfter(store, lease, rows.get(0).id()));
     assertEquals(List.of(), idsAfter(store, lease, rows.get(3).id()));
+    OutboxRow first = rows.get(0);
+    Set<SequenceKey> own = Set.of(new SequenceKey(first.message().topic(), "k"));
+    assertEquals(List.of(), store.readExcept(lease, own, 0, 2, ALL_BYTES));
+    Set<SequenceKey> other = Set.of(new SequenceKey("another", "k"));
+    List<String> found = ids(store.readExcept(lease, other, first.id(), 2, ALL_BYTES));
+    assertEquals(List.of("2", "3").subList(0, found.size()), found);
   }
 
   private static List<String> idsAfter(SeekableOutboxStore store, LaneLease lease, long id) {

@@ -178,7 +178,7 @@ final class KeySendQueue {
   /** Gives up a message that counted as in flight but was never sent. */
   void neverBegins(LaneSend send) {
     answered();
-    if (rules.assigned() && !send.again) {
+    if (rules.assigned() && !send.again && send.place == null) {
       number(send.number);
       giveUp(send.number);
     }
@@ -309,7 +309,9 @@ final class KeySendQueue {
     if (send.again) {
       return; // its number was sent before and may have arrived
     }
-    if (outcome == Outcome.REJECTED && !rules.assigned()) {
+    if (rules.assigned() && send.place != null) {
+      last = Math.min(last, send.number - 1); // it comes again, with the rest of its run
+    } else if (outcome == Outcome.REJECTED && !rules.assigned()) {
       takeBack(send.number);
     } else {
       giveUp(send.number);

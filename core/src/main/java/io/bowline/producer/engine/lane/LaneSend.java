@@ -180,4 +180,9 @@ public final class LaneSend extends PendingSend implements SendCallback {
   public void failed(TransportException failure) {
     lane().attemptFailed(this, 1, failure);
   }
+
+  @Override
+  public boolean hasDependents() {
+    return place != null && place.isFollowed();
+  }
 }

@@ -240,7 +240,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     if (queue != null && send.binaryKey) {
       queue.binaryKey = true;
     }
-    if (queue != null && queue.tooLow(send)) {
+    if (send.isCancelled()) {
+      reject(send, Reason.CANCELLED.why, null);
+    } else if (queue != null && queue.tooLow(send)) {
       reject(send, Reason.NUMBER_WENT_BACK.why, new NumberUsedException(send.number));
     } else if (!isOpen()) {
       if (queue == null) {
@@ -328,9 +330,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
   }
 
-  /** Whether it is too late for the next attempt of a message, or the closing has given it up. */
+  /** Whether it is too late for the next attempt of a message, or it was given up or cancelled. */
   private boolean isLate(LaneSend send, long now) {
-    if (!send.unresolved) {
+    if (!send.unresolved || send.isCancelled()) {
       return true;
     }
     SendAttempts attempts = send.attempts;
@@ -349,7 +351,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private void drop(LaneSend send) {
     KeySendQueue queue = send.queue;
     if (send.state == State.FAILED) {
-      giveUp(send, send.attempts.unconfirmed(), Reason.DEADLINE, lastFailure);
+      Reason reason = send.isCancelled() ? Reason.CANCELLED : Reason.DEADLINE;
+      giveUp(send, send.attempts.unconfirmed(), reason, lastFailure);
       if (queue != null) {
         queue.answered();
       }
@@ -357,6 +360,10 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
     if (queue != null) {
       queue.neverBegins(send);
+    }
+    if (send.isCancelled()) {
+      reject(send, Reason.CANCELLED.why, null);
+      return;
     }
     boolean byKey = queue != null && (queue.stuck || flow.isOpen());
     Reason reason = pause.isOn() ? Reason.PAUSED : byKey ? Reason.HELD_BACK : Reason.NO_TURN;
@@ -409,6 +416,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     @Override
     public void failed(TransportException failure) {
       send.lane().attemptFailed(send, attempt, failure);
+    }
+
+    @Override
+    public boolean hasDependents() {
+      return send.hasDependents();
     }
   }
 

@@ -33,6 +33,9 @@ public class PendingSend implements SendWindow.Entrant {
    */
   public final int size;
 
+  /** Null unless it is part of a run; written before it enters the window. */
+  public @Nullable RunPlace place;
+
   /** Null if sends are not observed. */
   private @Nullable SendObservation observation;
 
@@ -195,5 +198,16 @@ public class PendingSend implements SendWindow.Entrant {
     return outcome == Outcome.UNKNOWN
         ? ". It may be stored: send it again only under the same id"
         : ". It is not stored";
+  }
+
+  /** Whether an earlier message of its run has failed. */
+  public boolean isCancelled() {
+    return place != null && place.isCancelled();
+  }
+
+  void cancelLater() {
+    if (place != null) {
+      place.cancelLater();
+    }
   }
 }

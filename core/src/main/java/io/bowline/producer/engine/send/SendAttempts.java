@@ -30,6 +30,8 @@ public final class SendAttempts {
   public enum Reason {
     /** The broker refused it: a retry cannot help. */
     REFUSED("it was refused"),
+    /** It must not pass an earlier message of its run. */
+    CANCELLED("an earlier message of its key was not confirmed"),
     /** The store of key sequences returned a number that was used before. */
     NUMBER_WENT_BACK("its sequence number is not above the last one"),
     /** Its deadline passed in the queue of its key. */

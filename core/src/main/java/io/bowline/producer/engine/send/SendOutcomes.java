@@ -44,6 +44,7 @@ public final class SendOutcomes<S extends PendingSend> {
 
   /** Rejects a send that had no place in the window, on the caller's thread. */
   public void notEntered(S send, String why, @Nullable Throwable cause) {
+    send.cancelLater();
     rejected.increment();
     send.failure = send.failure(Outcome.REJECTED, why, cause);
     measure(send, Outcome.REJECTED);
@@ -70,6 +71,7 @@ public final class SendOutcomes<S extends PendingSend> {
    * @param failure is called when the lane can no longer start an attempt
    */
   public void failed(S send, Supplier<SendException> failure) {
+    send.cancelLater();
     if (unresolved.remove(send)) {
       SendException why = failure.get();
       send.failure = why;

@@ -31,6 +31,8 @@ final class SimulatedTransport implements Transport {
   private final Map<String, Long> lastArrivals = new HashMap<>();
   private final List<Sending> inFlight = new ArrayList<>();
 
+  private boolean refuses;
+
   private static final class Sending {
     final Outgoing message;
     final CompletableFuture<Receipt> answer = new CompletableFuture<>();
@@ -84,8 +86,25 @@ final class SimulatedTransport implements Transport {
       fail(sending, Verdict.NOT_STORED, Duration.ZERO);
       return;
     }
+    if (keepsOrderAfterRefusal() && !faultRates.isCalm() && time.chance(0.05)) {
+      refuse(sending);
+      return;
+    }
     sending.arrived = true;
     meet(faultRates.fate(), sending);
+  }
+
+  /** If sends fail only with their connection, it keeps the strictest order, and refuses some. */
+  void refuseSome() {
+    refuses = faultRates.onlyCuts();
+  }
+
+  private void refuse(Sending sending) {
+    List<Sending> later =
+        inFlight.stream()
+            .filter(one -> !one.arrived && one.message.lane() == sending.message.lane())
+            .toList();
+    later.forEach(one -> failNow(one, one == sending ? Verdict.REFUSED : Verdict.NOT_STORED));
   }
 
   private void meet(FaultRates.Fate fate, Sending sending) {
@@ -159,6 +178,16 @@ final class SimulatedTransport implements Transport {
 
   int inFlight() {
     return inFlight.size();
+  }
+
+  @Override
+  public boolean keepsStrictOrder() {
+    return refuses;
+  }
+
+  @Override
+  public boolean keepsOrderAfterRefusal() {
+    return refuses;
   }
 
   @Override

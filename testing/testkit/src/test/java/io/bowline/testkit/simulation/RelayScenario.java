@@ -24,7 +24,8 @@ import java.util.Map;
  */
 final class RelayScenario {
   private static final Duration LONGEST = Duration.ofMinutes(3);
-  private static final int MESSAGES = 60;
+  private static final int MESSAGES = 100;
+  private static final int BURST = 25;
 
   private final SimulatedSystem system;
   private final VirtualTime time;
@@ -69,19 +70,26 @@ final class RelayScenario {
   }
 
   private void append() {
-    String id = "m" + ++appended;
     String key = keys.next();
-    system.ledger.sent(id, new Ledger.Sent("the outbox", key, numbers.merge(key, 1, Integer::sum)));
-    system.ledger.ended(id, Outcome.CONFIRMED); // a commit promises as much as a confirm
-    outbox.append(List.of(Message.to(SimulatedBroker.TOPIC).id(id).key(key).text("work")));
+    for (int left = time.chance(0.04) ? BURST : 1; left > 0 && appended < MESSAGES; left--) {
+      append(key);
+    }
     if (appended < MESSAGES) {
       system.later(time.upTo(time.chance(0.2) ? 1_500 : 5), this::append);
     }
   }
 
+  private void append(String key) {
+    String id = "m" + ++appended;
+    system.ledger.sent(id, new Ledger.Sent("the outbox", key, numbers.merge(key, 1, Integer::sum)));
+    system.ledger.ended(id, Outcome.CONFIRMED); // a commit promises as much as a confirm
+    outbox.append(List.of(Message.to(SimulatedBroker.TOPIC).id(id).key(key).text("work")));
+  }
+
   private void start() {
     SimulatedMachine machine = system.machine("relay#" + ++started);
     SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
+    client.refuseSome();
     ProducerBuilder producer = new ProducerBuilder(system.connected(client, machine), "trades");
     OutboxRelay relay =
         OutboxRelay.of(storeSeenBy(machine), producer).lease(Duration.ofSeconds(2)).start();

@@ -15,6 +15,7 @@ import io.bowline.outbox.Scheduled;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.retry.SteadyClock;
+import io.bowline.sequence.SequenceKey;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -349,7 +350,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
 
   @Override
   public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-    return read(lease, 0, most, bytes);
+    return readExcept(lease, Set.of(), 0, most, bytes);
   }
 
   @Override
@@ -358,7 +359,8 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     Map<LaneLease, List<OutboxRow>> first = new LinkedHashMap<>();
     long left = bytes;
     for (Map.Entry<LaneLease, Long> lane : positions.entrySet()) {
-      List<OutboxRow> read = read(lane.getKey(), lane.getValue(), most, Math.max(1, left));
+      List<OutboxRow> read =
+          readExcept(lane.getKey(), Set.of(), lane.getValue(), most, Math.max(1, left));
       if (!read.isEmpty()) {
         first.put(lane.getKey(), left > 0 ? read : List.of());
       }
@@ -377,7 +379,16 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  private List<OutboxRow> read(LaneLease lease, long after, int most, long bytes) {
+  private static boolean isOf(Set<SequenceKey> keys, Message message) {
+    return message
+        .key()
+        .filter(key -> keys.contains(new SequenceKey(message.topic(), key)))
+        .isPresent();
+  }
+
+  @Override
+  public List<OutboxRow> readExcept(
+      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
     synchronized (lock) {
       List<OutboxRow> read = new ArrayList<>();
       if (!isHeld(lease)) {
@@ -388,7 +399,9 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
         if (size >= bytes || read.size() >= most) {
           break;
         }
-        if (one.lane() == lease.lane() && !parked.containsKey(one.line())) {
+        if (one.lane() == lease.lane()
+            && !parked.containsKey(one.line())
+            && !isOf(keys, one.row.message())) {
           read.add(one.row);
           size += one.row.message().body().length;
         }

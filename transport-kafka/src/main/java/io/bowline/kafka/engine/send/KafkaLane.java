@@ -292,8 +292,8 @@ final class KafkaLane {
   }
 
   /**
-   * Runs the report of a failure that is not the message's own, and fails all that wait: they must
-   * not be stored before its retry. After the last report, the next message is sent alone.
+   * Runs the report of a failure that later messages must not pass, and fails all that wait: they
+   * must not be stored before its retry. After the last report, the next message is sent alone.
    */
   void fail(TransportException failure, Runnable report) {
     List<Waiting> dropped = beginFailing(failure);

@@ -32,6 +32,7 @@ final class KafkaSend implements Callback {
   private final String messageId;
   private final KafkaLane lane;
   private final long sentAt;
+  private final boolean hasDependents;
 
   /** The receiver of the result or, after the end, how the send ended. */
   private volatile SendCallback result;
@@ -73,6 +74,7 @@ final class KafkaSend implements Callback {
     this.lane = lane;
     this.sentAt = sentAt;
     this.result = result;
+    this.hasDependents = result.hasDependents();
   }
 
   /** An ended send, for the front of a lane's queue. */
@@ -195,7 +197,7 @@ final class KafkaSend implements Callback {
     }
   }
 
-  /** Returns whether it will be retried while later messages of its lane are in flight. */
+  /** Returns whether later messages of its lane are in flight, and must not pass it. */
   private boolean failed(Outgoing sent, TransportException failure) {
     message = null;
     boolean[] followed = {false};
@@ -210,12 +212,12 @@ final class KafkaSend implements Callback {
           }
           lane.settled(this, false);
         };
-    if (failure.isOfMessage()) {
+    if (failure.isOfMessage() && !hasDependents) {
       report.run();
     } else {
       lane.fail(failure, report);
     }
-    return followed[0] && failure.verdict() != Verdict.REFUSED;
+    return followed[0] && (hasDependents || failure.verdict() != Verdict.REFUSED);
   }
 
   /** Receives the result of a copy from another producer. Until then its lane waits. */

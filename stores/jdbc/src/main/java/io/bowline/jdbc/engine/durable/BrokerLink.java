@@ -5,6 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.OutboxRelay;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class BrokerLink implements AutoCloseable {
+  /** Messages are collected for up to 50 ms, since each deletion is a write to the file. */
+  private static final Duration COLLECTED_FOR = Duration.ofMillis(50);
+
   private final JdbcOutbox outbox;
   private final String source;
   private final Supplier<Bowline> broker;
@@ -33,7 +37,7 @@ public final class BrokerLink implements AutoCloseable {
       connected = broker.get();
       bowline = connected;
     }
-    return OutboxRelay.of(outbox, connected.producer(source)).start();
+    return OutboxRelay.of(outbox, connected.producer(source)).leastPause(COLLECTED_FOR).start();
   }
 
   public Optional<OutboxRelay> relay() {

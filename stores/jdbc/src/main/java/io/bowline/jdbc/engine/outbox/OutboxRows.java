@@ -7,6 +7,7 @@ import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Pending;
+import io.bowline.sequence.SequenceKey;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.sql.PreparedStatement;
@@ -33,6 +34,9 @@ public final class OutboxRows {
 
   /** The most rows that one read looks at for further rows of parked keys. */
   private static final int SWEPT = 5_000;
+
+  /** Up to this many lanes are read without asking first which of them have rows. */
+  private static final int FEW_LANES = 4;
 
   /**
    * Also returns whether any key of the outbox is parked, and the epoch of the lane's lease at the
@@ -65,6 +69,12 @@ public final class OutboxRows {
   static final String READY =
       "select l.lane from bowline_outbox_lane l where l.outbox = ? and l.owner = ?"
           + " and (%s) is not null";
+  private static final String WITH_ROWS =
+      "select l.lane from bowline_outbox_lane l where l.outbox = ? and (%s) is not null"
+          + " and l.lane in (%s)";
+  private static final String FIRST_AFTER =
+      "select o.id from bowline_outbox o where o.outbox %s and o.lane = l.lane and o.id > ?"
+          + " order by o.outbox, o.lane, o.id";
   private static final String HELD =
       "select id, outbox, message_id from bowline_outbox where id in (%s)";
   private static final String MOVE = "update bowline_outbox set lane = ? where id in (%s)";
@@ -124,24 +134,40 @@ public final class OutboxRows {
     }
   }
 
-  /**
-   * Reads the parked keys first, so that a key which is unparked meanwhile is read from its first
-   * row on.
-   */
   public List<OutboxRow> read(LaneLease lease, int most, long bytes) throws SQLException {
-    ParkedKeys parked = parked(lease.lane());
-    List<Found> rows = withoutParked(lease, found(List.of(lease), Map.of(), most), parked);
-    return messages(lease, within(rows, bytes));
+    return readFirst(List.of(lease), Map.of(), most, bytes).getOrDefault(lease, List.of());
   }
 
   /**
-   * The first rows of several lanes, by one query; without empty lanes.
+   * The first rows of a lane that are not of these keys. Reads the parked keys first, so that a key
+   * which is unparked meanwhile is read from its first row on.
+   */
+  public List<OutboxRow> readExcept(
+      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes)
+      throws SQLException {
+    ParkedKeys parked = parked(lease.lane());
+    List<byte[]> lines =
+        keys.stream().map(key -> OutboxTables.line(key.topic(), key.key())).toList();
+    List<Object> values =
+        new ArrayList<>(List.of(outbox, outbox, lease.lane(), outbox, lease.lane()));
+    int marks = IdList.padded(lines);
+    for (int i = 0; i < marks; i++) {
+      values.add(lines.get(i % lines.size()));
+    }
+    Collections.addAll(values, after, most);
+    String query = OF_A_LANE + " and line_key not in (?" + ", ?".repeat(marks - 1) + ")" + AFTER;
+    List<Found> found = ifHeld(List.of(lease), ofLanes(query, 1), values);
+    return messages(lease, within(withoutParked(lease, found, parked), bytes));
+  }
+
+  /**
+   * The first rows of several lanes; without empty lanes.
    *
    * @param after for each lane the id behind which it is read; empty to read all from their starts
    */
   public Map<LaneLease, List<OutboxRow>> readFirst(
-      List<LaneLease> leases, Map<LaneLease, Long> after, int most, long bytes)
-      throws SQLException {
+      List<LaneLease> asked, Map<LaneLease, Long> after, int most, long bytes) throws SQLException {
+    List<LaneLease> leases = asked.size() > FEW_LANES ? withRows(asked, after) : asked;
     List<Found> found = leases.isEmpty() ? List.of() : found(leases, after, most);
     ParkedKeys parked = ParkedKeys.NONE;
     if (!found.isEmpty() && found.get(0).anyParked) {
@@ -173,6 +199,28 @@ public final class OutboxRows {
     return read;
   }
 
+  /** Leaves out empty lanes, by a query that costs much less than reading them. */
+  private List<LaneLease> withRows(List<LaneLease> leases, Map<LaneLease, Long> after)
+      throws SQLException {
+    long lowest = after.isEmpty() ? Long.MIN_VALUE : Collections.min(after.values());
+    List<Integer> lanes = leases.stream().map(LaneLease::lane).toList();
+    List<Integer> found =
+        IdList.list(
+            transaction,
+            lanesWithRows(transaction.dialect()),
+            row -> row.getInt(1),
+            lanes,
+            outbox,
+            lowest);
+    return leases.stream().filter(lease -> found.contains(lease.lane())).toList();
+  }
+
+  /** A query with the outbox, an id and a list of lanes as parameters. */
+  static String lanesWithRows(Dialect dialect) {
+    String first = dialect.limit(FIRST_AFTER.formatted(dialect.leadingEquals("l.outbox")), "1");
+    return WITH_ROWS.formatted(first, "%s");
+  }
+
   /** The sum of the ids of a lane up to this one, modulo 2^64. */
   public long sumOfIds(int lane, long last) throws SQLException {
     return transaction
@@ -194,8 +242,7 @@ public final class OutboxRows {
   private List<Found> found(List<LaneLease> leases, Map<LaneLease, Long> after, int most)
       throws SQLException {
     int lanes = IdList.padded(leases);
-    long[] epochs = new long[OutboxTables.LANES];
-    leases.forEach(lease -> epochs[lease.lane()] = lease.epoch());
+
     List<Object> values = new ArrayList<>();
     for (int i = 0; i < lanes; i++) {
       LaneLease lease = i < leases.size() ? leases.get(i) : null;
@@ -206,7 +253,13 @@ public final class OutboxRows {
       }
       values.add(most);
     }
-    String query = ofLanes(after.isEmpty() ? READ : READ_AFTER, lanes);
+    return ifHeld(leases, ofLanes(after.isEmpty() ? READ : READ_AFTER, lanes), values);
+  }
+
+  private List<Found> ifHeld(List<LaneLease> leases, String query, List<Object> values)
+      throws SQLException {
+    long[] epochs = new long[OutboxTables.LANES];
+    leases.forEach(lease -> epochs[lease.lane()] = lease.epoch());
     Transaction.RowReader<Optional<Found>> ifHeld =
         row ->
             row.getLong(8) == epochs[row.getInt(4)] ? Optional.of(Found.of(row)) : Optional.empty();

@@ -143,6 +143,7 @@ final class OutboxPlanIT {
                 "100"),
             plan(byIndex(dialect, OutboxRows.KEYS_AFTER), outbox, "7", "1", "100"),
             plan(byIndex(dialect, OutboxParking.OF_KEY), outbox, "7", "'k'", "100"),
+            plan(OutboxRows.lanesWithRows(dialect).formatted("7, 8"), outbox, "0"),
             plan(withFirstRows(dialect, OutboxRows.READY), outbox, "'relay'"),
             plan(withFirstRows(dialect, OutboxRows.OLDEST), outbox));
     assertAll(plans.stream().map(plan -> () -> assertByIndex(plan)));

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.producer.engine.send;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The place of a message in a run: messages of one key that are in flight together, and of which
+ * none may be stored unless all earlier ones are. Their sender keeps those that are not confirmed,
+ * and sends them again under the same numbers. Thread-safe.
+ */
+public final class RunPlace {
+  private final AtomicInteger firstFailed;
+  private final int index;
+  private final boolean followed;
+
+  private RunPlace(AtomicInteger firstFailed, int index, boolean followed) {
+    this.firstFailed = firstFailed;
+    this.index = index;
+    this.followed = followed;
+  }
+
+  /** The places of a new run, in order. */
+  public static List<RunPlace> ofRun(int length) {
+    AtomicInteger firstFailed = new AtomicInteger(length);
+    List<RunPlace> places = new ArrayList<>(length);
+    for (int index = 0; index < length; index++) {
+      places.add(new RunPlace(firstFailed, index, index < length - 1));
+    }
+    return places;
+  }
+
+  public boolean isFollowed() {
+    return followed;
+  }
+
+  /** This message will not be confirmed, so later ones must not be sent. */
+  public void cancelLater() {
+    firstFailed.accumulateAndGet(index, Math::min);
+  }
+
+  public boolean isCancelled() {
+    return firstFailed.get() < index;
+  }
+}

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.message.Message;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.SeekableOutboxStore;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Polls of a store in which reading a lane from its start takes 3 ms, as during a backup. */
+final class LanePollsTest {
+  private static final long MILLI = 1_000_000;
+  private static final List<LaneLease> LEASES =
+      IntStream.range(0, 32).mapToObj(lane -> new LaneLease(lane, "relay", 1)).toList();
+
+  private final Map<Long, Integer> laneOfRow = new TreeMap<>();
+  private long now;
+  private long timePerLane = 3 * MILLI;
+  private int lanesScanned;
+  private final LanePolls polls = new LanePolls(store(), () -> now);
+
+  private SeekableOutboxStore store() {
+    return (SeekableOutboxStore)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {SeekableOutboxStore.class},
+            (proxy, method, arguments) -> {
+              now += 20 * MILLI;
+              return arguments[0] instanceof Map<?, ?> positions
+                  ? after(positions)
+                  : scan((List<?>) arguments[0]);
+            });
+  }
+
+  private Map<LaneLease, List<OutboxRow>> scan(List<?> leases) {
+    lanesScanned += leases.size();
+    now += leases.size() * timePerLane;
+    Map<Object, Long> starts = new HashMap<>();
+    leases.forEach(lease -> starts.put(lease, 0L));
+    return after(starts);
+  }
+
+  private Map<LaneLease, List<OutboxRow>> after(Map<?, ?> positions) {
+    Map<LaneLease, List<OutboxRow>> found = new HashMap<>();
+    laneOfRow.forEach(
+        (id, lane) -> {
+          if (positions.get(LEASES.get(lane)) instanceof Long position && id > position) {
+            found
+                .computeIfAbsent(LEASES.get(lane), first -> new ArrayList<>())
+                .add(new OutboxRow(id, 0, Message.to("t").id("m" + id)));
+          }
+        });
+    return found;
+  }
+
+  /** Polls, and deletes what was found. */
+  private List<Long> sent() {
+    List<Long> ids =
+        polls.poll(LEASES).values().stream().flatMap(List::stream).map(OutboxRow::id).toList();
+    ids.forEach(laneOfRow::remove);
+    return ids;
+  }
+
+  private void sendTwenty() {
+    for (long id = 100; id < 120; id++) {
+      laneOfRow.put(id, 0);
+      assertEquals(List.of(id), sent());
+    }
+  }
+
+  @Test
+  void onlyLanesWithNewRowsAreScanned() {
+    sendTwenty();
+    assertEquals(2 * 32 + 18, lanesScanned);
+  }
+
+  @Test
+  void aLateCommitIsFoundBeforeALaterRowOfItsLaneOrByTheNextScan() {
+    sendTwenty();
+    laneOfRow.putAll(Map.of(1L, 5, 2L, 6, 200L, 5));
+    assertEquals(List.of(1L, 200L), sent());
+    now += 10_000 * MILLI;
+    assertEquals(List.of(2L), sent());
+  }
+
+  @Test
+  void aStoreThatIsOnlyFarAwayIsScannedEachTime() {
+    timePerLane = 0;
+    sendTwenty();
+    laneOfRow.put(1L, 5);
+    assertEquals(List.of(1L), sent());
+    assertTrue(polls.foundNewRows());
+  }
+}
