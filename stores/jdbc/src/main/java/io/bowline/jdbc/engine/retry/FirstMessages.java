@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads the first messages of queues for one lease: their sizes, and then those that fit. It asks
- * for ranges of row numbers, so that no plan of the database reads the rest of a long queue.
+ * Reads the first messages of queues for one lease: their sizes, and then those that fit. It also
+ * deletes them. It asks for ranges of row numbers, so that no plan of the database reads the rest
+ * of a long queue.
  */
 final class FirstMessages {
   private static final int QUEUES_AT_ONCE = 32;
@@ -27,6 +28,9 @@ final class FirstMessages {
   private static final String RANGE =
       "select %s, queue_key from bowline_retry_message"
           + " where queue_key = ? and row_id between ? and ?";
+
+  private static final String DELETE =
+      "delete from bowline_retry_message where queue_key = ? and row_id between ? and ?";
 
   private final Transaction transaction;
   private final Limits limits;
@@ -115,6 +119,31 @@ final class FirstMessages {
       }
     }
     return leased;
+  }
+
+  /** Deletes these messages, and notes which ones are the first now. */
+  static void delete(Transaction transaction, List<Range> ranges) throws SQLException {
+    transaction.batch(
+        DELETE, ranges, one -> List.of(one.queue.key, one.queue.firstRow, one.lastRow));
+    List<Range> next = new ArrayList<>();
+    for (Range range : ranges) {
+      range.queue.messages -= range.lastRow - range.queue.firstRow + 1;
+      range.queue.firstRow = range.lastRow + 1;
+      if (range.queue.messages > 0) {
+        next.add(new Range(range.queue, range.queue.firstRow));
+      }
+    }
+    for (List<Range> some : IdList.parts(next, QUEUES_AT_ONCE)) {
+      Map<String, List<Long>> times = query(transaction, "stored_at", row -> row.getLong(1), some);
+      for (Range range : some) {
+        List<Long> time = times.get(range.queue.id);
+        if (time == null) { // deleted by hand
+          MessageRows.findFirst(transaction, range.queue);
+        } else {
+          range.queue.firstStoredAt = time.get(0);
+        }
+      }
+    }
   }
 
   /** One query; the rows of each queue by its id, in any order. */

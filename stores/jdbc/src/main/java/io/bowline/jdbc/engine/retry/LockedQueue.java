@@ -4,6 +4,8 @@ package io.bowline.jdbc.engine.retry;
 import io.bowline.retrystore.RetryQueues.Wait;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,14 @@ final class LockedQueue {
   LockedQueue(String id) {
     this.id = id;
     this.key = HexFormat.of().parseHex(id);
+  }
+
+  /** Whether these are its first rows, at least one, and no row was removed from its middle. */
+  boolean beginsWith(List<Long> rows) {
+    return !rows.isEmpty()
+        && rows.size() <= messages
+        && messages == lastRow - firstRow + 1
+        && IntStream.range(0, rows.size()).allMatch(i -> rows.get(i) == firstRow + i);
   }
 
   boolean hasToken(long wanted) {

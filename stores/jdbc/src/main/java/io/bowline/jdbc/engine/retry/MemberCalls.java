@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -170,26 +171,45 @@ public final class MemberCalls implements RetryQueues {
           Map<String, LockedQueue> locked = KeyRows.lock(transaction, ids);
           long now = transaction.now();
           Set<String> lost = new HashSet<>();
-          List<LockedQueue> changed = new ArrayList<>();
+          Map<LockedQueue, Progress> changed = new LinkedHashMap<>();
           for (Progress one : progress) {
             LockedQueue queue = locked.get(one.id());
             if (queue == null || !queue.hasToken(one.token())) {
               lost.add(one.id());
             } else {
-              update(transaction, queue, one, term, now);
-              changed.add(queue);
+              changed.put(queue, one);
             }
           }
-          KeyRows.save(transaction, changed);
+          removeDone(transaction, changed);
+          MessageRows.count(transaction, changed);
+          for (Map.Entry<LockedQueue, Progress> one : changed.entrySet()) {
+            update(transaction, one.getKey(), one.getValue(), term, now);
+          }
+          KeyRows.save(transaction, changed.keySet());
           return lost;
         });
+  }
+
+  /** Queues whose messages were done in their order, as is usual, share their statements. */
+  private static void removeDone(Transaction transaction, Map<LockedQueue, Progress> changed)
+      throws SQLException {
+    List<Range> inOrder = new ArrayList<>();
+    for (Map.Entry<LockedQueue, Progress> one : changed.entrySet()) {
+      LockedQueue queue = one.getKey();
+      List<Long> done = one.getValue().done();
+      if (queue.beginsWith(done)) {
+        inOrder.add(new Range(queue, done.get(done.size() - 1)));
+      } else {
+        MessageRows.delete(transaction, queue, done);
+      }
+    }
+    FirstMessages.delete(transaction, inOrder);
   }
 
   private static void update(
       Transaction transaction, LockedQueue queue, Progress progress, Duration term, long now)
       throws SQLException {
-    MessageRows.delete(transaction, queue, progress.done());
-    MessageRows.count(transaction, queue, progress.tried());
+
     String deadLettered = progress.deadLettered();
     if (deadLettered != null) {
       MessageRows.skip(transaction, queue, deadLettered);

@@ -5,6 +5,7 @@ import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.Script;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.retrystore.RetryQueues.Progress;
 import io.bowline.retrystore.RetryQueues.Tried;
 import io.bowline.retrystore.StoredMessage;
 import io.bowline.retrystore.StoredMessage.Content;
@@ -14,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** The rows of {@code bowline_retry_message}. They change only while their queue is locked. */
@@ -191,10 +193,16 @@ public final class MessageRows {
     return first.isPresent();
   }
 
-  static void count(Transaction transaction, LockedQueue queue, List<Tried> tried)
+  static void count(Transaction transaction, Map<LockedQueue, Progress> progress)
       throws SQLException {
-    transaction.batch(
-        COUNTS, tried, one -> List.of(one.attempts(), one.deferrals(), queue.key, one.row()));
+    List<List<?>> rows = new ArrayList<>();
+    progress.forEach(
+        (queue, of) -> {
+          for (Tried one : of.tried()) {
+            rows.add(List.of(one.attempts(), one.deferrals(), queue.key, one.row()));
+          }
+        });
+    transaction.batch(COUNTS, rows, values -> values);
   }
 
   /** Gives a row the first number of its queue; each earlier row takes that of its successor. */

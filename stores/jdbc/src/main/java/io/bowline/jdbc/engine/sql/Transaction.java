@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -210,7 +211,7 @@ public final class Transaction {
   public void commitToDisk() throws SQLException {
     Optional<String> set = dialect.commitToDisk();
     if (set.isPresent()) {
-      execute(set.get());
+      addSetting(set.get());
     }
   }
 
@@ -218,7 +219,16 @@ public final class Transaction {
   public void useIndexes() throws SQLException {
     Optional<String> set = dialect.useIndexes();
     if (set.isPresent()) {
-      execute(set.get());
+      addSetting(set.get());
+    }
+  }
+
+  /** A setting joins those that wait for the first statement, which saves its round trip. */
+  private void addSetting(String sql) throws SQLException {
+    if (deferred.isEmpty()) {
+      execute(sql);
+    } else {
+      deferred = Stream.concat(deferred.stream(), Stream.of(sql)).toList();
     }
   }
 
