@@ -6,8 +6,10 @@ import io.bowline.engine.Names;
 import io.bowline.gap.engine.StoredGaps;
 import io.bowline.gap.engine.StoredLosses;
 import java.time.Clock;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Stores which messages a group has finished, so that losses around restarts and rebalances are
@@ -35,6 +37,24 @@ public interface GapStore {
    *     acknowledged before
    */
   boolean save(Claim claim, List<ChainState> changed);
+
+  /**
+   * Does the same as {@link #save} for several lanes. By default it calls that method for each.
+   * Override it if one request can save them all, since the consumer waits for this.
+   *
+   * @param changes at most one for each lane
+   * @return the lanes that another member has claimed since; all others are saved
+   * @throws RuntimeException if that is not possible now; some lanes may be saved
+   */
+  default Set<GroupLane> saveAll(List<Change> changes) {
+    Set<GroupLane> refused = new HashSet<>();
+    for (Change change : changes) {
+      if (!save(change.claim(), change.chains())) {
+        refused.add(change.claim().lane());
+      }
+    }
+    return refused;
+  }
 
   /**
    * Reads the saved states of a topic and group, by lane, without claiming any. For reports: called
@@ -120,4 +140,12 @@ public interface GapStore {
       chains = List.copyOf(chains);
     }
   }
+
+  /**
+   * What is to be saved of one lane.
+   *
+   * @param claim the claim of the lane
+   * @param chains the states that have changed
+   */
+  record Change(Claim claim, List<ChainState> chains) {}
 }

@@ -31,6 +31,7 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.LanePausing;
 import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.engine.Capabilities;
 import java.time.Clock;
@@ -186,7 +187,7 @@ final class PollLoop implements LaneAssignments.Settler {
 
   /** One iteration: acknowledges finished messages, polls as many as fit, reports gaps. */
   void turn() {
-    settle(finished.takeAll());
+    settle(finished.takeAll(), savesLater());
     int room = room();
     boolean allPaused = room == 0 || rooms.areAllPaused(lanes.owned());
     quick |= rooms.ranDry();
@@ -216,9 +217,18 @@ final class PollLoop implements LaneAssignments.Settler {
 
   private void awaitRoom(Duration longest) {
     int enough = rooms.untilRoom();
-    int before = held.messages();
-    settle(finished.await(machine, enough, longest));
-    quick &= before - held.messages() >= enough;
+    int before = held.unfinished();
+    settle(finished.await(machine, enough, longest), savesLater());
+    quick &= before - held.unfinished() >= enough;
+  }
+
+  /** Finished messages wait for a common save only while they keep no other from arriving. */
+  private boolean savesLater() {
+    SubscriptionSpec spec = settings.subscription();
+    return gaps.collects()
+        && prefetching.isEmpty()
+        && held.messages() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
+        && held.bytes() < settings.maxBytes() / 4;
   }
 
   /** Whether whatever the broker had of this lane could arrive. */
@@ -295,17 +305,25 @@ final class PollLoop implements LaneAssignments.Settler {
   }
 
   private void settle(@Nullable InFlightMessage first) {
+    settle(first, false);
+  }
+
+  /**
+   * @param later whether saving in the gap store, and so acknowledging, is left to a later call
+   */
+  private void settle(@Nullable InFlightMessage first, boolean later) {
     gaps.attend();
     for (InFlightMessage inFlight = first;
         inFlight != null;
         inFlight = inFlight.takeNextFinished()) {
       if (gaps.saves()) {
         gaps.completed(inFlight);
+        held.awaitsSave(inFlight);
       } else {
         accept(inFlight);
       }
     }
-    if (gaps.saves()) {
+    if (gaps.saves() && !later) {
       gaps.saved().forEach(this::accept);
     }
   }

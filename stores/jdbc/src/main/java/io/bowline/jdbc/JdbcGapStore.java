@@ -4,26 +4,30 @@ package io.bowline.jdbc;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.GapStore;
+import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
+import java.nio.ByteBuffer;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import javax.sql.DataSource;
 
 /**
  * Stores what a group has completed of its chains in the tables {@code bowline_gap_lane} and {@code
  * bowline_gap_chain} ({@link JdbcSchema}). About {@value #MAX_CHAINS_OF_LANE} chains of a lane are
- * kept; the least recently saved one is deleted first. A save is one transaction of two round trips
- * and a commit. Thread-safe.
+ * kept; the least recently saved one is deleted first. A save of up to 512 lanes is one transaction
+ * of two round trips and a commit. Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if a table is missing,
  * an IllegalStateException names the statements to run. A statement may take 5 s. The data source
@@ -40,8 +44,15 @@ public final class JdbcGapStore implements GapStore {
   /** One in this many saves checks whether its lane has too many chains; each claim does. */
   private static final int SAVES_PER_CHECK = 256;
 
+  /** MariaDB makes a join of 1,000 values or more, which may lock other rows. */
+  private static final int LOCKED_AT_ONCE = 512;
+
   private static final String LOCK =
       "select claim from " + LANES + " where lane_key = ? for update";
+  private static final String LOCK_ALL =
+      "select lane_key, claim from "
+          + LANES
+          + " where lane_key in (%s) order by lane_key for update";
   private static final String FIRST_CLAIM =
       "insert into " + LANES + " (lane_key, topic, group_name, lane, claim) values (?, ?, ?, ?, 1)";
   private static final String NEXT_CLAIM = "update " + LANES + " set claim = ? where lane_key = ?";
@@ -115,33 +126,51 @@ public final class JdbcGapStore implements GapStore {
 
   @Override
   public boolean save(Claim claim, List<ChainState> changed) {
-    byte[] key = key(claim.lane());
-    return transactions.run(
-        "Saving " + claim.lane(),
-        transaction -> {
-          if (transaction.number(LOCK, key) != claim.number()) {
-            return false;
-          }
-          write(transaction, key, changed);
-          if (ThreadLocalRandom.current().nextInt(SAVES_PER_CHECK) == 0) {
-            forgetOldest(transaction, key);
-          }
-          return true;
-        });
+    return saveAll(List.of(new Change(claim, changed))).isEmpty();
   }
 
-  private static void write(Transaction transaction, byte[] key, List<ChainState> changed)
+  @Override
+  public Set<GroupLane> saveAll(List<Change> changes) {
+    Set<GroupLane> refused = new HashSet<>();
+    for (List<Change> some : IdList.parts(changes, LOCKED_AT_ONCE)) {
+      String what = "Saving " + some.get(0).claim().lane() + (some.size() > 1 ? " and others" : "");
+      refused.addAll(transactions.run(what, transaction -> write(transaction, some)));
+    }
+    return refused;
+  }
+
+  /** Returns the lanes that have another claim. */
+  private static Set<GroupLane> write(Transaction transaction, List<Change> changes)
       throws SQLException {
-    transaction.batch(
-        transaction.dialect().upsert(CHAINS, KEYS, OTHERS),
-        changed,
-        chain ->
-            List.of(
-                key,
-                RowKey.of(chain.source(), chain.epoch()),
-                RowKey.shown(chain.source()),
-                chain.epoch(),
-                ChainStateCodec.write(chain)));
+    List<byte[]> keys = changes.stream().map(change -> key(change.claim().lane())).toList();
+    Map<ByteBuffer, Long> claims = new HashMap<>();
+    IdList.list(transaction, LOCK_ALL, row -> Map.entry(row.getBytes(1), row.getLong(2)), keys)
+        .forEach(row -> claims.put(ByteBuffer.wrap(row.getKey()), row.getValue()));
+    Set<GroupLane> refused = new HashSet<>();
+    List<List<?>> rows = new ArrayList<>();
+    for (int i = 0; i < keys.size(); i++) {
+      byte[] key = keys.get(i);
+      Change change = changes.get(i);
+      if (claims.getOrDefault(ByteBuffer.wrap(key), 0L) != change.claim().number()) {
+        refused.add(change.claim().lane());
+        continue;
+      }
+      change.chains().forEach(chain -> rows.add(row(key, chain)));
+      if (ThreadLocalRandom.current().nextInt(SAVES_PER_CHECK) == 0) {
+        forgetOldest(transaction, key);
+      }
+    }
+    transaction.batch(transaction.dialect().upsert(CHAINS, KEYS, OTHERS), rows, values -> values);
+    return refused;
+  }
+
+  private static List<?> row(byte[] key, ChainState chain) {
+    return List.of(
+        key,
+        RowKey.of(chain.source(), chain.epoch()),
+        RowKey.shown(chain.source()),
+        chain.epoch(),
+        ChainStateCodec.write(chain));
   }
 
   private static void forgetOldest(Transaction transaction, byte[] key) throws SQLException {

@@ -110,6 +110,23 @@ public abstract class GapStoreConformance {
   }
 
   @Test
+  final void savingSeveralLanesRefusesOnlyThoseWithAnOutdatedClaim() {
+    GapStore store = open();
+    List<GapStore.Change> changes =
+        IntStream.range(0, 3)
+            .mapToObj(
+                lane -> new GapStore.Change(store.claim(lane(lane)), List.of(chain(1, lane + 5L))))
+            .toList();
+    open().claim(lane(1));
+
+    assertEquals(Set.of(lane(1)), store.saveAll(changes));
+
+    assertEquals(Set.of(chain(1, 5)), claimed(store, lane(0)));
+    assertEquals(Set.of(), claimed(store, lane(1)));
+    assertEquals(Set.of(chain(1, 7)), claimed(store, lane(2)));
+  }
+
+  @Test
   final void aLossAtTheBrokerIsKeptUntilItIsDismissed() {
     Gap.Chain chain = new Gap.Chain(topic, "billing", Gap.Cause.DELETION.source(), 0, 3);
     Instant since = Instant.ofEpochMilli(1_000);

@@ -127,6 +127,7 @@ final class BrokenGapStores {
   /** A member that claimed once may save for ever. */
   @CaughtBy({
     "anEarlierClaimSavesNothing",
+    "savingSeveralLanesRefusesOnlyThoseWithAnOutdatedClaim",
     "onlyTheLastOfConcurrentClaimsCanSave",
     "aClaimSeesAWholeSaveAndNothingIsSavedBehindIt"
   })

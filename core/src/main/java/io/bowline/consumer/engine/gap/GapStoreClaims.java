@@ -28,6 +28,12 @@ public final class GapStoreClaims {
   /** The wait after a failure of the store: 1 s. */
   private static final long SAVE_AGAIN_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /** Nothing is polled during a save, so saves are apart by this many times their duration. */
+  private static final int REST_FACTOR = 9;
+
+  /** The longest delay of an acknowledgement by that: 100 ms. */
+  private static final long LONGEST_REST_NANOS = Duration.ofMillis(100).toNanos();
+
   private final GapStore store;
   private final String topic;
   private final String group;
@@ -36,6 +42,7 @@ public final class GapStoreClaims {
   private final Map<Integer, List<ChainState>> unsaved = new HashMap<>();
   private final Set<Integer> refused = new HashSet<>();
   private final OncePerMinute warnings = new OncePerMinute();
+  private long nextSave;
   private long failedAt;
   private boolean failed;
 
@@ -91,11 +98,7 @@ public final class GapStoreClaims {
       return refused.isEmpty();
     }
     try {
-      for (Integer lane : List.copyOf(unsaved.keySet())) {
-        if (!save(lane)) {
-          refused.add(lane);
-        }
-      }
+      saveAll();
       failed = false;
     } catch (RuntimeException failure) {
       failed = true;
@@ -110,6 +113,27 @@ public final class GapStoreClaims {
       }
     }
     return !failed && refused.isEmpty();
+  }
+
+  private void saveAll() {
+    List<GapStore.Change> changes = new ArrayList<>();
+    unsaved.forEach(
+        (lane, chains) -> {
+          Claim claim = claims.get(lane);
+          if (claim != null) {
+            changes.add(new GapStore.Change(claim, chains));
+          }
+        });
+    long began = clock.nanos();
+    store.saveAll(changes).forEach(lane -> refused.add(lane.lane()));
+    unsaved.keySet().retainAll(refused);
+    long ended = clock.nanos();
+    nextSave = ended + Math.min(LONGEST_REST_NANOS, REST_FACTOR * (ended - began));
+  }
+
+  /** Whether the last save was so recent that further changes should be collected first. */
+  boolean rests() {
+    return clock.nanos() < nextSave;
   }
 
   /**

@@ -295,6 +295,11 @@ public final class GapTracker {
     completed.add(inFlight);
   }
 
+  /** Whether more processed messages should be collected, so that they share one save. */
+  public boolean collects() {
+    return claims != null && turns == null && claims.rests();
+  }
+
   /** Saves all changes; returns the messages that may now be acknowledged. */
   public List<InFlightMessage> saved() {
     if (claims != null) {

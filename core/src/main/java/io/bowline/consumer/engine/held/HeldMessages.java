@@ -22,6 +22,7 @@ public final class HeldMessages {
   private final Map<Integer, LaneMessages> lanes = new HashMap<>();
   private final List<InFlightMessage> left = new ArrayList<>();
   private int messages;
+  private int unsaved;
   private long bytes;
   private int largest = FIRST_GUESS;
 
@@ -52,6 +53,7 @@ public final class HeldMessages {
         ended.close();
         unlink(ended);
         messages -= ended.messages;
+        unsaved -= ended.unsaved;
         bytes -= ended.bytes;
         removed.add(ended);
       }
@@ -122,6 +124,19 @@ public final class HeldMessages {
     return Math.max(Math.max(1, size), before - before / 64);
   }
 
+  /** A message is finished, and stays until the gap store has saved that. */
+  public void awaitsSave(InFlightMessage inFlight) {
+    if (lanes.get(inFlight.lane.lane) == inFlight.lane) {
+      inFlight.lane.unsaved++;
+      unsaved++;
+    }
+  }
+
+  /** The messages that are still work for handlers. */
+  public int unfinished() {
+    return messages - unsaved;
+  }
+
   public void settled(InFlightMessage inFlight) {
     if (lanes.get(inFlight.lane.lane) == inFlight.lane) {
       int size = inFlight.size;
@@ -129,6 +144,10 @@ public final class HeldMessages {
       inFlight.lane.messages--;
       inFlight.lane.bytes -= size;
       messages--;
+      if (inFlight.lane.unsaved > 0) {
+        inFlight.lane.unsaved--;
+        unsaved--;
+      }
       bytes -= size;
     }
   }

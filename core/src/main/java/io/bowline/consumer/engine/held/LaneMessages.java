@@ -24,6 +24,9 @@ public final class LaneMessages {
 
   long bytes;
 
+  /** How many of these are finished, and wait for the gap store. */
+  int unsaved;
+
   private @Nullable InFlightMessage oldest;
   private @Nullable InFlightMessage newest;
   private long taken;

@@ -135,6 +135,7 @@ public final class LaneRooms implements IntUnaryOperator {
   }
 
   private void decide(LaneMessages lane, int calls, int waiting) {
+    int unfinished = lane.messages - lane.unsaved;
     boolean working = calls + waiting > 0;
     int sharers = busyLanes + (working ? 0 : 1);
     int ahead = Math.min(readAhead, Math.max(LEAST_READ_AHEAD, readAhead / Math.max(1, sharers)));
@@ -149,14 +150,14 @@ public final class LaneRooms implements IntUnaryOperator {
     // Requests are worth a part of what the lane may hold, so that a full lane gets batches.
     long worth = Math.max(1, Math.min(ahead, lane.messages + free) / (hungry ? 16 : 4));
     // One lane may take what the others leave of the read-ahead: brokers deliver lanes in batches.
-    long wanted = Math.max(hungry ? ahead : ahead - lane.messages, readAhead - held.messages());
+    long wanted = Math.max(hungry ? ahead : ahead - unfinished, readAhead - held.unfinished());
     long room = 0;
     if (total > 0 && Math.min(free, wanted) >= worth) {
       room = Math.min(wanted, atOnce);
     } else if (total > 0 && needsOneMore(lane, calls + waiting)) {
       room = 1;
     }
-    ranDry |= lane.room == 0 && room > 0 && lane.messages == 0;
+    ranDry |= lane.room == 0 && room > 0 && unfinished == 0;
     lane.room = (int) Math.min(room, total);
     lane.full |= room == 0 && (total == 0 || free < worth);
     if (room == 0) {
