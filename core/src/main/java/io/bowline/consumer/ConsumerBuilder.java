@@ -87,6 +87,7 @@ public final class ConsumerBuilder {
   private boolean orderPerLane;
   private boolean needsOwnLanes;
   private TagFilter tags = TagFilter.ALL;
+  private MessageFilter wanted = new MessageFilter(null);
   private @Nullable GroupStart from;
   private int concurrency = DEFAULT_CONCURRENCY;
   private @Nullable Boolean virtualThreads;
@@ -151,6 +152,18 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder tags(String... patterns) {
     this.tags = TagFilter.of(List.of(patterns));
+    return this;
+  }
+
+  /**
+   * Passes only the messages for which the predicate is true to the handler; others are
+   * acknowledged, and count as handled. It runs at each attempt, on the handler's thread, inside
+   * the interceptors and before the transaction of an inbox. If it throws, the attempt fails. With
+   * several filters, a message must pass all. A version guard is refused, since it awaits every
+   * version. The default is no filter.
+   */
+  public ConsumerBuilder filter(Predicate<Received> predicate) {
+    this.wanted = wanted.and(Objects.requireNonNull(predicate, "predicate"));
     return this;
   }
 
@@ -601,7 +614,7 @@ public final class ConsumerBuilder {
    */
   public ReliableConsumer start(Handler handler) {
     Objects.requireNonNull(handler);
-    return join(handler, chain -> HandlerCall.blocking(chain.around(handler)));
+    return join(handler, chain -> HandlerCall.blocking(chain.around(wanted.before(handler))));
   }
 
   /**
@@ -613,7 +626,8 @@ public final class ConsumerBuilder {
    */
   public ReliableConsumer startAsync(AsyncHandler handler) {
     Objects.requireNonNull(handler);
-    return join(handler, chain -> HandlerCall.stages(chain.aroundAsync(handler)));
+    return join(
+        handler, chain -> HandlerCall.stages(chain.aroundAsync(wanted.beforeAsync(handler))));
   }
 
   /**
@@ -627,7 +641,9 @@ public final class ConsumerBuilder {
   public ReliableConsumer startBatches(int most, BatchHandler handler) {
     int size = Bounds.positive("size of batches", most);
     Objects.requireNonNull(handler);
-    return join(handler, chain -> HandlerCall.batches(size, chain.aroundBatches(handler)));
+    return join(
+        handler,
+        chain -> HandlerCall.batches(size, chain.aroundBatches(wanted.beforeBatches(handler))));
   }
 
   /**
@@ -648,10 +664,18 @@ public final class ConsumerBuilder {
     int size = Bounds.positive("size of batches", most);
     Objects.requireNonNull(handler);
     return join(
-        handler, chain -> HandlerCall.batches(size, chain.aroundBatches(handler)).acrossKeys());
+        handler,
+        chain ->
+            HandlerCall.batches(size, chain.aroundBatches(wanted.beforeBatches(handler)))
+                .acrossKeys());
   }
 
   private ReliableConsumer join(Object handler, Function<InterceptorChain, HandlerCall> call) {
+    if (wanted.wanted() != null && handler instanceof OfOneGroup bound && bound.reorders()) {
+      throw new IllegalStateException(
+          "Consumer %s of %s is not started: a version guard waits for every version of a key, also for those that a filter drops. Return early from the guard's handler instead"
+              .formatted(group, topic));
+    }
     ConsumerSettings settings = settings();
     HandlerChecks checks = new HandlerChecks(broker, settings, handler);
     ReceiveEngine consumer;
@@ -662,6 +686,7 @@ public final class ConsumerBuilder {
       checks.close();
       throw failure;
     }
+    StartLine.log(settings, handler);
     broker.opened().accept(consumer);
     return consumer;
   }

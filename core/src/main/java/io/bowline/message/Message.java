@@ -7,6 +7,7 @@ import io.bowline.engine.Names;
 import io.bowline.engine.UserText;
 import io.bowline.message.engine.CarriedHeaders;
 import io.bowline.message.engine.HeaderBytes;
+import io.bowline.message.engine.KeyBytes;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -69,7 +70,7 @@ public final class Message {
    * tag, headers, body and everything else that {@link Received#raw} has, but without Bowline's own
    * header, which the new sender writes, and without those that restrict a replay to certain
    * groups. Names of headers that Bowline does not allow are percent-encoded here, and sent
-   * unchanged. An outbox stores only the text, header values that are binary, null or repeated, and
+   * unchanged. An outbox stores only the text, a binary key, header values that are binary, null or repeated, and
    * that there is no body.
    *
    * <p>Copies with one id are one message for an inbox, whatever their bodies. To make several
@@ -82,6 +83,9 @@ public final class Message {
         new Address(Names.required("topic", topic), received.id(), received.key().orElse(null));
     Map<String, String> headers = CarriedHeaders.of(received.headers());
     RawMessage raw = received.raw().without(StampCodec.HEADER::equals);
+    if (address.key != null && headers.containsKey(KeyBytes.HEADER)) {
+      raw = raw.withKey(received.binaryKey().orElseThrow()); // the bytes choose the lane
+    }
     raw.tag().ifPresent(tag -> headers.put(TAG, tag)); // for what stores only text
     Message copy = new Message(address, headers, received.body(), raw);
     return ADDRESSEES.stream().anyMatch(received.headers()::containsKey)
@@ -97,7 +101,28 @@ public final class Message {
             address.id,
             Objects.requireNonNull(
                 key, "The key is null: leave out key() for a message without one"));
-    return new Message(keyed, headers, body, raw == null ? null : raw.withKey(key));
+    Message text =
+        new Message(keyed, headers, body, raw == null ? null : raw.withKey(key.getBytes(UTF_8)));
+    return headers.containsKey(KeyBytes.HEADER)
+        ? text.withoutHeaders(KeyBytes.HEADER::equals)
+        : text;
+  }
+
+  /**
+   * Sets a key of any bytes, such as those of a Kafka serializer; the array is copied. The bytes
+   * choose the lane, so on Kafka the message goes to the same partition as with Kafka's own client.
+   * {@link Received#binaryKey} reads them on every broker. Bytes that are not UTF-8 are {@code 0x}
+   * and hexadecimal digits in {@link #key()}, and add the header {@code bowline-key-format}.
+   */
+  public Message binaryKey(byte[] key) {
+    Objects.requireNonNull(key, "The key is null: leave out binaryKey() for a message without one");
+    Message shown = key(KeyBytes.text(key));
+    if (HeaderBytes.isText(key)) {
+      return shown;
+    }
+    Message marked = shown.header(KeyBytes.HEADER, KeyBytes.HEX);
+    return new Message(
+        marked.address, marked.headers, body, marked.rawOrNew().withKey(key.clone()));
   }
 
   /**
@@ -285,8 +310,8 @@ public final class Message {
 
   /**
    * For {@linkplain #copyOf copies}: what is sent exactly as in the original, in addition to the
-   * headers set since. Other messages have it only for binary, null or repeated headers, or a
-   * missing body.
+   * headers set since. Other messages have it only for a binary key, for binary, null or repeated
+   * headers, or a missing body.
    */
   public Optional<RawMessage> raw() {
     return Optional.ofNullable(raw);

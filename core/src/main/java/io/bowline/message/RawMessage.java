@@ -93,8 +93,8 @@ public record RawMessage(
     return new RawMessage(key, fewer, hasBody, untagged);
   }
 
-  RawMessage withKey(String text) {
-    return new RawMessage(Optional.of(text.getBytes(UTF_8)), headers, hasBody, properties);
+  RawMessage withKey(byte[] bytes) {
+    return new RawMessage(Optional.of(bytes), headers, hasBody, properties);
   }
 
   RawMessage with(String name, byte @Nullable [] value) {

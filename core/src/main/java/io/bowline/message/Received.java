@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.engine.UserText;
 import io.bowline.message.engine.DerivedId;
 import io.bowline.message.engine.Digest;
+import io.bowline.message.engine.KeyBytes;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -234,6 +236,28 @@ public final class Received {
   /** The key, if it has one. */
   public Optional<String> key() {
     return Optional.ofNullable(key);
+  }
+
+  /**
+   * The bytes of the key, if it has one: of text in UTF-8, of a {@linkplain Message#binaryKey
+   * binary key} as they were sent. Do not change the array.
+   */
+  public Optional<byte[]> binaryKey() {
+    return key().flatMap(text -> KeyBytes.of(text, headers)).or(() -> raw().key());
+  }
+
+  /**
+   * The time that the broker stores with the message: on Kafka the record's timestamp, and on
+   * RabbitMQ the property {@code timestamp}, in whole seconds, if another client has set it.
+   * Otherwise it is empty. On Kafka, a dead letter or a replay has the time of that copy.
+   */
+  public Optional<Instant> timestamp() {
+    long logged = source.logTimestamp().orElse(0);
+    return logged > 0
+        ? Optional.of(Instant.ofEpochMilli(logged))
+        : Optional.ofNullable(raw().properties().get("timestamp"))
+            .filter(seconds -> seconds.matches("\\d{1,15}"))
+            .map(seconds -> Instant.ofEpochSecond(Long.parseLong(seconds)));
   }
 
   /**

@@ -155,6 +155,23 @@ public interface BrokerAdmin {
   }
 
   /**
+   * Makes a group read an existing queue of RabbitMQ from now on, as {@code
+   * queue.TOPIC/GROUP=QUEUE} in the address does. It holds for this connection, and changes nothing
+   * on the broker. Call it before the group's consumers start. In memory, the topic stands for the
+   * queue.
+   *
+   * @param topic the exchange that feeds the queue, or the queue's own name
+   * @throws TransportException REFUSED if the broker has no named queues, or another queue is named
+   *     for this topic and group
+   */
+  default void useQueue(String topic, String group, String queue) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "Group %s cannot read the queue %s, since this broker has no named queues: name a topic"
+            .formatted(group, queue));
+  }
+
+  /**
    * The names of all topics, except internal ones of the broker. On RabbitMQ and RocketMQ, which
    * have other resources too, these are the topics that Bowline created.
    *

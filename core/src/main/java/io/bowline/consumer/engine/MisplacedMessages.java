@@ -49,7 +49,7 @@ final class MisplacedMessages {
       return;
     }
     boolean binaryKeyFits =
-        delivery.raw().key().filter(bytes -> Lanes.of(bytes, lanes) == delivery.lane()).isPresent();
+        message.binaryKey().filter(bytes -> Lanes.of(bytes, lanes) == delivery.lane()).isPresent();
     int lanesOfTopic = Capabilities.lanePausing(subscription).laneCount();
     boolean addedByHand = lanesOfTopic % lanes != 0;
     if (message.stamp().isEmpty() || binaryKeyFits || addedByHand) {

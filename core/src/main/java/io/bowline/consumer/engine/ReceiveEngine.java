@@ -18,7 +18,6 @@ import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.engine.StoringConsumer;
 import io.bowline.transport.LetterQueues;
-import io.bowline.transport.TagFilter;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -111,12 +110,6 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
         start.apply(transport, settings.subscription(), shared.machine().clock().instant());
       }
       PollLoop loop = new PollLoop(transport, settings, shared, gaps);
-      TagFilter tags = settings.subscription().tags();
-      log.info(
-          "Consumer {} of {} started{}",
-          settings.group(),
-          settings.topic(),
-          tags.passesAll() ? "" : ", for the tags " + tags);
       shared.threads().every(shared.monitor().period(), shared.monitor()::check);
       if (shared.backlog().isWanted() || shared.meters().on()) {
         shared.backlog().begin(closing);

@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.message.Lanes;
+import io.bowline.message.RawMessage;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.retry.Retry;
 import java.util.Arrays;
@@ -102,7 +103,9 @@ final class Destinations {
     if (key.isEmpty()) {
       return lanes.length == 1 ? lanes[0] : topic.any;
     }
-    return lanes[Lanes.of(key.get(), lanes.length)];
+    byte[] binary = row.message().raw().flatMap(RawMessage::key).orElse(null);
+    return lanes[
+        binary == null ? Lanes.of(key.get(), lanes.length) : Lanes.of(binary, lanes.length)];
   }
 
   /** The destination that all rows of its topic have until the topic is looked up. */

@@ -89,7 +89,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    */
   public static <T> KafkaCodec<T> of(
       @Nullable Serializer<T> serializer, @Nullable Deserializer<T> deserializer) {
-    return new KafkaCodec<>(new Serializers<>(serializer, deserializer));
+    return new KafkaCodec<>(new Serializers<>(serializer, deserializer, false));
   }
 
   /**
@@ -100,7 +100,19 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    */
   public static <T> KafkaCodec<T> configured(Map<String, ?> properties) {
     return ContextLoader.finding(
-        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.configured(properties)));
+        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.configured(properties, false)));
+  }
+
+  /**
+   * A codec for keys, of the classes in {@code key.serializer}, {@code key.deserializer} or both.
+   * Its {@link #write} sets the {@linkplain Message#binaryKey key} of a message instead of the
+   * body, and {@link #decode} reads the key. A message without one is {@link Undecodable}.
+   *
+   * @throws IllegalArgumentException if neither is named, or one cannot be created or configured
+   */
+  public static <T> KafkaCodec<T> forKeys(Map<String, ?> properties) {
+    return ContextLoader.finding(
+        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.configured(properties, true)));
   }
 
   /**
@@ -157,10 +169,14 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
       body = serializer.serialize(message.topic(), headers.given(), value);
     } catch (RuntimeException thrown) {
       String what =
-          "%s could not write a value for %s: %s".formatted(this, message.topic(), kinds(thrown));
+          "%s could not write a %s for %s: %s"
+              .formatted(this, serializers.keys ? "key" : "value", message.topic(), kinds(thrown));
       throw classified(thrown, false) == Failure.POSTPONED
           ? new Postponed(what + ". Check its schema registry, and send again", thrown)
           : new IllegalArgumentException(what, thrown);
+    }
+    if (serializers.keys) {
+      return body == null ? headers.written() : headers.written().binaryKey(body);
     }
     return body == null ? headers.written().withoutBody() : headers.written().body(body);
   }
@@ -174,7 +190,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
   @Override
   public T decode(Received message) {
     RawMessage raw = message.raw();
-    byte[] body = raw.hasBody() || message.body().length > 0 ? message.body() : null;
+    byte[] body = serialized(message, raw);
     Headers headers = SerializerHeaders.of(raw.headers());
     return serializers.withDeserializer(
         concurrent,
@@ -190,6 +206,13 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
           }
           return value;
         });
+  }
+
+  private byte @Nullable [] serialized(Received message, RawMessage raw) {
+    if (serializers.keys) {
+      return message.binaryKey().orElseThrow(() -> new Undecodable(message, "it has no key"));
+    }
+    return raw.hasBody() || message.body().length > 0 ? message.body() : null;
   }
 
   private RuntimeException failed(Received message, RuntimeException thrown, boolean tombstone) {

@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Owns a serializer and a deserializer: creates, lends and closes them. Thread-safe. */
 final class Serializers<T> {
-  private static final String SERIALIZER = "value.serializer";
-  private static final String DESERIALIZER = "value.deserializer";
+  private static final String SERIALIZER = "serializer";
+  private static final String DESERIALIZER = "deserializer";
+
+  /** Whether they are those of keys. */
+  final boolean keys;
 
   private final @Nullable Serializer<T> serializer;
   private final @Nullable Deserializer<T> deserializer;
@@ -26,28 +29,35 @@ final class Serializers<T> {
   /** Kafka's consumer has one thread, so a deserializer need not be thread-safe. */
   private final ReentrantLock reading = new ReentrantLock();
 
-  Serializers(@Nullable Serializer<T> serializer, @Nullable Deserializer<T> deserializer) {
+  Serializers(
+      @Nullable Serializer<T> serializer, @Nullable Deserializer<T> deserializer, boolean keys) {
+    this.keys = keys;
     if (serializer == null && deserializer == null) {
       throw new IllegalArgumentException(
           "A codec needs a serializer, a deserializer or both (%s, %s), but it got neither"
-              .formatted(SERIALIZER, DESERIALIZER));
+              .formatted(property(keys, SERIALIZER), property(keys, DESERIALIZER)));
     }
     this.serializer = serializer;
     this.deserializer = deserializer;
   }
 
   @SuppressWarnings("unchecked") // as in Kafka's clients, properties say nothing about the type
-  static <T> Serializers<T> configured(Map<String, ?> properties) {
+  static <T> Serializers<T> configured(Map<String, ?> properties, boolean keys) {
     Serializer<T> serializer =
-        created(properties, SERIALIZER, Serializer.class, one -> one.configure(properties, false));
+        created(
+            properties,
+            property(keys, SERIALIZER),
+            Serializer.class,
+            one -> one.configure(properties, keys));
     try {
       return new Serializers<T>(
           serializer,
           created(
               properties,
-              DESERIALIZER,
+              property(keys, DESERIALIZER),
               Deserializer.class,
-              one -> one.configure(properties, false)));
+              one -> one.configure(properties, keys)),
+          keys);
     } catch (RuntimeException failure) {
       try (serializer) {
         throw failure;
@@ -80,6 +90,10 @@ final class Serializers<T> {
     return instance;
   }
 
+  private static String property(boolean keys, String name) {
+    return (keys ? "key." : "value.") + name;
+  }
+
   private static Class<?> load(String name) throws ClassNotFoundException {
     return Class.forName(name, true, Thread.currentThread().getContextClassLoader());
   }
@@ -108,7 +122,8 @@ final class Serializers<T> {
 
   private <S> S usable(@Nullable S part, String use, String name) {
     if (part == null) {
-      throw new IllegalStateException("%s cannot %s: give it a %s".formatted(this, use, name));
+      throw new IllegalStateException(
+          "%s cannot %s: give it a %s".formatted(this, use, property(keys, name)));
     }
     if (closed.get()) { // no fault of the message
       throw new Postponed(this + " is closed. Close it after its consumers and senders");

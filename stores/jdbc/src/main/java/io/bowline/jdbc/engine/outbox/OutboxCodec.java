@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
 import io.bowline.message.engine.HeaderBytes;
+import io.bowline.message.engine.KeyBytes;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -35,7 +36,15 @@ public final class OutboxCodec {
   private OutboxCodec() {}
 
   /** Encodes a message that has an id. */
-  public static byte[] encode(Message message) {
+  public static byte[] encode(Message given) {
+    // A copy of another client's message lacks the header that marks a binary key.
+    Message message =
+        given
+            .raw()
+            .flatMap(RawMessage::key)
+            .filter(key -> !HeaderBytes.isText(key))
+            .map(given::binaryKey)
+            .orElse(given);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(message.body().length + 128);
     try (DataOutputStream out = new DataOutputStream(bytes)) {
       out.writeByte(VERSION);
@@ -118,7 +127,11 @@ public final class OutboxCodec {
       }
       Message whole = message.headers(all).body(read(in));
       whole = in.available() > 0 ? withRaw(whole, in) : whole;
-      return keyed ? whole.key(key) : whole;
+      if (!keyed) {
+        return whole;
+      }
+      byte[] binary = KeyBytes.of(key, all).orElse(null);
+      return binary == null ? whole.key(key) : whole.binaryKey(binary);
     } catch (IOException e) {
       throw new IllegalStateException("A message in an outbox is incomplete", e);
     }

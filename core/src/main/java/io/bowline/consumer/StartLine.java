@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer;
+
+import io.bowline.consumer.engine.ConsumerSettings;
+import io.bowline.engine.OfOneGroup;
+import io.bowline.transport.TagFilter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs what a consumer reads, and which promises hold. */
+final class StartLine {
+  private static final Logger log = LoggerFactory.getLogger(ReliableConsumer.class);
+
+  private StartLine() {}
+
+  static void log(ConsumerSettings settings, Object handler) {
+    TagFilter tags = settings.subscription().tags();
+    String deadLetters = settings.deadLetterTopic();
+    log.info(
+        "Consumer {} of {} started{}: at-least-once delivery{}, order {}, concurrency {}, {}",
+        settings.group(),
+        settings.topic(),
+        tags.passesAll() ? "" : ", for the tags " + tags,
+        handler instanceof OfOneGroup ? " with effects once" : "",
+        order(settings),
+        settings.concurrency(),
+        deadLetters == null ? "no dead-letter topic" : "dead letters to " + deadLetters);
+  }
+
+  private static String order(ConsumerSettings settings) {
+    if (!settings.orderPerLane()) {
+      return "per key";
+    }
+    return settings.needsOwnLanes() ? "per lane" : "per lane as received";
+  }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.message.engine;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Optional;
+
+/** The text of a key that is not UTF-8, for brokers and stores that carry only text. Pure. */
+public final class KeyBytes {
+  /** Distinguishes such a key from a text key that looks like it. */
+  public static final String HEADER = "bowline-key-format";
+
+  public static final String HEX = "hex";
+
+  private static final String PREFIX = "0x";
+
+  private KeyBytes() {}
+
+  /** The key as UTF-8, or else as 0x and hexadecimal digits. */
+  public static String text(byte[] key) {
+    return HeaderBytes.isText(key)
+        ? new String(key, UTF_8)
+        : PREFIX + HexFormat.of().formatHex(key);
+  }
+
+  /** The bytes that the key of a message with these headers stands for; empty if it is text. */
+  public static Optional<byte[]> of(String key, Map<String, String> headers) {
+    if (!key.startsWith(PREFIX) || !HEX.equals(headers.get(HEADER))) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(HexFormat.of().parseHex(key, PREFIX.length(), key.length()))
+          .filter(bytes -> text(bytes).equals(key));
+    } catch (IllegalArgumentException noHex) { // another program kept the header with a new key
+      return Optional.empty();
+    }
+  }
+}
