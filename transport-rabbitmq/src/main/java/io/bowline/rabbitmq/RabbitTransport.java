@@ -135,6 +135,12 @@ final class RabbitTransport implements Transport, GroupStarting, HeaderCodec {
       return join(spec, new NamedQueue(named.get()), lanes);
     }
     Topic topic = topics.findAnew(spec.topic());
+    if (topic.queue() != null) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Group '%s' cannot subscribe to '%s', which is the queue of another group: name an exchange"
+              .formatted(spec.group(), spec.topic()));
+    }
     TagBindings bindings = new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags());
     boolean byTags = groups.mayCreate(spec.topic(), spec.group()) && bindings.markIfNew();
     List<QueueKind> queues =

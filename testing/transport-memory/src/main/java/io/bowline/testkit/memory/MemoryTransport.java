@@ -142,6 +142,9 @@ final class MemoryTransport implements Transport, GroupStarting {
     }
 
     @Override
+    public void useQueue(String topic, String group, String queue) {}
+
+    @Override
     public List<String> topics() {
       return answered("Listing the topics", broker::topics);
     }

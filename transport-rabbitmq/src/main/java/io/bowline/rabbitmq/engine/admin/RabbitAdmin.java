@@ -116,6 +116,11 @@ public final class RabbitAdmin implements BrokerAdmin {
   }
 
   @Override
+  public void useQueue(String topic, String group, String queue) {
+    mapping.add(topic, group, queue);
+  }
+
+  @Override
   public List<String> topics() {
     return listed("The topics", audit.topics());
   }

@@ -3,22 +3,23 @@ package io.bowline.rabbitmq.engine.names;
 
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The existing queues that an address names: {@code queue.TOPIC=QUEUE} for sending, and {@code
  * queue.TOPIC/GROUP=QUEUE} for consuming. Each group must be named, since a second one, such as
- * that of a tool, would take the messages of the first. Immutable.
+ * that of a tool, would take the messages of the first. Entries are never changed or removed.
+ * Thread-safe.
  */
 public final class QueueMapping {
   public static final String PREFIX = "queue.";
 
   /** By the property's name after its prefix. */
-  private final Map<String, String> queues = new HashMap<>();
+  private final Map<String, String> queues = new ConcurrentHashMap<>();
 
   /**
    * Reads the properties with the prefix.
@@ -34,12 +35,27 @@ public final class QueueMapping {
         });
   }
 
+  /**
+   * Names the queue of a group.
+   *
+   * @throws TransportException REFUSED if the name is invalid, or the group has another
+   */
+  public void add(String topic, String group, String queue) {
+    String other = queues.putIfAbsent(checked(PREFIX + topic + "/" + group, queue), queue);
+    if (other != null && !other.equals(queue)) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Group '%s' of topic '%s' cannot read the queue '%s', since it reads '%s': use a group for each queue"
+              .formatted(group, topic, queue, other));
+    }
+  }
+
   private static String checked(String property, String queue) {
     String place = property.substring(PREFIX.length());
     if (place.isBlank() || place.endsWith("/") || queue.isBlank() || !RabbitNames.fits(queue)) {
       throw new TransportException(
           Verdict.REFUSED,
-          ("Cannot open a RabbitMQ address: write '%s' as queue.TOPIC=QUEUE or"
+          ("Cannot name a queue of RabbitMQ: write '%s' as queue.TOPIC=QUEUE or"
                   + " queue.TOPIC/GROUP=QUEUE, with a queue name of 1 to %d bytes")
               .formatted(property, RabbitNames.MAX_BYTES));
     }

@@ -116,7 +116,7 @@ public final class RabbitSubscription
     }
     try {
       openAll(connection);
-      log.info("Consuming {} for {}", target.topic(), target.group());
+      log.debug("Consuming {} for {}", target.topic(), target.group());
     } catch (IOException | ShutdownSignalException e) {
       shares.all().forEach(share -> share.drop("never opened"));
       members.leave();
@@ -431,7 +431,7 @@ public final class RabbitSubscription
       reservation.release();
     }
     deliveryLimits.reportAll();
-    log.info("Stopped consuming {} for {}", target.topic(), target.group());
+    log.debug("Stopped consuming {} for {}", target.topic(), target.group());
   }
 
   /**

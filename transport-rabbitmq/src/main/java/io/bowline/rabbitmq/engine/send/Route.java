@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.send;
 
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.RawMessage;
 import io.bowline.message.StampCodec;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
@@ -17,8 +18,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys by which an exchange routes a message. Bowline's own exchanges route by lane, and others
- * by the tag.
+ * The keys by which an exchange routes a message. Bowline's own exchanges route by lane, with the
+ * tag as a hidden key, and others by the tag.
  *
  * @param key the routing key
  * @param hidden further keys, for the header {@code BCC}, which the broker removes. They reach the
@@ -107,7 +108,15 @@ record Route(
       // Another client's message takes the way that it took before.
       return new Route(earlierKey, List.of(), false);
     }
-    String tag = topic.ours() ? null : message.tag();
+    String tag = message.tag();
+    if (topic.ours()) {
+      // Other applications may have bound queues by the tag. They have had what is replayed.
+      return tag == null
+              || objection(tag, topic) != null
+              || message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)
+          ? new Route(lane, List.of(), false)
+          : new Route(lane, List.of(tag), false);
+    }
     if (tag == null || (message.copiesTagHeader() && objection(tag, topic) != null)) {
       return new Route(lane, List.of(), false);
     }

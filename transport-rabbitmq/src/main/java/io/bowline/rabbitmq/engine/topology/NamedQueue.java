@@ -34,7 +34,7 @@ public record NamedQueue(String name) {
     if (isDeleted(channels)) {
       throw new TransportException(
           Verdict.REFUSED,
-          "Queue '%s', which the address names, does not exist. Bowline does not create it: check the name and the virtual host, or declare it"
+          "Queue '%s' does not exist. Bowline does not create it: check the name and the virtual host, or declare it"
               .formatted(name));
     }
     return Part.compared("queue " + name, "exists", "exists");
@@ -42,7 +42,7 @@ public record NamedQueue(String name) {
 
   /** Logs what does not hold for the messages that are sent to it. */
   void logSending(String topic) {
-    log.warn(
+    log.info(
         "Topic {} is the existing queue {}, used as it is through the default exchange. Not"
             + " promised there: more than one group; gap detection by numbers; that confirmed"
             + " messages survive a restart unless it is durable, or the loss of a node unless it is"
@@ -66,7 +66,7 @@ public record NamedQueue(String name) {
           "Queue '%s' is a stream, which keeps no position for group '%s': name a classic or quorum queue"
               .formatted(name, group));
     }
-    log.warn(
+    log.info(
         "Group {} of topic {} consumes the existing queue {} as it is. Not promised there: {}",
         group,
         topic,

@@ -98,10 +98,14 @@ public final class RabbitTopics {
       }
       return Topic.ofQueue(queue.get().name());
     }
-    if (!exists(channels, topic)) {
+    if (exists(channels, topic)) {
+      return read(channels, topic);
+    }
+    if (settings.mapping().groupOf(topic, topic).isEmpty()) {
       throw missing(topic);
     }
-    return read(channels, topic);
+    new NamedQueue(topic).require(channels); // it is consumed under its own name
+    return Topic.ofQueue(topic);
   }
 
   /** The cached topic, or null. */
