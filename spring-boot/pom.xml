@@ -55,6 +55,13 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- For listeners that are a suspend fun. -->
+    <dependency>
+      <groupId>org.jetbrains.kotlin</groupId>
+      <artifactId>kotlin-stdlib</artifactId>
+      <version>2.3.21</version>
+      <optional>true</optional>
+    </dependency>
     <!-- For listeners that return a Mono. -->
     <dependency>
       <groupId>io.projectreactor</groupId>

@@ -70,8 +70,8 @@ public final class Message {
    * tag, headers, body and everything else that {@link Received#raw} has, but without Bowline's own
    * header, which the new sender writes, and without those that restrict a replay to certain
    * groups. Names of headers that Bowline does not allow are percent-encoded here, and sent
-   * unchanged. An outbox stores only the text, a binary key, header values that are binary, null or repeated, and
-   * that there is no body.
+   * unchanged. An outbox stores only the text, a binary key, header values that are binary, null or
+   * repeated, and that there is no body.
    *
    * <p>Copies with one id are one message for an inbox, whatever their bodies. To make several
    * messages from one, give each its own {@link #id(String) id}.

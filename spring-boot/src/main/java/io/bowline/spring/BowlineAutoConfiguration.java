@@ -5,8 +5,11 @@ import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
 import io.bowline.spring.BowlineProperties.Topic;
 import io.bowline.spring.engine.access.BrokerAccess;
+import io.bowline.spring.engine.access.SpringProject;
+import io.bowline.spring.engine.lifecycle.AmqpDeclarations;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
 import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.lifecycle.KafkaLogging;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.listener.IgnoredProperties;
 import io.bowline.spring.engine.ported.Leftovers;
@@ -32,6 +35,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -52,6 +56,11 @@ public final class BowlineAutoConfiguration {
   Brokers bowlineBrokers(
       BeanFactory beans, BrokerConnection connection, BowlineProperties settings) {
     return new Brokers(beans, connection, settings.topics());
+  }
+
+  @Bean
+  AmqpDeclarations bowlineAmqpDeclarations(BeanFactory beans) {
+    return new AmqpDeclarations(beans);
   }
 
   @Bean
@@ -135,10 +144,22 @@ public final class BowlineAutoConfiguration {
         .ifAvailable(builder::credentials);
     Bowline broker =
         builder.connectLazily(reached -> prepare(reached, settings, beans.getEnvironment()));
+    AmqpDeclarations declarations = beans.getBean(AmqpDeclarations.class);
+    boolean declares =
+        access.system().equals("rabbitmq")
+            && (SpringProject.isPorted(beans.getEnvironment()) || !access.queues().isEmpty());
+    if (access.system().equals("kafka")) {
+      beans.getBeanProvider(LoggingSystem.class).ifUnique(KafkaLogging::omitSettings);
+    }
     return new BrokerConnection(
         () -> broker,
         access.system(),
-        broker::admin,
+        () -> {
+          if (declares) {
+            declarations.declare();
+          }
+          broker.admin();
+        },
         () -> {
           broker.close();
           access.release().run();

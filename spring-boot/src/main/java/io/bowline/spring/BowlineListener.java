@@ -25,10 +25,10 @@ import org.springframework.aot.hint.annotation.Reflective;
  * with {@link #inbox} a {@link java.sql.Connection}. With a {@code List} of values or of {@code
  * Received} it gets several messages at once.
  *
- * <p>The message is acknowledged when the method returns, or when the {@code CompletionStage} or
- * {@code Mono} that it returns completes. If it fails, the message is retried. A message that
- * cannot be read, is not valid or lacks a required header is dead-lettered at once. A method that
- * cannot work ends the start of the application.
+ * <p>The message is acknowledged when the method or Kotlin's {@code suspend fun} returns, or when
+ * the {@code CompletionStage} or {@code Mono} that it returns completes. If it fails, the message
+ * is retried. A message that cannot be read, is not valid or lacks a required header is
+ * dead-lettered at once. A method that cannot work ends the start of the application.
  *
  * <p>Texts may contain placeholders and expressions: {@code "${beans.topic}"}, {@code
  * "#{@names.group()}"}. Further settings are the properties {@code bowline.listener.*} and {@code
@@ -44,11 +44,46 @@ public @interface BowlineListener {
   /** The name under which {@code @Header} finds the key of a message: {@value}. */
   String KEY = "bowline_key";
 
-  /** The topic whose messages the method receives. */
-  String topic();
+  /**
+   * The topic whose messages the method receives. Set one of this, {@link #topics}, {@link
+   * #topicPattern} and {@link #queues}.
+   */
+  String topic() default "";
 
-  /** The consumer group. Each group receives every message, and its members share the work. */
-  String group();
+  /**
+   * Several topics; an expression may give an array or a collection. Each has a consumer of its
+   * own, with its own limits, but they share a {@link #concurrency} that is set.
+   */
+  String[] topics() default {};
+
+  /**
+   * A regular expression for the whole names of the {@link #topics}, except the listener's
+   * dead-letter topic. The broker's topics are listed every 30 s, and one that appears while the
+   * listener runs is read from its oldest message.
+   */
+  String topicPattern() default "";
+
+  /**
+   * Existing queues of RabbitMQ, which are read as they are, after Spring AMQP has declared its
+   * beans. Each counts as a topic of its own name, unless {@link #topic} names the exchange of a
+   * single queue.
+   */
+  String[] queues() default {};
+
+  /**
+   * The consumer group. Each group receives every message, and its members share the work. The
+   * default is the name of the first queue, or without queues {@code
+   * spring.kafka.consumer.group-id}.
+   */
+  String group() default "";
+
+  /**
+   * The name of a bean that is a {@code Predicate} of {@link io.bowline.message.Received} or of a
+   * value. Messages for which it is false are acknowledged without a call: see {@link
+   * io.bowline.consumer.ConsumerBuilder#filter}. All methods with the same topic and group need the
+   * same filter. The default is none.
+   */
+  String filter() default "";
 
   /**
    * The name of the listener in properties and in the {@link ListenerRegistry}; by default its

@@ -10,12 +10,15 @@ import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.engine.codec.ApplicationMappers;
 import io.bowline.spring.engine.codec.Jackson2Codec;
 import io.bowline.spring.engine.codec.Jackson3Codecs;
+import io.bowline.spring.engine.codec.KeyFormat;
+import io.bowline.spring.engine.codec.KeyProperties;
 import io.bowline.spring.engine.codec.SerializerCodecs;
 import io.bowline.spring.engine.codec.SerializerProperties;
 import io.bowline.spring.engine.codec.ValueMessages;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
+import io.bowline.spring.engine.listener.DerivedHeaders;
 import io.bowline.spring.engine.listener.Listener;
 import io.bowline.spring.engine.listener.ListenerArguments;
 import io.bowline.spring.engine.listener.ListenerConsumers;
@@ -26,6 +29,7 @@ import io.bowline.spring.engine.listener.ListenerScan;
 import io.bowline.spring.engine.listener.ListenerStores;
 import io.bowline.spring.engine.listener.ListenerTexts;
 import io.bowline.spring.engine.listener.ListenerValues;
+import io.bowline.spring.engine.listener.TopicClaims;
 import io.bowline.spring.engine.ported.PortedCodecs;
 import io.bowline.spring.engine.ported.Translation;
 import java.util.function.Supplier;
@@ -56,7 +60,7 @@ import tools.jackson.databind.json.JsonMapper;
       "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration",
       "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration"
     })
-@EnableConfigurationProperties(ListenerProperties.class)
+@EnableConfigurationProperties({ListenerProperties.class, KeyProperties.class})
 public final class BowlineListenerAutoConfiguration {
   private static final String SENDER = "bowlineSender";
 
@@ -68,6 +72,7 @@ public final class BowlineListenerAutoConfiguration {
   @Bean
   ListenerRegistry bowlineListeners(
       ListenerScan scan,
+      KeyFormat keys,
       Brokers brokers,
       ListenerProperties bound,
       Translation translation,
@@ -89,7 +94,12 @@ public final class BowlineListenerAutoConfiguration {
         new Listener.Factory(
             new ListenerTexts(beans),
             properties,
-            () -> ListenerArguments.Sources.of(values, resolvers.orderedStream(), beans)),
+            () ->
+                ListenerArguments.Sources.of(
+                    values,
+                    new DerivedHeaders(keys, properties),
+                    resolvers.orderedStream(),
+                    beans)),
         new ListenerConsumers(
             brokers,
             beans.getBeanProvider(ListenerInboxes.class),
@@ -97,12 +107,18 @@ public final class BowlineListenerAutoConfiguration {
             beans.getBeanProvider(ListenerStores.class),
             beans.getBeanProvider(ConsumerCustomizer.class),
             beans.getBeanProvider(HandlerInterceptor.class),
-            environment));
+            environment,
+            new TopicClaims()));
   }
 
   @Bean
-  ValueMessages bowlineValueMessages(ObjectProvider<ValueCodecs> codecs) {
-    return new ValueMessages(codecs);
+  KeyFormat bowlineKeys(Translation translation, KeyProperties own) {
+    return translation.keys(own);
+  }
+
+  @Bean
+  ValueMessages bowlineValueMessages(ObjectProvider<ValueCodecs> codecs, KeyFormat keys) {
+    return new ValueMessages(codecs, keys);
   }
 
   @Bean

@@ -38,8 +38,23 @@ public final class BowlineSender {
    * @param key messages of one key stay in order; null for none
    */
   public CompletableFuture<Receipt> send(String topic, @Nullable String key, Object value) {
-    Message message = Message.to(topic);
-    return send(key == null ? message : message.key(key), value);
+    return send(message(topic, key), value);
+  }
+
+  /** Sends a value with a {@linkplain #message key of any type}. */
+  public CompletableFuture<Receipt> send(String topic, @Nullable Object key, Object value) {
+    return send(message(topic, key), value);
+  }
+
+  /**
+   * Starts a message with a key of any type, which {@code bowline.keys.serializer} writes. Without
+   * a serializer, a key is a String, a UUID or a byte[].
+   *
+   * @param key null for none
+   * @throws IllegalArgumentException if the key cannot be written
+   */
+  public Message message(String topic, @Nullable Object key) {
+    return values.to(topic, key);
   }
 
   /**

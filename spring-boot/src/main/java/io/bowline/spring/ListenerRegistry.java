@@ -8,6 +8,7 @@ import io.bowline.spring.engine.listener.ListenerConsumers;
 import io.bowline.spring.engine.listener.ListenerMethod;
 import io.bowline.spring.engine.listener.ListenerRun;
 import io.bowline.spring.engine.listener.ListenerScan;
+import io.bowline.spring.engine.listener.ParallelStop;
 import io.bowline.spring.engine.listener.RunningListener;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -47,7 +48,7 @@ public final class ListenerRegistry implements SmartLifecycle {
    * while it is stopped or waits for the broker. Do not close them: use {@link #stop(String)}.
    */
   public List<ReliableConsumer> consumers(String id) {
-    return with(id).stream().flatMap(run -> run.consumer().stream()).toList();
+    return with(id).stream().flatMap(run -> run.consumers().stream()).toList();
   }
 
   /**
@@ -66,7 +67,8 @@ public final class ListenerRegistry implements SmartLifecycle {
   }
 
   /**
-   * Starts a listener that was stopped or has {@code auto-startup=false}; does nothing if it runs.
+   * Starts a listener that was stopped or has {@code auto-startup=false}. One that runs only lists
+   * the topics of its pattern again, in the background.
    */
   public void start(String id) {
     with(id).forEach(ListenerRun::start);
@@ -77,7 +79,7 @@ public final class ListenerRegistry implements SmartLifecycle {
    * a listener should {@link #pause} itself instead.
    */
   public void stop(String id) {
-    stopTogether(with(id));
+    ParallelStop.of(with(id), ListenerRun::stop);
   }
 
   private List<ListenerRun> with(String id) {
@@ -155,21 +157,7 @@ public final class ListenerRegistry implements SmartLifecycle {
   @Override
   public void stop() {
     started = false;
-    stopTogether(runs);
-  }
-
-  /** At the same time, since each waits for its handlers. */
-  private static void stopTogether(List<ListenerRun> some) {
-    List<Thread> closing = some.stream().map(one -> new Thread(one::stop, "bowline-stop")).toList();
-    closing.forEach(Thread::start);
-    for (Thread one : closing) {
-      try {
-        one.join();
-      } catch (InterruptedException interrupted) {
-        Thread.currentThread().interrupt();
-        return;
-      }
-    }
+    ParallelStop.of(runs, ListenerRun::stop);
   }
 
   @Override

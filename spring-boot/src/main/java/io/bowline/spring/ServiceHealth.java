@@ -39,6 +39,9 @@ final class ServiceHealth {
     ServiceHealth health = new ServiceHealth();
     parts.waiting().forEach(health::waits);
     parts.consumers().forEach(health::add);
+    parts.started().stream()
+        .filter(one -> !one.failures().isEmpty())
+        .forEach(one -> health.add(one.toString(), Level.DEGRADED, "DEGRADED", one.failures()));
     parts.relay().ifPresent(relay -> health.add(relay.health()));
     if (parts.lacksBroker()) {
       health.add("outbox", Level.DEGRADED, "NOT STARTED", List.of(RelayLifecycle.NO_BROKER));

@@ -27,10 +27,13 @@ record ServiceParts(
   /** Those that have started. */
   List<ReliableConsumer> consumers() {
     Stream<ReliableConsumer> ofMethods =
-        listeners.running().stream()
-            .flatMap(one -> one.started().stream())
-            .map(RunningListener::consumer);
+        started().stream().flatMap(one -> one.consumers().stream());
     return Stream.concat(ofMethods, others.stream()).toList();
+  }
+
+  /** The listeners that have started. */
+  List<RunningListener> started() {
+    return listeners.running().stream().flatMap(one -> one.started().stream()).toList();
   }
 
   /** The relay, if it has started. */

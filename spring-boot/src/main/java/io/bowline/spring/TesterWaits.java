@@ -2,7 +2,6 @@
 package io.bowline.spring;
 
 import io.bowline.Bowline;
-import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.FilteringConsumer;
 import io.bowline.engine.LateStart;
@@ -15,27 +14,22 @@ import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.engine.StoringConsumer;
 import io.bowline.spring.engine.lifecycle.Brokers;
-import io.bowline.spring.engine.listener.ListenerConsumers;
+import io.bowline.spring.engine.listener.RunningListener;
 import io.bowline.spring.engine.transaction.AppendedMessages;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
 /** Waits until an application under test is idle. Thread-safe. */
-final class TesterWaits implements ListenerConsumers.Observing {
+final class TesterWaits {
   /** Neither broker nor database reports that it is empty. */
   private static final Duration ASKED_EVERY = Duration.ofMillis(20);
 
@@ -47,28 +41,11 @@ final class TesterWaits implements ListenerConsumers.Observing {
   private final ConfigurableListableBeanFactory beans;
   private final TesterRecording recording;
 
-  /** The names of the brokers of listeners, by topic and group. */
-  private final Map<List<String>, Set<String>> brokerNames = new ConcurrentHashMap<>();
-
   private volatile boolean observed;
 
   TesterWaits(ConfigurableListableBeanFactory beans, TesterObservations observations) {
     this.beans = beans;
     this.recording = observations.recording();
-  }
-
-  /** Changes nothing: a consumer does not say which broker it has. */
-  @Override
-  public void customize(ConsumerBuilder consumer, BowlineListener listener) {
-    brokerNames
-        .computeIfAbsent(
-            List.of(resolved(listener.topic()), resolved(listener.group())),
-            subscription -> ConcurrentHashMap.newKeySet())
-        .add(resolved(listener.broker()));
-  }
-
-  private String resolved(String text) {
-    return Objects.toString(new EmbeddedValueResolver(beans).resolveStringValue(text), "");
   }
 
   void untilIdle(Duration longest) {
@@ -111,7 +88,10 @@ final class TesterWaits implements ListenerConsumers.Observing {
     try {
       requireObserved();
       long ended = recording.endedSends();
-      parts.consumers().forEach(consumer -> addBacklog(consumer, waiting));
+      for (RunningListener listener : parts.started()) {
+        listener.consumers().forEach(consumer -> addBacklog(listener.broker(), consumer, waiting));
+      }
+      parts.others().forEach(consumer -> addBacklog("", consumer, waiting));
       parts.consumers().forEach(consumer -> addStored(consumer, waiting));
       beans.getBeanProvider(JdbcOutbox.class).forEach(outbox -> addRows(outbox, waiting));
       recording
@@ -145,22 +125,19 @@ final class TesterWaits implements ListenerConsumers.Observing {
     observed = true;
   }
 
-  private void addBacklog(ReliableConsumer consumer, List<String> waiting) {
+  private void addBacklog(String broker, ReliableConsumer consumer, List<String> waiting) {
     String topic = consumer.topic();
     String group = consumer.group();
-    for (String name : brokerNames.getOrDefault(List.of(topic, group), Set.of(""))) {
-      Backlog backlog = beans.getBean(Brokers.class).get(name).admin().backlog(topic, group);
-      // RabbitMQ leaves out what members hold, and RocketMQ counts a message some time after its
-      // confirmation. Elsewhere the broker knows best, also of other members.
-      boolean complete =
-          backlog.quality() != Backlog.Quality.AT_LEAST && !backlog.lanes().isEmpty();
-      long left = Math.max(backlog.messages(), complete ? 0 : unfinished(consumer));
-      if (left > 0) {
-        List<String> facts = new ArrayList<>(List.of(left + " messages are not acknowledged"));
-        facts.addAll(consumer.health().reasons());
-        recording.lastFailure(topic, group).ifPresent(last -> facts.add("last failure: " + last));
-        waiting.add("Group " + group + " of topic " + topic + ": " + String.join("; ", facts));
-      }
+    Backlog backlog = beans.getBean(Brokers.class).get(broker).admin().backlog(topic, group);
+    // RabbitMQ leaves out what members hold, and RocketMQ counts a message some time after its
+    // confirmation. Elsewhere the broker knows best, also of other members.
+    boolean complete = backlog.quality() != Backlog.Quality.AT_LEAST && !backlog.lanes().isEmpty();
+    long left = Math.max(backlog.messages(), complete ? 0 : unfinished(consumer));
+    if (left > 0) {
+      List<String> facts = new ArrayList<>(List.of(left + " messages are not acknowledged"));
+      facts.addAll(consumer.health().reasons());
+      recording.lastFailure(topic, group).ifPresent(last -> facts.add("last failure: " + last));
+      waiting.add("Group " + group + " of topic " + topic + ": " + String.join("; ", facts));
     }
   }
 

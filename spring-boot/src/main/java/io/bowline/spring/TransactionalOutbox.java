@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import io.bowline.consumer.Postponed;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.spring.engine.codec.ValueMessages;
@@ -107,20 +108,20 @@ public final class TransactionalOutbox {
   private Message written(Message message, Object value) {
     try {
       return values.with(message, value);
-    } catch (IllegalArgumentException unwritable) {
+    } catch (IllegalArgumentException | Postponed unwritable) {
       failCommit(unwritable);
       throw unwritable;
     }
   }
 
   /** A change must not be committed without its message because an exception was caught. */
-  private void failCommit(IllegalArgumentException cause) {
+  private void failCommit(RuntimeException cause) {
     if (TransactionSynchronizationManager.isActualTransactionActive()
         && !TransactionEnds.hasEnded()) {
       Connection connection = SpringConnections.current(database);
       try {
         AppendedMessages.current(outbox, connection)
-            .failed(new SQLDataException("Its value cannot be written", cause));
+            .failed(new SQLDataException("Its key or value cannot be written", cause));
       } finally {
         DataSourceUtils.releaseConnection(connection, database);
       }
@@ -133,12 +134,28 @@ public final class TransactionalOutbox {
    * @param key messages of one key stay in order; null for none
    */
   public String append(String topic, @Nullable String key, Object value) {
-    return append(to(topic, key), value);
+    return append(message(topic, key), value);
   }
 
-  private static Message to(String topic, @Nullable String key) {
-    Message message = Message.to(topic);
-    return key == null ? message : message.key(key);
+  /** Appends a value with a {@linkplain #message key of any type}. */
+  public String append(String topic, @Nullable Object key, Object value) {
+    return append(message(topic, key), value);
+  }
+
+  /**
+   * Starts a message with a key of any type, which {@code bowline.keys.serializer} writes. Without
+   * a serializer, a key is a String, a UUID or a byte[].
+   *
+   * @param key null for none
+   * @throws IllegalArgumentException if the key cannot be written
+   */
+  public Message message(String topic, @Nullable Object key) {
+    try {
+      return values.to(topic, key);
+    } catch (IllegalArgumentException | Postponed unwritable) {
+      failCommit(unwritable);
+      throw unwritable;
+    }
   }
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
@@ -189,7 +206,7 @@ public final class TransactionalOutbox {
    * @param key null for none
    */
   public String schedule(String topic, @Nullable String key, Object value, Instant due) {
-    return schedule(to(topic, key), value, due);
+    return schedule(message(topic, key), value, due);
   }
 
   /**

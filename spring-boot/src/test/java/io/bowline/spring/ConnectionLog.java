@@ -37,6 +37,14 @@ public final class ConnectionLog implements AutoCloseable {
         .collect(Collectors.joining("\n"));
   }
 
+  /** The warnings and errors of all classes. */
+  public List<String> warnings() {
+    return events.stream()
+        .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
+        .map(ILoggingEvent::getFormattedMessage)
+        .toList();
+  }
+
   /** With the exceptions. */
   public String all() {
     return events.stream()

@@ -269,9 +269,9 @@ final class ListenerParametersTest {
     void on(String body) {}
   }
 
-  static class KafkaKey {
+  static class KafkaHeader {
     @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
-    void on(@Header("kafka_receivedMessageKey") String key) {}
+    void on(@Header("kafka_consumer") Object consumer) {}
   }
 
   static class KafkaRecord {
@@ -296,7 +296,7 @@ final class ListenerParametersTest {
         Arguments.of(AsyncVoid.class, "remove @Async"),
         Arguments.of(StageInInbox.class, "must not be asynchronous"),
         Arguments.of(Replies.class, "@SendTo is not supported"),
-        Arguments.of(KafkaKey.class, "@Header(BowlineListener.KEY)"),
+        Arguments.of(KafkaHeader.class, "no message has the @Header kafka_consumer"),
         Arguments.of(KafkaRecord.class, "cannot give it a org.apache.kafka"),
         Arguments.of(HeaderOfBatch.class, "from a List<Received>"),
         Arguments.of(OneAcrossKeys.class, "acrossKeys = true, but takes one message"),

@@ -61,7 +61,7 @@ final class OptionalDependenciesTest {
   @Test
   void aServiceSendsAndReceivesWithoutAnyOptionalDependency() throws Exception {
     sendsAndReceivesWithout(
-        String.join("|", JDBC, ACTUATOR, "reactor-core|reactive-streams|jackson-"));
+        String.join("|", JDBC, ACTUATOR, "kotlin-|reactor-core|reactive-streams|jackson-"));
   }
 
   @Tag("long")

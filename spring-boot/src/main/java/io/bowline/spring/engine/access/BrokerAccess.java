@@ -37,23 +37,27 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
     ServiceConnections services =
         new ServiceConnections(
             context.getBeanProvider(ConnectionDetails.class).orderedStream().toList());
+    Map<String, String> properties =
+        QueueProperties.restored(settings.properties(), context.getEnvironment());
     String address = settings.address();
     BrokerAccess own =
         address == null || address.isBlank()
             ? null
-            : new BrokerAccess(TypedText.address(address), settings.properties());
+            : new BrokerAccess(TypedText.address(address), properties);
     Optional<ServiceConnections.Kafka> kafka = services.kafka();
     Optional<ServiceConnections.Rabbit> rabbit = services.rabbit();
     if (kafka.isPresent() && (rabbit.isEmpty() || is(own, "kafka"))) {
-      return Optional.of(new KafkaAccess(context).of(kafka.get(), own, settings.properties()));
+      return Optional.of(new KafkaAccess(context).of(kafka.get(), own, properties));
     }
     if (rabbit.isPresent() && (kafka.isEmpty() || is(own, "rabbitmq"))) {
-      return Optional.of(new RabbitAccess(context).of(rabbit.get(), own, settings.properties()));
+      return Optional.of(new RabbitAccess(context).of(rabbit.get(), own, properties));
     }
     if (kafka.isPresent()) {
       throw both("There are service connections to both Kafka and RabbitMQ");
     }
-    return own == null ? ofBoot(settings, context) : Optional.of(own.completed(context));
+    return own == null
+        ? ofBoot(settings, properties, context)
+        : Optional.of(own.completed(context));
   }
 
   /** The kind of broker, such as {@code kafka}. */
@@ -71,17 +75,17 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
   }
 
   private static Optional<BrokerAccess> ofBoot(
-      BowlineProperties settings, ApplicationContext context) {
+      BowlineProperties settings, Map<String, String> properties, ApplicationContext context) {
     KafkaAccess kafka = new KafkaAccess(context);
     RabbitAccess rabbit = new RabbitAccess(context);
     if (kafka.hasHosts() && rabbit.hasHosts()) {
       throw both("Both spring.kafka.* and spring.rabbitmq.* name a broker");
     }
     if (kafka.hasHosts()) {
-      return Optional.of(kafka.alone(settings.properties()));
+      return Optional.of(kafka.alone(properties));
     }
     if (rabbit.hasHosts()) {
-      return Optional.of(rabbit.alone(settings.properties()));
+      return Optional.of(rabbit.alone(properties));
     }
     if (settings.address() != null) {
       throw new IllegalStateException("bowline.address is empty. " + BrokerConnection.ADVICE);
@@ -91,8 +95,8 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
         .map(
             project ->
                 project == SpringProject.KAFKA
-                    ? kafka.alone(settings.properties())
-                    : rabbit.alone(settings.properties()));
+                    ? kafka.alone(properties)
+                    : rabbit.alone(properties));
   }
 
   private static boolean is(@Nullable BrokerAccess own, String system) {
@@ -124,6 +128,13 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
   public Map<String, String> allProperties() {
     Map<String, String> all = new HashMap<>(parsed().query());
     all.putAll(properties);
+    return all;
+  }
+
+  /** The properties that name queues of RabbitMQ. */
+  public Map<String, String> queues() {
+    Map<String, String> all = allProperties();
+    all.keySet().removeIf(name -> !name.startsWith(QueueProperties.PREFIX));
     return all;
   }
 

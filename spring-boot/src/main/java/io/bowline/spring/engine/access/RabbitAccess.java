@@ -114,7 +114,9 @@ final class RabbitAccess {
           "bowline.address asks for TLS, and the service connection to RabbitMQ has none. Give it"
               + " an SSL bundle, or override that property where the service connection is used");
     }
-    return access(address(service, tls), own, service.bundle());
+    Map<String, String> all = new HashMap<>(replaced == null ? Map.of() : replaced.queues());
+    all.putAll(own);
+    return access(address(service, tls), all, service.bundle());
   }
 
   /** The property that asks for TLS. A store does, unless TLS is turned off. */

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
@@ -21,6 +22,7 @@ import org.springframework.util.function.SingletonSupplier;
 /** Writes values into messages and reads them back, with the application's mapper. Thread-safe. */
 public final class ValueMessages {
   private final ObjectProvider<ValueCodecs> codecs;
+  private final KeyFormat keys;
   private final Supplier<Boolean> convertsText;
 
   /** One per class of the application that was sent: creating a codec copies the mapper. */
@@ -30,8 +32,18 @@ public final class ValueMessages {
   private final Map<Class<?>, Codec<Object>> read = new ConcurrentHashMap<>();
 
   public ValueMessages(ObjectProvider<ValueCodecs> codecs) {
+    this(codecs, KeyFormat.TEXT);
+  }
+
+  public ValueMessages(ObjectProvider<ValueCodecs> codecs, KeyFormat keys) {
+    this.keys = keys;
     this.codecs = codecs;
     this.convertsText = SingletonSupplier.of(() -> codecs.getIfUnique() instanceof ConvertsText);
+  }
+
+  /** A message with this key, or without one for null. */
+  public Message to(String topic, @Nullable Object key) {
+    return keys.to(topic, key);
   }
 
   /**

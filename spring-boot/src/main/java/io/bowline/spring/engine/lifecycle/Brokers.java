@@ -34,9 +34,24 @@ public final class Brokers {
    * position by it, and RabbitMQ's queues begin empty.
    */
   public boolean startsAtOldest(String topic, String group) {
-    return !List.of("kafka", "rabbitmq").contains(connection.system())
-        && topics.stream()
-            .anyMatch(one -> one.name().equals(topic) && one.groups().contains(group));
+    return !List.of("kafka", "rabbitmq").contains(connection.system()) && isListed(topic, group);
+  }
+
+  /** Whether {@code bowline.topics} creates queues of RabbitMQ for a group. */
+  public boolean createsQueues(String topic, String group) {
+    return connection.system().equals("rabbitmq") && isListed(topic, group);
+  }
+
+  /** Lets Spring AMQP declare its beans, unless the broker is known to be of another kind. */
+  public void declareQueues() {
+    if (List.of("", "rabbitmq").contains(connection.system())) {
+      beans.getBean(AmqpDeclarations.class).declare();
+    }
+  }
+
+  private boolean isListed(String topic, String group) {
+    return topics.stream()
+        .anyMatch(one -> one.name().equals(topic) && one.groups().contains(group));
   }
 
   /** The broker of the properties, also while it is away, so that a builder can check settings. */

@@ -69,7 +69,7 @@ public final class IgnoredProperties {
             + " group that bowline.topics does not name, or remove 'from'",
         listener.id(),
         listener.group(),
-        listener.topic());
+        String.join(", ", listener.topics().names()));
   }
 
   /** Of those that describe a connection, where the application makes its own. */

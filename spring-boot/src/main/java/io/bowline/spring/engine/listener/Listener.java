@@ -15,9 +15,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +59,8 @@ public final class Listener {
       ListenerMethod method,
       ListenerSettings settings,
       ListenerArguments arguments,
-      List<String> types)
+      List<String> types,
+      Optional<Predicate<Received>> filter)
       implements Call {
     @Override
     public CompletionStage<?> with(List<Received> messages, @Nullable Connection connection)
@@ -78,7 +81,7 @@ public final class Listener {
      *     wrong one
      */
     public List<Listener> of(List<ListenerMethod> methods) {
-      Map<List<String>, List<Member>> sharing = new LinkedHashMap<>();
+      Map<List<Object>, List<Member>> sharing = new LinkedHashMap<>();
       for (ListenerMethod method : methods) {
         Member member = member(method);
         sharing
@@ -87,7 +90,7 @@ public final class Listener {
       }
       List<Listener> listeners = new ArrayList<>();
       for (List<Member> members : sharing.values()) {
-        members.forEach(one -> requireSameTags(one, members.get(0)));
+        members.forEach(one -> requireSameFilters(one, members.get(0)));
         if (members.stream().allMatch(one -> isLike(one, members.get(0)))) {
           members.forEach(one -> listeners.add(new Listener(List.of(one))));
         } else {
@@ -103,17 +106,27 @@ public final class Listener {
       if (settings.inbox() && method.isAsynchronous()) {
         throw method.refused(
             "an inbox commits when the method returns, so its work must not be asynchronous: make"
-                + " it void, without @Async");
+                + " it void, without @Async or suspend");
       }
       List<String> types =
           Arrays.stream(method.listener().types()).map(type -> texts.of(method, type)).toList();
       return new Member(
-          method, settings, new ListenerArguments(method, settings.inbox(), sources.get()), types);
+          method,
+          settings,
+          new ListenerArguments(method, settings.inbox(), sources.get()),
+          types,
+          ListenerFilter.of(
+              method, settings.declared().filter(), texts.beans(), sources.get().values()));
     }
   }
 
   /** A member acknowledges for the whole group what its filter does not pass. */
-  private static void requireSameTags(Member member, Member first) {
+  private static void requireSameFilters(Member member, Member first) {
+    if (!member.settings.declared().filter().equals(first.settings.declared().filter())) {
+      throw member.method.refused(
+          "it shares group %s with %s, whose filter differs, so each would drop messages of the other: give each method its own group, or both the same filter"
+              .formatted(first.settings.declared().group(), first.method));
+    }
     if (!member.settings.tags().equals(first.settings.tags())) {
       throw member.method.refused(
           "it shares group %s with %s, whose tags differ, so each would drop messages of the other: give each method its own group, or both the same tags"
@@ -215,6 +228,10 @@ public final class Listener {
 
   public List<ListenerMethod> methods() {
     return members.stream().map(Member::method).toList();
+  }
+
+  Optional<Predicate<Received>> filter() {
+    return members.get(0).filter;
   }
 
   /** Whether its method takes a list of messages. */

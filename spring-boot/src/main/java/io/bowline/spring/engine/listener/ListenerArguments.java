@@ -9,6 +9,7 @@ import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -57,9 +58,13 @@ public final class ListenerArguments {
    *
    * @param resolvers its own, and then Spring's for headers
    */
-  public record Sources(ListenerValues values, List<HandlerMethodArgumentResolver> resolvers) {
+  public record Sources(
+      ListenerValues values,
+      DerivedHeaders derived,
+      List<HandlerMethodArgumentResolver> resolvers) {
     public static Sources of(
         ListenerValues values,
+        DerivedHeaders derived,
         Stream<HandlerMethodArgumentResolver> own,
         ConfigurableBeanFactory beans) {
       ConversionService conversions =
@@ -69,7 +74,7 @@ public final class ListenerArguments {
           Stream.of(
               new HeaderMethodArgumentResolver(conversions, beans),
               new HeadersMethodArgumentResolver());
-      return new Sources(values, Stream.concat(own, headers).toList());
+      return new Sources(values, derived, Stream.concat(own, headers).toList());
     }
   }
 
@@ -86,7 +91,9 @@ public final class ListenerArguments {
   ListenerArguments(ListenerMethod method, boolean inbox, Sources sources) {
     this.method = method;
     this.sources = sources;
-    MethodParameter[] parameters = new AnnotatedMethod(method.declared()).getMethodParameters();
+    MethodParameter[] declared = new AnnotatedMethod(method.declared()).getMethodParameters();
+    MethodParameter[] parameters =
+        Arrays.copyOf(declared, declared.length - (method.suspends() ? 1 : 0));
     this.batches = Arrays.stream(parameters).anyMatch(one -> isList(one) && resolver(one) == null);
     if (!batches && method.listener().acrossKeys()) {
       throw method.refused("it has acrossKeys = true, but takes one message: take a List");
@@ -140,8 +147,9 @@ public final class ListenerArguments {
               + " keys from a List<Received>");
     }
     if (resolver != null) {
-      checkHeader(parameter);
-      return (messages, connection) -> resolved(resolver, parameter, messages.get(0));
+      Function<Received, Map<String, Object>> derived = derivedFor(parameter);
+      return (messages, connection) ->
+          resolved(resolver, parameter, messages.get(0), derived.apply(messages.get(0)));
     }
     ResolvableType type =
         ResolvableType.forType(
@@ -154,28 +162,34 @@ public final class ListenerArguments {
         : (messages, connection) -> one.apply(messages.get(0));
   }
 
-  private void checkHeader(MethodParameter parameter) {
+  private Function<Received, Map<String, Object>> derivedFor(MethodParameter parameter) {
     Header header = parameter.getParameterAnnotation(Header.class);
     if (header == null) {
-      return;
+      return sources.derived::all;
     }
     String name = header.name().isEmpty() ? parameter.getParameterName() : header.name();
     if (name == null) {
       throw method.refused("a @Header has no name: name it, or compile with -parameters");
     }
-    if (name.matches(FOREIGN_HEADERS)) {
+    if (name.matches(FOREIGN_HEADERS) && !DerivedHeaders.has(name)) {
       throw method.refused(
-          "no message has the @Header %s: for the key write @Header(BowlineListener.KEY), and take topic, lane, position and attempt from a parameter of type Received"
+          "no message has the @Header %s: take the id, the attempt and the broker's properties from a parameter of type Received"
               .formatted(name));
     }
+    Class<?> type = parameter.nestedIfOptional().getNestedParameterType();
+    return message -> sources.derived.named(name, type, message);
   }
 
   private @Nullable Object resolved(
-      HandlerMethodArgumentResolver resolver, MethodParameter parameter, Received message)
+      HandlerMethodArgumentResolver resolver,
+      MethodParameter parameter,
+      Received message,
+      Map<String, Object> derived)
       throws Exception {
     try {
       return resolver.resolveArgument(
-          parameter, SpringMessages.of(message, sources.values.headers(message), message.body()));
+          parameter,
+          SpringMessages.of(message, sources.values.headers(message), derived, message.body()));
     } catch (MessagingException | ConversionException failure) {
       Header header = parameter.getParameterAnnotation(Header.class);
       if (header == null) {
@@ -216,6 +230,7 @@ public final class ListenerArguments {
         SpringMessages.of(
             message,
             sources.values.headers(message),
+            sources.derived.all(message),
             Objects.requireNonNullElse(reader.apply(message), message.body()));
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
+import io.bowline.Bowline;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandlerInterceptor;
@@ -13,6 +14,9 @@ import io.bowline.spring.BowlineListener;
 import io.bowline.spring.ConsumerCustomizer;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
@@ -25,11 +29,16 @@ public record ListenerConsumers(
     ObjectProvider<ListenerStores> stores,
     ObjectProvider<ConsumerCustomizer> customizers,
     ObjectProvider<HandlerInterceptor> interceptors,
-    Environment environment) {
+    Environment environment,
+    TopicClaims claims) {
+
+  /** The most topics of one pattern. */
+  private static final int MOST_MATCHES = 100;
 
   /** Checks new listeners, before any of them starts. */
   public void admit(List<Listener> listeners) {
     listeners.forEach(one -> ListenerStores.require(stores, one.settings()));
+    listeners.forEach(this::claimTopics);
     List<Listener> withInbox = listeners.stream().filter(one -> one.settings().inbox()).toList();
     if (!withInbox.isEmpty()) {
       inboxes(withInbox.get(0)).admit(withInbox);
@@ -38,23 +47,42 @@ public record ListenerConsumers(
         .filter(one -> one.settings().retryStore().isUsed())
         .forEach(this::requireStorable);
     listeners.stream()
-        .filter(one -> !one.settings().tags().passesAll())
+        .filter(one -> !one.settings().tags().passesAll() || one.filter().isPresent())
         .flatMap(one -> one.methods().stream())
         .forEach(ListenerConsumers::requireNoGuard);
     listeners.stream()
         .map(Listener::settings)
         .filter(ListenerSettings::hasStart)
         .map(ListenerSettings::declared)
-        .filter(one -> brokers.startsAtOldest(one.topic(), one.group()))
+        .filter(
+            one ->
+                one.topics().names().stream()
+                    .anyMatch(topic -> brokers.startsAtOldest(topic, one.group())))
         .forEach(IgnoredProperties::warnOfStart);
+  }
+
+  private void claimTopics(Listener listener) {
+    ListenerSettings.Declared declared = listener.settings().declared();
+    for (String topic : declared.topics().names()) {
+      claims.claim(listener, topic);
+      if (declared.topics().queueOf(topic).isPresent()
+          && brokers.createsQueues(topic, declared.group())) {
+        throw listener
+            .methods()
+            .get(0)
+            .refused(
+                "it names its queue, and bowline.topics gives group %s of %s further queues that nobody reads: remove the group there, and delete those queues"
+                    .formatted(declared.group(), topic));
+      }
+    }
   }
 
   private static void requireNoGuard(ListenerMethod filtered) {
     if (filtered.hasDependency(JdbcVersionGuard.class)) {
       throw filtered.refused(
-          "it has tags, but its bean has a version guard, which also awaits the versions with other"
-              + " tags. Check Received.tag() in the guard's handler instead, or move the guard to"
-              + " another bean");
+          "it has tags or a filter, but its bean has a version guard, which also awaits the"
+              + " versions that are left out. Check Received.tag() or the value in the guard's"
+              + " handler instead, or move the guard to another bean");
     }
   }
 
@@ -62,7 +90,7 @@ public record ListenerConsumers(
     ListenerSettings settings = listener.settings();
     ListenerRetryStore use = settings.retryStore();
     // A customizer may change the back-off; the builder then checks the result.
-    if (customizers.stream().allMatch(Observing.class::isInstance)) {
+    if (customizers.stream().findAny().isEmpty()) {
       use.requireEffective(settings.longestBackoff(), settings.parksKeys());
     }
     for (ListenerMethod method : listener.methods()) {
@@ -101,48 +129,106 @@ public record ListenerConsumers(
   }
 
   private RunningListener open(Listener listener, @Nullable ListenerInboxes opener) {
-    ListenerSettings.Declared declared = listener.settings().declared();
-    ConsumerBuilder builder =
-        brokers.get(declared.broker()).consumer(declared.topic(), declared.group());
+    ListenerSettings settings = listener.settings();
+    ListenerSettings.Declared declared = settings.declared();
+    Bowline broker = brokers.get(declared.broker());
+    if (!declared.topics().queues().isEmpty()) {
+      brokers.declareQueues();
+    }
+    Optional<Integer> concurrency =
+        opener == null ? settings.concurrency() : Optional.of(opener.pool().concurrency(settings));
+    Optional<HandlerInterceptor> shared =
+        concurrency.filter(any -> declared.topics().maybeSeveral()).map(ListenerConsumers::limit);
+    JdbcInbox inbox = opener == null ? null : opener.open(listener);
+    RunningListener.Topics topics =
+        new RunningListener.Topics() {
+          @Override
+          public List<String> list() {
+            return declared.topics().isPattern()
+                ? matching(broker, listener)
+                : declared.topics().names();
+          }
+
+          @Override
+          public ReliableConsumer consume(String topic, boolean isNew) {
+            claims.claim(listener, topic);
+            declared
+                .topics()
+                .queueOf(topic)
+                .ifPresent(queue -> broker.admin().useQueue(topic, declared.group(), queue));
+            ConsumerBuilder builder = broker.consumer(topic, declared.group());
+            settings.applyTo(builder, isNew);
+            concurrency.ifPresent(builder::concurrency);
+            shared.ifPresent(builder::intercept);
+            applyBeans(builder, listener);
+            return start(builder, listener, inbox, shared.isPresent());
+          }
+        };
+    return RunningListener.start(listener, topics, inbox);
+  }
+
+  private static List<String> matching(Bowline broker, Listener listener) {
+    String pattern = listener.settings().declared().topics().pattern();
+    String deadLetters = listener.settings().deadLetters().orElse("");
+    List<String> found =
+        broker.admin().topics().stream()
+            .filter(Pattern.compile(pattern).asMatchPredicate())
+            .filter(topic -> !topic.equals(deadLetters))
+            .toList();
+    if (found.size() > MOST_MATCHES) {
+      throw listener
+          .methods()
+          .get(0)
+          .refused(
+              "its topicPattern %s matches %d topics, and each needs a consumer: narrow it to %d"
+                  .formatted(pattern, found.size(), MOST_MATCHES));
+    }
+    return found;
+  }
+
+  /** Limits the calls of several consumers together, before an inbox takes a connection. */
+  private static HandlerInterceptor limit(int calls) {
+    Semaphore free = new Semaphore(calls, true);
+    return call -> {
+      free.acquire();
+      try {
+        call.proceed();
+      } finally {
+        free.release();
+      }
+    };
+  }
+
+  private void applyBeans(ConsumerBuilder builder, Listener listener) {
     Boolean virtual = environment.getProperty("spring.threads.virtual.enabled", Boolean.class);
     if (virtual != null) {
       builder.virtualThreads(virtual && Runtime.version().feature() >= 21); // as Boot does
     }
-    listener.settings().applyTo(builder);
+    listener.filter().ifPresent(builder::filter);
     stores.ifAvailable(all -> all.applyTo(builder, listener.settings()));
     if (listener.settings().retryStore().isUsed()) {
       listener.settings().retryStore().applyTo(builder, retryStores.getObject());
     }
-    if (opener != null) {
-      builder.concurrency(opener.pool().concurrency(listener.settings()));
-    }
     BowlineListener annotation = listener.methods().get(0).listener();
     interceptors.orderedStream().forEach(builder::intercept);
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
-    if (opener == null) {
-      return new RunningListener(start(builder, listener, annotation), null);
-    }
-    JdbcInbox inbox = opener.open(listener);
-    try {
-      ReliableConsumer consumer =
-          listener.takesBatches()
-              ? startBatches(builder, annotation, inbox.batchHandler(listener::handle))
-              : builder.start(
-                  inbox.handler(
-                      (message, connection) -> listener.handle(List.of(message), connection)));
-      return new RunningListener(consumer, inbox);
-    } catch (RuntimeException | Error failure) {
-      inbox.close();
-      throw failure;
-    }
   }
 
+  /** With a shared limit, a call waits for an asynchronous method, so that its work counts. */
   private static ReliableConsumer start(
-      ConsumerBuilder builder, Listener listener, BowlineListener annotation) {
+      ConsumerBuilder builder, Listener listener, @Nullable JdbcInbox inbox, boolean sharesLimit) {
+    BowlineListener annotation = listener.methods().get(0).listener();
+    if (inbox != null) {
+      return listener.takesBatches()
+          ? startBatches(builder, annotation, inbox.batchHandler(listener::handle))
+          : builder.start(
+              inbox.handler(
+                  (message, connection) -> listener.handle(List.of(message), connection)));
+    }
     if (listener.takesBatches()) {
       return startBatches(builder, annotation, messages -> listener.handle(messages, null));
     }
-    return listener.isAsynchronous()
+    return listener.isAsynchronous() && !sharesLimit
         ? builder.startAsync(message -> listener.begin(List.of(message), null))
         : builder.start(message -> listener.handle(List.of(message), null));
   }
@@ -153,7 +239,4 @@ public record ListenerConsumers(
         ? builder.startBatchesAcrossKeys(annotation.batch(), handler)
         : builder.startBatches(annotation.batch(), handler);
   }
-
-  /** A customizer that changes no setting. */
-  public interface Observing extends ConsumerCustomizer {}
 }

@@ -77,6 +77,11 @@ public final class ListenerMethod {
   }
 
   private void checkResult() {
+    if (suspends() && !SuspendCall.returnsUnit(declared)) {
+      throw refused(
+          "it returns a value, which would be lost: give the suspend fun a body in braces, and no"
+              + " return type");
+    }
     if (declared.getReturnType() != void.class && !isAsynchronous()) {
       throw refused(
           "it returns a value, which would be lost: make it void, or return a CompletionStage or a"
@@ -86,7 +91,7 @@ public final class ListenerMethod {
         AnnotatedElementUtils.hasAnnotation(declared, Async.class)
             || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class)
             || AnnotatedElementUtils.hasAnnotation(declared.getDeclaringClass(), Async.class);
-    if (async && !isAsynchronous()) {
+    if (async && (suspends() || !isAsynchronous())) {
       throw refused(
           "with @Async it returns before its work is done, and a failure would be acknowledged:"
               + " remove @Async and set concurrency, or return a CompletableFuture");
@@ -128,17 +133,34 @@ public final class ListenerMethod {
   /** Whether it returns before its work is done. */
   boolean isAsynchronous() {
     Class<?> result = declared.getReturnType();
-    return CompletionStage.class.isAssignableFrom(result) || result.getName().equals(MONO);
+    return suspends()
+        || CompletionStage.class.isAssignableFrom(result)
+        || result.getName().equals(MONO);
+  }
+
+  /** Whether it is a {@code suspend fun} of Kotlin, whose last parameter is its continuation. */
+  boolean suspends() {
+    Class<?>[] types = declared.getParameterTypes();
+    return types.length > 0
+        && types[types.length - 1].getName().equals("kotlin.coroutines.Continuation");
+  }
+
+  /** Calls it, and throws what it throws. */
+  @Nullable Object call(@Nullable Object[] arguments) throws Exception {
+    try {
+      return invocable.invoke(bean, arguments);
+    } catch (InvocationTargetException thrown) {
+      ReflectionUtils.rethrowException(thrown.getTargetException());
+      throw thrown;
+    }
   }
 
   /** Calls it; returns the end of its work. */
   CompletionStage<?> invoke(@Nullable Object[] arguments) throws Exception {
-    Object result = null;
-    try {
-      result = invocable.invoke(bean, arguments);
-    } catch (InvocationTargetException thrown) {
-      ReflectionUtils.rethrowException(thrown.getTargetException());
+    if (suspends()) {
+      return SuspendCall.start(this, arguments);
     }
+    Object result = call(arguments);
     if (!isAsynchronous()) {
       return Listener.DONE;
     }

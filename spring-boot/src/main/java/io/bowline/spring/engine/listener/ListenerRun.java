@@ -3,6 +3,7 @@ package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,12 +30,17 @@ public final class ListenerRun {
     return Optional.ofNullable(running);
   }
 
-  public Optional<ReliableConsumer> consumer() {
-    return running().flatMap(LateStart::started).map(RunningListener::consumer);
+  public List<ReliableConsumer> consumers() {
+    return started().map(RunningListener::consumers).orElse(List.of());
+  }
+
+  private Optional<RunningListener> started() {
+    return running().flatMap(LateStart::started);
   }
 
   /** Starts it; if it is paused, that is left to {@link #resume}. */
   public synchronized void start() {
+    started().ifPresent(RunningListener::listNow);
     if (running == null && paused == null) {
       running = starter.get();
     }
@@ -58,9 +64,9 @@ public final class ListenerRun {
     LateStart<RunningListener> waiting;
     synchronized (this) {
       paused = reason;
-      Optional<ReliableConsumer> consumer = consumer();
-      if (consumer.isPresent()) {
-        consumer.get().pause(reason);
+      Optional<RunningListener> started = started();
+      if (started.isPresent()) {
+        started.get().pause(reason);
         return;
       }
       waiting = running;
@@ -73,7 +79,7 @@ public final class ListenerRun {
 
   public synchronized void resume() {
     paused = null;
-    consumer().ifPresent(ReliableConsumer::resume);
+    started().ifPresent(RunningListener::resume);
     if (wanted) {
       start();
     }

@@ -43,8 +43,9 @@ public final class ListenerSettings {
   record Declared(
       String id,
       String broker,
-      String topic,
+      ListenerTopics topics,
       String group,
+      String filter,
       Set<String> tags,
       String deadLetters,
       int concurrency,
@@ -53,10 +54,12 @@ public final class ListenerSettings {
 
     static Declared of(ListenerMethod method, ListenerTexts texts) {
       BowlineListener listener = method.listener();
-      String topic = texts.of(method, listener.topic());
-      String group = texts.of(method, listener.group());
-      if (topic.isBlank() || group.isBlank()) {
-        throw method.refused("its topic or its group is empty");
+      ListenerTopics topics = ListenerTopics.of(method, texts);
+      String usual =
+          topics.queues().isEmpty() ? "${spring.kafka.consumer.group-id:}" : topics.queues().get(0);
+      String group = texts.of(method, listener.group().isEmpty() ? usual : listener.group());
+      if (group.isBlank()) {
+        throw method.refused("its group is empty: set group, or spring.kafka.consumer.group-id");
       }
       if (listener.concurrency() < 0 || listener.batch() < 1) {
         throw method.refused("its concurrency is negative, or its batch is less than 1");
@@ -65,8 +68,9 @@ public final class ListenerSettings {
       return new Declared(
           id.isEmpty() ? group : id,
           texts.of(method, listener.broker()),
-          topic,
+          topics,
           group,
+          texts.of(method, listener.filter()),
           Arrays.stream(listener.tags())
               .map(tag -> texts.of(method, tag))
               .collect(Collectors.toSet()),
@@ -77,8 +81,8 @@ public final class ListenerSettings {
     }
 
     /** Equal for methods that share the messages of a topic. */
-    List<String> subscription() {
-      return List.of(broker, topic, group);
+    List<Object> subscription() {
+      return List.of(broker, topics, group);
     }
   }
 
@@ -188,12 +192,15 @@ public final class ListenerSettings {
   /**
    * Sets what is set, except the retry store.
    *
+   * @param newTopic whether the topic appeared while the listener ran, so that all of it is read
    * @throws IllegalStateException if a value is out of range
    */
-  void applyTo(ConsumerBuilder builder) {
+  void applyTo(ConsumerBuilder builder, boolean newTopic) {
     try {
       applyFailures(builder);
-      get(one -> one.from()).ifPresent(from -> applyStart(builder, from.strip()));
+      if (!newTopic) {
+        get(one -> one.from()).ifPresent(from -> applyStart(builder, from.strip()));
+      }
       builder.tags(tags().patterns().toArray(String[]::new));
       concurrency().ifPresent(builder::concurrency);
       if (ordersLanes()) {
@@ -243,10 +250,14 @@ public final class ListenerSettings {
     }
   }
 
+  Optional<String> deadLetters() {
+    return get(
+            one -> one.deadLetters(), declared.deadLetters.isEmpty() ? null : declared.deadLetters)
+        .filter(topic -> !topic.isEmpty());
+  }
+
   private void applyFailures(ConsumerBuilder builder) {
-    get(one -> one.deadLetters(), declared.deadLetters.isEmpty() ? null : declared.deadLetters)
-        .filter(topic -> !topic.isEmpty())
-        .ifPresent(builder::deadLetters);
+    deadLetters().ifPresent(builder::deadLetters);
     builder.retry(
         Retry.attempts(get(one -> one.retry().attempts()).orElse(Retry.DEFAULT_ATTEMPTS))
             .backoff(firstBackoff(), longestBackoff()));

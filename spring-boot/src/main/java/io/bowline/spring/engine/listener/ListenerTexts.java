@@ -2,6 +2,9 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.spring.BowlineListener;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import org.springframework.beans.factory.config.BeanExpressionContext;
 import org.springframework.beans.factory.config.BeanExpressionResolver;
@@ -16,6 +19,33 @@ public record ListenerTexts(ConfigurableBeanFactory beans) {
    * @throws IllegalStateException if a placeholder has no value, or an expression gives no text
    */
   String of(ListenerMethod method, String text) {
+    Object value = evaluated(method, text);
+    if (value instanceof Iterable<?> || value.getClass().isArray()) {
+      throw method.refused(text + " gives several values, which only topics and queues take");
+    }
+    return value.toString();
+  }
+
+  /** The distinct values of texts that may each give several. */
+  List<String> all(ListenerMethod method, String[] texts) {
+    List<Object> all = new ArrayList<>();
+    for (String text : texts) {
+      Object value = evaluated(method, text);
+      if (value instanceof Iterable<?> several) {
+        several.forEach(all::add);
+      } else {
+        all.addAll(value instanceof Object[] several ? Arrays.asList(several) : List.of(value));
+      }
+    }
+    if (!all.stream().allMatch(one -> one instanceof String name && !name.isBlank())) {
+      throw method.refused(
+          Arrays.toString(texts)
+              + " must give names as texts, and no empty one. For a bean, write #{bean.name}");
+    }
+    return all.stream().map(one -> one.toString().strip()).distinct().toList();
+  }
+
+  private Object evaluated(ListenerMethod method, String text) {
     String filled = Objects.requireNonNullElse(beans.resolveEmbeddedValue(text), "");
     if (filled.contains("${")) {
       throw method.refused("the placeholder in " + text + " has no value: set the property");
@@ -25,12 +55,6 @@ public record ListenerTexts(ConfigurableBeanFactory beans) {
         expressions == null
             ? filled
             : expressions.evaluate(filled, new BeanExpressionContext(beans, null));
-    if (value == null) {
-      return "";
-    }
-    if (value instanceof Iterable<?> || value.getClass().isArray()) {
-      throw method.refused(text + " gives several values: write a method for each");
-    }
-    return value.toString();
+    return value == null ? "" : value;
   }
 }

@@ -70,7 +70,7 @@ public record ListenerValues(
     }
   }
 
-  private Function<Received, Object> decoder(ListenerMethod method, Type type) {
+  Function<Received, Object> decoder(ListenerMethod method, Type type) {
     if (type == String.class && !(codecs.getIfUnique() instanceof ConvertsText)) {
       return Received::text;
     }

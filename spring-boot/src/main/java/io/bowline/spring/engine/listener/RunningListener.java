@@ -2,28 +2,176 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.JdbcInbox;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/**
- * The consumer of a {@link ListenerMethod}.
- *
- * @param inbox its inbox, if it has one
- */
-public record RunningListener(ReliableConsumer consumer, @Nullable JdbcInbox inbox)
-    implements AutoCloseable {
+/** The consumers of a {@link Listener}, one for each of its topics. Thread-safe. */
+public final class RunningListener implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(RunningListener.class);
+
   /**
    * How long running handlers have at the end of the application: with the 10 s of the relay less
    * than the 30 s that Boot and Kubernetes give by default.
    */
   private static final Duration CLOSED_WITHIN = Duration.ofSeconds(15);
 
+  /** How often the topics of a pattern are listed. */
+  private static final Duration LISTED_EVERY = Duration.ofSeconds(30);
+
+  private final Listener listener;
+  private final Topics topics;
+  private final @Nullable JdbcInbox inbox;
+  private final Map<String, ReliableConsumer> consumers = new ConcurrentSkipListMap<>();
+  private final Semaphore wakeUp = new Semaphore(0);
+  private final OncePerMinute warnings = new OncePerMinute();
+  private volatile List<String> failures = List.of();
+  private volatile boolean closed;
+  private boolean paused;
+
+  /** The topics of a listener on its broker. */
+  interface Topics {
+    List<String> list();
+
+    /** Starts a consumer; a topic is new if it appeared after the listener's start. */
+    ReliableConsumer consume(String topic, boolean isNew);
+  }
+
+  private RunningListener(Listener listener, Topics topics, @Nullable JdbcInbox inbox) {
+    this.listener = listener;
+    this.topics = topics;
+    this.inbox = inbox;
+  }
+
+  /** Starts all consumers or none, and takes over the inbox. */
+  static RunningListener start(Listener listener, Topics topics, @Nullable JdbcInbox inbox) {
+    RunningListener running = new RunningListener(listener, topics, inbox);
+    try {
+      topics.list().forEach(topic -> running.consume(topic, false));
+    } catch (RuntimeException | Error failure) {
+      running.close();
+      throw failure;
+    }
+    ListenerTopics named = listener.settings().declared().topics();
+    if (named.isPattern()) {
+      if (running.consumers.isEmpty()) {
+        log.info("Listener {} waits for topics that match {}", listener, named.pattern());
+      }
+      new Thread(running::followPattern, "bowline-topics").start();
+    }
+    return running;
+  }
+
+  /** Holds the lock, so that no consumer escapes a pause or the closing. */
+  private synchronized void consume(String topic, boolean isNew) {
+    if (!closed && !paused && !consumers.containsKey(topic)) {
+      consumers.put(topic, topics.consume(topic, isNew));
+    }
+  }
+
+  private void followPattern() {
+    try {
+      while (true) {
+        if (wakeUp.tryAcquire(LISTED_EVERY.toSeconds(), TimeUnit.SECONDS)) {
+          wakeUp.drainPermits();
+        }
+        if (closed) {
+          return;
+        }
+        update();
+      }
+    } catch (InterruptedException interrupted) {
+      failures = List.of("the thread that lists its topics was interrupted");
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void update() {
+    List<String> failed = new ArrayList<>();
+    attempt(
+        "list its topics",
+        failed,
+        () -> {
+          List<String> listed = topics.list();
+          listed.forEach(
+              topic -> attempt("read topic " + topic, failed, () -> consume(topic, true)));
+          close(consumers.keySet().stream().filter(topic -> !listed.contains(topic)).toList());
+        });
+    failures = List.copyOf(failed);
+  }
+
+  private void attempt(String what, List<String> failed, Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException | Error failure) {
+      failed.add("cannot " + what + ": " + failure.getMessage());
+      if (!closed && warnings.allows("update")) {
+        log.warn("Listener {} cannot {}, and tries again", listener, what, failure);
+      }
+    }
+  }
+
+  /** Ends the wait for the next listing of a pattern's topics. */
+  void listNow() {
+    wakeUp.release();
+  }
+
+  /** Why topics of its pattern may be unread. */
+  public List<String> failures() {
+    return failures;
+  }
+
+  public List<ReliableConsumer> consumers() {
+    return List.copyOf(consumers.values());
+  }
+
+  /** The name of its broker's bean; empty for the only one. */
+  public String broker() {
+    return listener.settings().declared().broker();
+  }
+
+  synchronized void pause(String reason) {
+    paused = true;
+    consumers.values().forEach(consumer -> consumer.pause(reason));
+  }
+
+  synchronized void resume() {
+    paused = false;
+    consumers.values().forEach(ReliableConsumer::resume);
+  }
+
   @Override
   public void close() {
-    consumer.close(CLOSED_WITHIN);
+    synchronized (this) {
+      closed = true;
+    }
+    wakeUp.release();
+    close(List.copyOf(consumers.keySet()));
     if (inbox != null) {
       inbox.close();
     }
+  }
+
+  private void close(List<String> some) {
+    ParallelStop.of(
+        some,
+        topic ->
+            Optional.ofNullable(consumers.remove(topic))
+                .ifPresent(one -> one.close(CLOSED_WITHIN)));
+  }
+
+  @Override
+  public String toString() {
+    return "listener " + listener;
   }
 }

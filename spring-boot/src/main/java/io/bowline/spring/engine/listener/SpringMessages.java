@@ -13,20 +13,22 @@ final class SpringMessages {
   private SpringMessages() {}
 
   /** With this payload, the headers of the message, and its key as {@link BowlineListener#KEY}. */
-  static Message<Object> of(Received message, Map<String, String> headers, Object payload) {
-    return new GenericMessage<>(payload, new SentHeaders(message, headers));
+  static Message<Object> of(
+      Received message, Map<String, String> headers, Map<String, Object> derived, Object payload) {
+    return new GenericMessage<>(payload, new SentHeaders(message, headers, derived));
   }
 
   /** Spring would replace a sender's headers {@code id} and {@code timestamp} with its own. */
   private static final class SentHeaders extends MessageHeaders {
     private static final long serialVersionUID = 1;
 
-    SentHeaders(Received message, Map<String, String> headers) {
+    SentHeaders(Received message, Map<String, String> headers, Map<String, Object> derived) {
       super(null, ID_VALUE_NONE, -1L);
       Map<String, Object> all = getRawHeaders();
       all.putAll(headers);
       all.remove(BowlineListener.KEY);
       message.key().ifPresent(key -> all.put(BowlineListener.KEY, key));
+      all.putAll(derived);
     }
   }
 }

@@ -77,7 +77,7 @@ final class KafkaRules {
             to.refuse(property, instead);
           } else if (OF_PRODUCER.contains(key)
               || OF_CONSUMER.contains(key)
-              || key.matches("(spring|value|schema)\\..*|auto\\.offset\\.reset")) {
+              || key.matches("(spring|key|value|schema)\\..*|auto\\.offset\\.reset")) {
             boot.used(property);
           }
         });
@@ -85,7 +85,7 @@ final class KafkaRules {
   }
 
   private void producer() {
-    for (String name : List.of("value-serializer", "compression-type")) {
+    for (String name : List.of("key-serializer", "value-serializer", "compression-type")) {
       boot.text("producer." + name).ifPresent(value -> to.producer.put(dotted(name), value));
     }
     for (String name : List.of("batch-size", "buffer-memory")) {
@@ -101,7 +101,7 @@ final class KafkaRules {
   }
 
   private void consumer() {
-    for (String name : List.of("value-deserializer", "auto-offset-reset")) {
+    for (String name : List.of("key-deserializer", "value-deserializer", "auto-offset-reset")) {
       boot.text("consumer." + name).ifPresent(value -> to.consumer.put(dotted(name), value));
     }
     boot.text("consumer.isolation-level")

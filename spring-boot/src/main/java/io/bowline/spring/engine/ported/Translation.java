@@ -3,6 +3,8 @@ package io.bowline.spring.engine.ported;
 
 import io.bowline.spring.engine.access.BootProperties;
 import io.bowline.spring.engine.access.SpringProject;
+import io.bowline.spring.engine.codec.KeyFormat;
+import io.bowline.spring.engine.codec.KeyProperties;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,12 +26,12 @@ import org.springframework.core.env.Environment;
  * Not changed after it was returned.
  */
 public final class Translation {
-  /** Relaxed names of what the connection, the keys and the annotation read for themselves. */
+  /** Relaxed names of what the connection and the annotation read for themselves. */
   private static final Pattern READ_ELSEWHERE =
       Pattern.compile(
           "springkafka(producer|consumer|admin)?(properties)?"
               + "(bootstrapservers|security|ssl|sasl|jaas|clientdnslookup|configproviders).*"
-              + "|springkafka(producerkeyserializer|consumerkeydeserializer|consumergroupid)"
+              + "|springkafkaconsumergroupid"
               + "|springrabbitmq(host|port|addresses|virtualhost|username|password|ssl.*|dynamic)");
 
   private final Environment environment;
@@ -109,6 +111,11 @@ public final class Translation {
   /** The names of Boot's properties that have no effect on Bowline. */
   Set<String> unused() {
     return unused;
+  }
+
+  /** The format of keys, with Bowline's own properties above those of Boot. */
+  public KeyFormat keys(KeyProperties own) {
+    return new KeyFormat(own, producer, consumer);
   }
 
   public Map<String, String> client() {

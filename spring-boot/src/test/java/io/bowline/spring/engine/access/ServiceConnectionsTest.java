@@ -8,6 +8,7 @@ import io.bowline.spring.BootSettings;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.BrokerAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
@@ -142,5 +143,16 @@ public final class ServiceConnectionsTest {
     settings.isRefused("both Kafka and RabbitMQ", "bowline.address");
     settings.with("bowline.address=rabbitmq://any");
     assertEquals(List.of("mq:5672"), settings.access().parsed().hosts(1));
+  }
+
+  @Test
+  void theQueuesOfTheAddressAndOfPropertiesWithoutBracketsAreKept() {
+    BootSettings settings =
+        new BootSettings("bowline.properties.queue.shop.Orders/mail_2=b")
+            .with("bowline.address=rabbitmq://any?queue.orders/billing=a")
+            .service(RABBIT);
+    assertEquals(
+        Map.of("queue.orders/billing", "a", "queue.shop.Orders/mail_2", "b"),
+        settings.access().properties());
   }
 }

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.access;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.PropertySource;
+
+/** Restores the names of {@code bowline.properties.queue.TOPIC/GROUP}, whose slash Boot drops. */
+final class QueueProperties {
+  static final String PREFIX = "queue.";
+
+  private static final String MAP = "bowline.properties.";
+
+  private QueueProperties() {}
+
+  static Map<String, String> restored(Map<String, String> bound, Environment environment) {
+    Map<String, String> all = new HashMap<>(bound);
+    if (environment instanceof ConfigurableEnvironment configurable) {
+      for (PropertySource<?> source : configurable.getPropertySources()) {
+        if (source instanceof EnumerablePropertySource<?> listed) {
+          for (String name : listed.getPropertyNames()) {
+            if (name.startsWith(MAP + PREFIX) && !name.contains("[")) {
+              String written = name.substring(MAP.length());
+              all.remove(written.replaceAll("[^\\w.-]", ""));
+              all.putIfAbsent(
+                  written, bound.getOrDefault(written, environment.getRequiredProperty(name)));
+            }
+          }
+        }
+      }
+    }
+    return all;
+  }
+}

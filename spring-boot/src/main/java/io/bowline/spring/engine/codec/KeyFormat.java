@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.codec;
+
+import io.bowline.codec.kafka.KafkaCodec;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.convert.ConversionException;
+import org.springframework.core.convert.support.DefaultConversionService;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+
+/** Writes and reads keys: by Kafka's serializers if they are named, else as text. Thread-safe. */
+public final class KeyFormat implements AutoCloseable {
+  /** Without serializers. */
+  static final KeyFormat TEXT =
+      new KeyFormat(new KeyProperties(null, null, Map.of()), Map.of(), Map.of());
+
+  private static final String PLAIN =
+      "|org\\.apache\\.kafka\\.common\\.serialization\\.String(S|Des)erializer";
+
+  private final @Nullable KafkaCodec<Object> writer;
+  private final @Nullable KafkaCodec<Object> reader;
+
+  /** The class of keys that the serializer takes. */
+  private final Class<?> written;
+
+  /**
+   * Creates the serializers.
+   *
+   * @param producer the settings that a ported service gave Kafka's producer
+   * @param consumer those of its consumer
+   */
+  public KeyFormat(KeyProperties own, Map<String, String> producer, Map<String, String> consumer) {
+    String serializer =
+        Objects.requireNonNullElse(own.serializer(), producer.getOrDefault("key.serializer", ""))
+            .strip();
+    String deserializer =
+        Objects.requireNonNullElse(
+                own.deserializer(), consumer.getOrDefault("key.deserializer", ""))
+            .strip();
+    this.writer = codec("serializer", serializer, producer, own);
+    this.reader = codec("deserializer", deserializer, consumer, own);
+    this.written = writer == null || serializer.isEmpty() ? Object.class : takenBy(serializer);
+  }
+
+  private static @Nullable KafkaCodec<Object> codec(
+      String kind, String named, Map<String, String> client, KeyProperties own) {
+    Map<String, String> settings = new HashMap<>(client);
+    settings.putAll(own.properties());
+    boolean encoded =
+        settings.containsKey(kind + ".encoding")
+            || settings.containsKey("key." + kind + ".encoding");
+    if (named.matches(PLAIN) && !encoded) {
+      return null;
+    }
+    if (!ClassUtils.isPresent(
+        "io.bowline.codec.kafka.KafkaCodec", KeyFormat.class.getClassLoader())) {
+      throw new IllegalStateException(
+          "The key-%s %s needs the dependency io.bowline:bowline-codec-kafka: add it"
+              .formatted(kind, named));
+    }
+    settings.remove("key.serializer");
+    settings.remove("key.deserializer");
+    settings.put(
+        "key." + kind,
+        named.isEmpty()
+            ? "org.apache.kafka.common.serialization.String" + StringUtils.capitalize(kind)
+            : named);
+    return KafkaCodec.forKeys(settings);
+  }
+
+  private static Class<?> takenBy(String serializer) {
+    return Arrays.stream(ClassUtils.resolveClassName(serializer, null).getMethods())
+        .filter(
+            one ->
+                one.getName().equals("serialize")
+                    && one.getParameterCount() == 2
+                    && !one.isBridge())
+        .<Class<?>>map(one -> one.getParameterTypes()[1])
+        .findFirst()
+        .orElse(Object.class);
+  }
+
+  /**
+   * A message with this key.
+   *
+   * @throws IllegalArgumentException if the key cannot be written
+   */
+  Message to(String topic, @Nullable Object key) {
+    Message message = Message.to(topic);
+    if (key == null) {
+      return message;
+    }
+    if (writer != null) {
+      return writer.write(converted(topic, key), message);
+    }
+    if (key instanceof byte[] bytes) {
+      return message.binaryKey(bytes);
+    }
+    if (key instanceof String || key instanceof UUID) {
+      return message.key(key.toString());
+    }
+    throw new IllegalArgumentException(
+        "The key for topic %s is a %s, and its bytes choose the lane: set bowline.keys.serializer, or pass a String"
+            .formatted(topic, key.getClass().getName()));
+  }
+
+  /** So that 42, 42L and "42" are one key for a serializer of numbers. */
+  private @Nullable Object converted(String topic, Object key) {
+    try {
+      return Number.class.isAssignableFrom(written)
+          ? DefaultConversionService.getSharedInstance().convert(key, written)
+          : key;
+    } catch (ConversionException quotesTheKey) {
+      throw new IllegalArgumentException(
+          "The key for topic %s is no %s, which its serializer takes. To send it as text, use Message.to(topic).key(text)"
+              .formatted(topic, written.getSimpleName()));
+    }
+  }
+
+  /** The key of a message, for a parameter of this class. */
+  public Optional<?> read(Received message, Class<?> wanted) {
+    if (wanted == byte[].class) {
+      return message.binaryKey();
+    }
+    return reader == null || message.key().isEmpty()
+        ? message.key()
+        : Optional.of(reader.decode(message));
+  }
+
+  @Override
+  public void close() {
+    try {
+      if (writer != null) {
+        writer.close();
+      }
+    } finally {
+      if (reader != null) {
+        reader.close();
+      }
+    }
+  }
+}

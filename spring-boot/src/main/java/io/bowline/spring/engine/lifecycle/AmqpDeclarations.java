@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import io.bowline.engine.OncePerMinute;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.amqp.AmqpException;
+import org.springframework.amqp.core.AmqpAdmin;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Lets Spring AMQP declare its exchanges, queues and bindings. By itself it waits for a connection
+ * of its own, which a ported service may never open. Thread-safe.
+ */
+public final class AmqpDeclarations implements SmartInitializingSingleton {
+  private static final Logger log = LoggerFactory.getLogger(AmqpDeclarations.class);
+
+  private static final boolean HAS_AMQP =
+      ClassUtils.isPresent(
+          "org.springframework.amqp.core.AmqpAdmin", AmqpDeclarations.class.getClassLoader());
+
+  private final BeanFactory beans;
+  private final OncePerMinute warnings = new OncePerMinute();
+
+  /** Earlier, the search for Spring's beans could meet one that is being created. */
+  private volatile boolean beansExist;
+
+  private volatile boolean wanted;
+  private volatile boolean declared;
+
+  public AmqpDeclarations(BeanFactory beans) {
+    this.beans = beans;
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    beansExist = true;
+    if (wanted) {
+      declare();
+    }
+  }
+
+  /** Declares once, as soon as all beans exist. A failure is logged, since the queues may exist. */
+  public void declare() {
+    wanted = true;
+    if (HAS_AMQP && beansExist && !declared) {
+      declared = new Admins().initialize();
+    }
+  }
+
+  /** Loaded only if the application has Spring AMQP. */
+  private final class Admins {
+    boolean initialize() {
+      try {
+        for (AmqpAdmin admin : beans.getBeanProvider(AmqpAdmin.class)) {
+          BeanWrapper settings = PropertyAccessorFactory.forBeanPropertyAccess(admin);
+          if (!settings.isReadableProperty("autoStartup")
+              || Boolean.TRUE.equals(settings.getPropertyValue("autoStartup"))) {
+            admin.initialize();
+          }
+        }
+        return true;
+      } catch (AmqpException failure) {
+        if (warnings.allows("declare")) {
+          log.warn(
+              "Spring AMQP could not declare its exchanges, queues and bindings. Check those beans"
+                  + " and spring.rabbitmq, or set spring.rabbitmq.dynamic=false",
+              failure);
+        }
+        return false;
+      }
+    }
+  }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.message.Received;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.core.ResolvableType;
+
+/** Finds the predicate that a listener names as its filter. */
+final class ListenerFilter {
+  private ListenerFilter() {}
+
+  /**
+   * The bean as a predicate of messages; empty if the name is.
+   *
+   * @throws IllegalStateException if it is no predicate of a known type
+   */
+  @SuppressWarnings("unchecked") // it is only given what its declaration names
+  static Optional<Predicate<Received>> of(
+      ListenerMethod method, String name, ConfigurableBeanFactory beans, ListenerValues values) {
+    if (name.isEmpty()) {
+      return Optional.empty();
+    }
+    if (!beans.containsBean(name) || !(beans.getBean(name) instanceof Predicate<?> bean)) {
+      throw method.refused(
+          "its filter %s is no bean of type Predicate: declare one that is true for the messages to handle. A RecordFilterStrategy says the opposite"
+              .formatted(name));
+    }
+    ResolvableType tested = ResolvableType.forInstance(bean).as(Predicate.class).getGeneric();
+    if (tested.resolve() == null) { // a lambda
+      tested =
+          beans.getMergedBeanDefinition(name).getResolvableType().as(Predicate.class).getGeneric();
+    }
+    if (tested.toClass() == Object.class) {
+      throw method.refused(
+          "its filter %s does not say what it tests: declare it as Predicate<Received>, or as a Predicate of the value's class"
+              .formatted(name));
+    }
+    Function<Received, Object> reader =
+        tested.toClass() == Received.class
+            ? message -> message
+            : values.decoder(method, tested.hasGenerics() ? tested.getType() : tested.toClass());
+    return Optional.of(message -> ((Predicate<Object>) bean).test(reader.apply(message)));
+  }
+}

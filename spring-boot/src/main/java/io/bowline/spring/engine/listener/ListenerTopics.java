@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.spring.BowlineListener;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+import java.util.stream.Stream;
+
+/**
+ * What a listener reads.
+ *
+ * @param names its topics; empty with a pattern
+ * @param queues the existing queue of each topic; empty if it names none
+ * @param pattern empty if it has none
+ */
+record ListenerTopics(List<String> names, List<String> queues, String pattern) {
+  static ListenerTopics of(ListenerMethod method, ListenerTexts texts) {
+    BowlineListener listener = method.listener();
+    String topic = texts.of(method, listener.topic());
+    List<String> topics = texts.all(method, listener.topics());
+    List<String> queues = texts.all(method, listener.queues());
+    String pattern = texts.of(method, listener.topicPattern());
+    boolean single = !topic.isBlank();
+    long ways =
+        Stream.of(single, !topics.isEmpty(), !pattern.isEmpty(), queues.size() > (single ? 1 : 0))
+            .filter(set -> set)
+            .count();
+    if (ways != 1) {
+      throw method.refused(
+          (ways == 0 ? "its topic is empty" : "it names its topics in several ways")
+              + ": set one of topic, topics, topicPattern and queues");
+    }
+    try {
+      Pattern.compile(pattern);
+    } catch (PatternSyntaxException wrong) {
+      throw method.refused(
+          "its topicPattern %s is no regular expression: %s"
+              .formatted(pattern, wrong.getDescription()));
+    }
+    List<String> several = queues.isEmpty() ? topics.stream().sorted().toList() : queues;
+    return new ListenerTopics(single ? List.of(topic) : several, queues, pattern);
+  }
+
+  boolean isPattern() {
+    return !pattern.isEmpty();
+  }
+
+  boolean maybeSeveral() {
+    return names.size() != 1;
+  }
+
+  Optional<String> queueOf(String topic) {
+    return queues.isEmpty() ? Optional.empty() : Optional.of(queues.get(names.indexOf(topic)));
+  }
+}
