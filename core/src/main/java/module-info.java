@@ -49,6 +49,10 @@ module io.bowline.core {
       io.bowline.testkit;
   exports io.bowline.replay.engine to
       io.bowline.cli;
+  exports io.bowline.move.engine to
+      io.bowline.cli,
+      io.bowline.jdbc,
+      io.bowline.redis;
   exports io.bowline.retrystore.engine to
       io.bowline.spring;
   exports io.bowline.telemetry.engine to

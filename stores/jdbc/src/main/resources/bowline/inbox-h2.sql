@@ -11,3 +11,14 @@ create table if not exists bowline_inbox (
   primary key (message_key)
 );
 create index if not exists bowline_inbox_old on bowline_inbox (group_key, done_at);
+
+-- Also records on which broker each topic is.
+create table if not exists bowline_gap_chain (
+  lane_key binary(16) not null,
+  chain_key binary(16) not null,
+  source varchar(255) not null,
+  epoch bigint not null,
+  state blob not null,
+  saved_at timestamp(6) with time zone not null,
+  primary key (lane_key, chain_key)
+);

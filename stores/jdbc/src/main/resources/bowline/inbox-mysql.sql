@@ -11,3 +11,14 @@ create table if not exists bowline_inbox (
   primary key (message_key),
   index bowline_inbox_old (group_key, done_at)
 ) character set utf8mb4;
+
+-- Also records on which broker each topic is.
+create table if not exists bowline_gap_chain (
+  lane_key binary(16) not null,
+  chain_key binary(16) not null,
+  source varchar(255) not null,
+  epoch bigint not null,
+  state mediumblob not null,
+  saved_at datetime(6) not null,
+  primary key (lane_key, chain_key)
+) character set utf8mb4;

@@ -71,3 +71,14 @@ create table if not exists bowline_outbox_sent (
 create index if not exists bowline_outbox_sent_key on bowline_outbox_sent (outbox, line_key, key_number);
 create index if not exists bowline_outbox_sent_message on bowline_outbox_sent (outbox, message_id);
 create index if not exists bowline_outbox_sent_old on bowline_outbox_sent (outbox, sent_at);
+
+-- Also records on which broker each topic is.
+create table if not exists bowline_gap_chain (
+  lane_key binary(16) not null,
+  chain_key binary(16) not null,
+  source varchar(255) not null,
+  epoch bigint not null,
+  state blob not null,
+  saved_at timestamp(6) with time zone not null,
+  primary key (lane_key, chain_key)
+);

@@ -71,3 +71,14 @@ create table if not exists bowline_outbox_sent (
   index bowline_outbox_sent_message (outbox, message_id),
   index bowline_outbox_sent_old (outbox, sent_at)
 ) character set utf8mb4;
+
+-- Also records on which broker each topic is.
+create table if not exists bowline_gap_chain (
+  lane_key binary(16) not null,
+  chain_key binary(16) not null,
+  source varchar(255) not null,
+  epoch bigint not null,
+  state mediumblob not null,
+  saved_at datetime(6) not null,
+  primary key (lane_key, chain_key)
+) character set utf8mb4;

@@ -75,3 +75,14 @@ do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_outbox_sent
   set local lock_timeout = 1000; create index if not exists bowline_outbox_sent_message on bowline_outbox_sent (outbox, message_id); end if; end';
 do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_outbox_sent_old'') is null then
   set local lock_timeout = 1000; create index if not exists bowline_outbox_sent_old on bowline_outbox_sent (outbox, sent_at); end if; end';
+
+-- Also records on which broker each topic is.
+create table if not exists bowline_gap_chain (
+  lane_key bytea not null,
+  chain_key bytea not null,
+  source varchar(255) not null,
+  epoch bigint not null,
+  state bytea not null,
+  saved_at timestamp with time zone not null,
+  primary key (lane_key, chain_key)
+);

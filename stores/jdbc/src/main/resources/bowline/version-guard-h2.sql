@@ -18,3 +18,14 @@ create table if not exists bowline_version (
   primary key (version_key)
 );
 create index if not exists bowline_version_waits on bowline_version (group_key, waits_since);
+
+-- Also records on which broker each topic is.
+create table if not exists bowline_gap_chain (
+  lane_key binary(16) not null,
+  chain_key binary(16) not null,
+  source varchar(255) not null,
+  epoch bigint not null,
+  state blob not null,
+  saved_at timestamp(6) with time zone not null,
+  primary key (lane_key, chain_key)
+);

@@ -18,3 +18,14 @@ create table if not exists bowline_version (
   primary key (version_key),
   index bowline_version_waits (group_key, waits_since)
 ) character set utf8mb4;
+
+-- Also records on which broker each topic is.
+create table if not exists bowline_gap_chain (
+  lane_key binary(16) not null,
+  chain_key binary(16) not null,
+  source varchar(255) not null,
+  epoch bigint not null,
+  state mediumblob not null,
+  saved_at datetime(6) not null,
+  primary key (lane_key, chain_key)
+) character set utf8mb4;

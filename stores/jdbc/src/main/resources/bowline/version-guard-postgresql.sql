@@ -19,3 +19,14 @@ create table if not exists bowline_version (
 );
 do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_version_waits'') is null then
   set local lock_timeout = 1000; create index if not exists bowline_version_waits on bowline_version (group_key, waits_since); end if; end';
+
+-- Also records on which broker each topic is.
+create table if not exists bowline_gap_chain (
+  lane_key bytea not null,
+  chain_key bytea not null,
+  source varchar(255) not null,
+  epoch bigint not null,
+  state bytea not null,
+  saved_at timestamp with time zone not null,
+  primary key (lane_key, chain_key)
+);

@@ -13,6 +13,7 @@ import io.bowline.cli.letters.LetterListCommand;
 import io.bowline.cli.letters.LetterReplayCommand;
 import io.bowline.cli.letters.LetterShowCommand;
 import io.bowline.cli.letters.LetterSummaryCommand;
+import io.bowline.cli.move.MoveCommand;
 import io.bowline.cli.outbox.OutboxChangeCommand;
 import io.bowline.cli.outbox.OutboxListCommand;
 import io.bowline.cli.outbox.OutboxParkCommand;
@@ -95,6 +96,7 @@ public final class Main implements Runnable {
             .addSubcommand(new AuditCommand(terminal))
             .addSubcommand(new EnsureCommand(terminal))
             .addSubcommand(new GrowCommand(terminal))
+            .addSubcommand(new MoveCommand(terminal))
             .addSubcommand(new BacklogCommand(terminal))
             .addSubcommand(new FindCommand(terminal))
             .addSubcommand(new ConsoleCommand(terminal))

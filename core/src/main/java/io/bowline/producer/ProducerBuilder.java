@@ -91,6 +91,16 @@ public final class ProducerBuilder {
   }
 
   /**
+   * The producer's connection.
+   *
+   * @hidden for the outbox relay
+   */
+  @SuppressWarnings("InvalidBlockTag")
+  public Connected broker() {
+    return broker;
+  }
+
+  /**
    * Asks the broker for the number of lanes of a topic, and waits for its answer. Thread-safe.
    *
    * @throws io.bowline.transport.TransportException if the broker does not know the topic, or does

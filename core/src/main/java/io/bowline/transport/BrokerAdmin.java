@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 
 /**
@@ -314,5 +315,26 @@ public interface BrokerAdmin {
         check.unverifiable(
             "this transport cannot read settings", "check them with the broker's own tools");
     return new TopicAudit(topic, Durability.UNVERIFIED, List.of(unread));
+  }
+
+  /**
+   * Identifies the cluster, for transports. If it is empty, as by default, a change from or to this
+   * broker is not noticed, and {@code bowline move} refuses it. What the user may not read is left
+   * out.
+   *
+   * @throws TransportException if the broker cannot be reached
+   */
+  default Optional<Cluster> cluster() {
+    return Optional.empty();
+  }
+
+  /**
+   * The size in bytes above which this connection cannot send a message to a topic, which need not
+   * exist yet. A limit that cannot be read may be lower. Empty if none is known, as by default.
+   *
+   * @throws TransportException UNKNOWN if the broker did not answer
+   */
+  default OptionalLong maxMessageBytes(String topic) {
+    return OptionalLong.empty();
   }
 }

@@ -162,7 +162,7 @@ class ConsumerRetryStoreTest {
     }
     assertEquals(1, fixture.store.calls("claim"));
     assertEquals(0, fixture.store.calls("append"));
-    assertEquals(0, fixture.store.calls("entered"));
+    assertEquals(1, fixture.store.calls("entered"), "once, for keys under other lanes");
   }
 
   @Test

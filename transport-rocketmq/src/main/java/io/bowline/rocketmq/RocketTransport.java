@@ -23,6 +23,7 @@ import io.bowline.rocketmq.engine.send.RocketSender;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Cluster;
 import io.bowline.transport.ConsumingConnection;
 import io.bowline.transport.GroupStarting;
 import io.bowline.transport.Growth;
@@ -44,6 +45,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -282,6 +284,16 @@ final class RocketTransport implements Transport, GroupStarting {
     @Override
     public Optional<BacklogCursor> browse(String topic, String group) {
       return admin.cursor(new SubscribedTopic(topic, lanes(topic)), group, messages);
+    }
+
+    @Override
+    public OptionalLong maxMessageBytes(String topic) {
+      return admin.maxMessageBytes(topic);
+    }
+
+    @Override
+    public Optional<Cluster> cluster() {
+      return admin.cluster();
     }
 
     @Override

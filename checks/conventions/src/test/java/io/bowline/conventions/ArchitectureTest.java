@@ -71,6 +71,13 @@ final class ArchitectureTest {
               "io.bowline.consumer..",
               "io.bowline.outbox..",
               "io.bowline.jdbc.."),
+          "io.bowline.move",
+          List.of(
+              "io.bowline.consumer..",
+              "io.bowline.outbox..",
+              "io.bowline.jdbc..",
+              "io.bowline.redis..",
+              "io.bowline.cli.."),
           "io.bowline.producer",
           List.of("io.bowline.outbox.."),
           "io.bowline.consumer",
@@ -107,6 +114,9 @@ final class ArchitectureTest {
           Map.entry("io.bowline.audit", List.of("io.bowline.message")),
           Map.entry("io.bowline.gap", List.of("io.bowline.message")),
           Map.entry("io.bowline.report", List.of("io.bowline.message", "io.bowline.gap")),
+          Map.entry(
+              "io.bowline.move",
+              List.of("io.bowline.machine", "io.bowline.retry", "io.bowline.transport")),
           Map.entry("io.bowline.attempt", List.of()),
           Map.entry("io.bowline.dedupe", List.of()),
           Map.entry(
@@ -137,6 +147,7 @@ final class ArchitectureTest {
                   "io.bowline.telemetry",
                   "io.bowline.transport",
                   "io.bowline.producer",
+                  "io.bowline.move",
                   MICROMETER)),
           Map.entry(
               "io.bowline.consumer",
@@ -154,6 +165,7 @@ final class ArchitectureTest {
                   "io.bowline.telemetry",
                   "io.bowline.transport",
                   "io.bowline.producer",
+                  "io.bowline.move",
                   MICROMETER)),
           Map.entry(
               "io.bowline.replay",
@@ -223,7 +235,10 @@ final class ArchitectureTest {
         .forEach(
             name ->
                 assertTrue(
-                    ALL.stream().anyMatch(type -> type.getPackageName().equals(name)),
+                    ALL.stream()
+                        .anyMatch(
+                            type ->
+                                List.of(name, name + ".engine").contains(type.getPackageName())),
                     () -> "No class of " + name + " is on the class path"));
   }
 

@@ -53,9 +53,26 @@ public final class Access {
 
   private final Map<String, String> preferred = new LinkedHashMap<>();
   private final Terminal terminal;
+  private String passwordVariable = Terminal.PASSWORD;
 
   public Access(Terminal terminal) {
     this.terminal = terminal;
+  }
+
+  /** For a command that has options of its own for these. */
+  Access(
+      Terminal terminal,
+      String address,
+      @Nullable Path passwordFile,
+      String passwordVariable,
+      @Nullable Path propertiesFile,
+      Duration timeout) {
+    this(terminal);
+    this.address = address;
+    this.passwordFile = passwordFile;
+    this.passwordVariable = passwordVariable;
+    this.propertiesFile = propertiesFile;
+    this.timeout = timeout;
   }
 
   /** The address as it was given; it may contain secrets. */
@@ -101,7 +118,7 @@ public final class Access {
 
   private String full() {
     String plain = TypedText.address(address);
-    return Password.of(passwordFile, Terminal.PASSWORD, terminal)
+    return Password.of(passwordFile, passwordVariable, terminal)
         .filter(password -> plain.contains("://"))
         .map(password -> password.in(plain, false))
         .orElse(plain);

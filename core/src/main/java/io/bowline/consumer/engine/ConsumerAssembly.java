@@ -41,6 +41,8 @@ import io.bowline.consumer.engine.stored.LongRetries;
 import io.bowline.consumer.engine.stored.StoreAssembly;
 import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.move.engine.ConsumerHold;
+import io.bowline.move.engine.PlacementStore;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Backlog;
@@ -50,9 +52,12 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -92,7 +97,8 @@ public final class ConsumerAssembly {
         new FailurePolicy(
             settings.retry(), settings.failures(), settings.deadLetterTopic() != null);
     Gate gate = gate(clock, threads);
-    HealthMonitor monitor = monitor(clock, gate, stored);
+    ConsumerHold hold = hold(checks);
+    HealthMonitor monitor = monitor(clock, gate, stored, hold);
     ConsumerMeters meters = meters(monitor);
     meters.age(clock);
     meters.waitingLanes(monitor::fencedLanes);
@@ -141,7 +147,21 @@ public final class ConsumerAssembly {
             backlog,
             broker.machine(),
             earlier);
-    return new ReceiveEngine(broker.transport(), settings, shared, retries);
+    return new ReceiveEngine(broker.transport(), settings, shared, retries, hold);
+  }
+
+  private ConsumerHold hold(HandlerChecks checks) {
+    StoreSettings retries = settings.retryStore();
+    ConsumerSettings.Shedding shedding = settings.shedding();
+    Optional<PlacementStore> ofLanes =
+        PlacementStore.of(retries == null ? null : retries.store())
+            .or(() -> PlacementStore.of(settings.gaps().store()));
+    Set<String> letterTopics =
+        Stream.of(settings.deadLetterTopic(), shedding == null ? null : shedding.topic())
+            .flatMap(Stream::ofNullable)
+            .collect(Collectors.toSet());
+    return new ConsumerHold(
+        broker, settings.subscription(), ofLanes, checks.placements(), letterTopics);
   }
 
   private @Nullable StoreAssembly retryStore(SteadyClock clock) {
@@ -207,17 +227,19 @@ public final class ConsumerAssembly {
     return new Gate(who(), limit, circuit, clock::nanos, threads::after);
   }
 
-  private HealthMonitor monitor(SteadyClock clock, Gate gate, @Nullable StoreAssembly stored) {
+  private HealthMonitor monitor(
+      SteadyClock clock, Gate gate, @Nullable StoreAssembly stored, ConsumerHold hold) {
     long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.perSecond())));
     long stuck = SteadyClock.nanos(settings.stuckAfter());
     Supplier<List<String>> outside =
-        stored == null
-            ? this::lostConnections
-            : () ->
-                Stream.concat(
-                        lostConnections().stream(),
-                        stored.reasons(HealthMonitor.standstill(stuck)).stream())
-                    .toList();
+        () -> {
+          List<String> reasons = new ArrayList<>(lostConnections());
+          hold.reason().ifPresent(reasons::add);
+          if (stored != null) {
+            reasons.addAll(stored.reasons(HealthMonitor.standstill(stuck)));
+          }
+          return reasons;
+        };
     return new HealthMonitor(
         who(), stuck, slowest, settings.concurrency(), clock::nanos, gate, outside);
   }

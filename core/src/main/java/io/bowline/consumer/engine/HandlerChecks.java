@@ -7,6 +7,7 @@ import io.bowline.dedupe.Remembers;
 import io.bowline.engine.CurrentCall;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.move.engine.PlacementStore;
 import io.bowline.transport.Connected;
 import java.util.Map;
 import java.util.Optional;
@@ -52,6 +53,10 @@ public final class HandlerChecks {
     if (handler instanceof OfOneGroup bound) {
       served.put(handler, bound.serve(settings.topic(), settings.group()));
     }
+  }
+
+  Optional<PlacementStore> placements() {
+    return PlacementStore.of(handler);
   }
 
   private String who() {

@@ -13,6 +13,7 @@ import io.bowline.engine.FilteringConsumer;
 import io.bowline.engine.Names;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
+import io.bowline.move.engine.ConsumerHold;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.StoredKeys;
@@ -44,7 +45,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   private static final Retry REJOIN =
       Retry.forever().backoff(Duration.ofMillis(500), Duration.ofSeconds(30));
 
+  /** How often a consumer that stays out of its group looks whether it may join. */
+  private static final Duration STAND_BY = Duration.ofMillis(100);
+
   private final Transport transport;
+  private final ConsumerHold hold;
   private final ConsumerSettings settings;
   private final PollLoop.Shared shared;
   private final CountDownLatch closing = new CountDownLatch(1);
@@ -55,11 +60,16 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   private final ConsumerGaps gaps;
   private final @Nullable LongRetries retries;
 
+  /** Confined to the polling thread. */
+  private boolean hasJoined;
+
   ReceiveEngine(
       Transport transport,
       ConsumerSettings settings,
       PollLoop.Shared shared,
-      @Nullable LongRetries retries) {
+      @Nullable LongRetries retries,
+      ConsumerHold hold) {
+    this.hold = hold;
     this.transport = transport;
     this.settings = settings;
     this.shared = shared;
@@ -91,6 +101,9 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     PollLoop loop = null;
     try {
       loop = first();
+      if (loop == null && !started.isCompletedExceptionally()) {
+        loop = rejoined();
+      }
       while (loop != null && !awaitClosing(Duration.ZERO)) {
         loop = turn(loop);
       }
@@ -104,12 +117,10 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   private @Nullable PollLoop first() {
     try {
-      shared.copies().forEach(this::requireTopic);
-      GroupStart start = settings.start();
-      if (start != null) {
-        start.apply(transport, settings.subscription(), shared.machine().clock().instant());
+      PollLoop loop = hold.holdsAtStart() ? null : join();
+      if (loop == null) {
+        suspendRetries(true);
       }
-      PollLoop loop = new PollLoop(transport, settings, shared, gaps);
       shared.threads().every(shared.monitor().period(), shared.monitor()::check);
       if (shared.backlog().isWanted() || shared.meters().on()) {
         shared.backlog().begin(closing);
@@ -122,6 +133,39 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     } catch (RuntimeException | Error failure) {
       started.completeExceptionally(failure);
       return null;
+    }
+  }
+
+  private PollLoop join() {
+    if (!hasJoined) {
+      shared.copies().forEach(this::requireTopic);
+      GroupStart start = settings.start();
+      if (start != null) {
+        start.apply(transport, settings.subscription(), shared.machine().clock().instant());
+      }
+    }
+    PollLoop loop = new PollLoop(transport, settings, shared, gaps);
+    hasJoined = true;
+    return loop;
+  }
+
+  /** Waits while the topic is on another broker; false if the consumer is closed meanwhile. */
+  private boolean awaitRelease() {
+    while (hold.holds(true)) {
+      suspendRetries(true);
+      shared.monitor().standsBy();
+      if (awaitClosing(STAND_BY)) {
+        return false;
+      }
+    }
+    suspendRetries(false);
+    return true;
+  }
+
+  /** Stored messages wait too, since their dead letters would go to the wrong broker. */
+  private void suspendRetries(boolean now) {
+    if (retries != null) {
+      retries.suspend(now);
     }
   }
 
@@ -151,7 +195,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   private @Nullable PollLoop turn(PollLoop loop) {
     try {
       loop.turn();
-      return loop;
+      if (!hold.holds(shared.monitor().heldMessages() == 0)) {
+        return loop;
+      }
+      settledEarlier.addAndGet(loop.drain(settings.leaveWithin(), 0).settled());
+      return rejoined();
     } catch (RuntimeException | Error broken) {
       log.atLevel(broken instanceof Error ? Level.ERROR : Level.WARN)
           .setCause(broken)
@@ -171,11 +219,14 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
         !awaitClosing(REJOIN.delayAfter(tries, shared.machine().random()));
         tries++) {
       try {
-        PollLoop loop = new PollLoop(transport, settings, shared, gaps);
+        if (!awaitRelease()) {
+          return null;
+        }
+        PollLoop loop = join();
         log.info("Consumer {} of {} joined anew", settings.group(), settings.topic());
         return loop;
       } catch (RuntimeException | Error failure) {
-        shared.monitor().joinFailed();
+        shared.monitor().joinFailed(failure);
         log.warn(
             "Joining group {} of {} failed, attempt {}",
             settings.group(),

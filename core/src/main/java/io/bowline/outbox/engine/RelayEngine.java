@@ -95,6 +95,7 @@ public final class RelayEngine {
   private final OncePerMinute warnings = new OncePerMinute();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean closing;
+  private volatile boolean withdrawn;
   private volatile boolean starting = true;
   private volatile boolean beats = true;
   private volatile boolean shared;
@@ -179,15 +180,30 @@ public final class RelayEngine {
 
   private void beat() {
     try {
+      if (withdrawn && work.hold().holds(false)) {
+        beats = true;
+        return;
+      }
       long begun = clock.nanos();
       Standing standing = store.beat(relay, lease);
+      // A move goes on once no relay is registered, so one that registers anew must look for it.
+      boolean waits = work.hold().holds(withdrawn || !work.isHeld());
+      if (waits && (withdrawn || !work.isHeld() || standing.mine().isEmpty())) {
+        withdraw();
+        return;
+      }
+      withdrawn = false;
       loseOthers(standing); // first, or they would count as valid for a moment
       work.heldUntil(begun + LeaseMargin.usableNanos(lease));
       beats = true;
       starting = false;
       shared = standing.relays() > 1;
       adopt(standing);
-      if (!closing) {
+      if (waits) {
+        for (RelayLane lane : lanes.stream().filter(RelayLane::stays).toList()) {
+          var unused = lane.leave();
+        }
+      } else if (!closing) {
         share(standing);
       }
     } catch (RuntimeException | Error failure) {
@@ -203,6 +219,14 @@ public final class RelayEngine {
             failure);
       }
     }
+  }
+
+  /** Deregisters, so that relays on the right broker get all lanes. */
+  private void withdraw() {
+    lanes.forEach(RelayLane::lost);
+    store.leave(relay);
+    withdrawn = true;
+    starting = false;
   }
 
   /** Gives up the leases that the store no longer has. */
@@ -383,6 +407,7 @@ public final class RelayEngine {
     List<String> stalled = new ArrayList<>(Stall.reasons(stalls, warnAfter, clock.nanos()));
     stalled.addAll(due.reasons(warnAfter));
     leaseTrouble.reason().ifPresent(stalled::add);
+    work.hold().reason().ifPresent(why -> stalled.add(0, why));
     if (starting) {
       stalled.add("The relay is starting, and waits for the first answer of the store");
     }

@@ -5,6 +5,8 @@ import io.bowline.engine.BoundedMap;
 import io.bowline.engine.NumberUsedException;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.RelayHold;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRow;
@@ -60,6 +62,7 @@ final class RelayWork {
   private final AtomicLong skipped = new AtomicLong();
   private final SearchBudget searches;
   private final Destinations destinations;
+  private final RelayHold hold;
   private final Runnable lookedUp;
   private final String source;
   private volatile long heldUntil;
@@ -93,9 +96,17 @@ final class RelayWork {
       Executor blocking,
       Runnable lookedUp,
       OutboxMeters meters) {
+    this.hold =
+        new RelayHold(
+            settings.producer().broker(),
+            PlacementStore.of(settings.store()),
+            settings.store().name());
     this.destinations =
         new Destinations(
-            settings.producer()::lanesOf,
+            topic -> {
+              hold.admit(topic);
+              return settings.producer().lanesOf(topic);
+            },
             settings.retry(),
             settings.producer().machine().random(),
             blocking,
@@ -118,6 +129,10 @@ final class RelayWork {
 
   OutboxStore store() {
     return store;
+  }
+
+  RelayHold hold() {
+    return hold;
   }
 
   RelayMemory memory() {

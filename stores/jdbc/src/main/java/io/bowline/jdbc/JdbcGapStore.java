@@ -4,11 +4,13 @@ package io.bowline.jdbc;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.GapStore;
+import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.move.engine.PlacementStore;
 import java.nio.ByteBuffer;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -19,6 +21,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import javax.sql.DataSource;
@@ -34,7 +37,8 @@ import javax.sql.DataSource;
  * itself limits how long getting a connection takes; set it to a few seconds, since the consumer
  * waits for it.
  */
-public final class JdbcGapStore implements GapStore {
+@SuppressWarnings("exports") // placements are for Bowline's own modules
+public final class JdbcGapStore implements GapStore, PlacementStore.Source {
   /** How many chains of a lane are kept: 1,000, and for a while some newer ones. */
   public static final int MAX_CHAINS_OF_LANE = 1_000;
 
@@ -73,8 +77,10 @@ public final class JdbcGapStore implements GapStore {
   private static final List<String> OTHERS = List.of("source", "epoch", "state", "saved_at");
 
   private final Transactions transactions;
+  private final PlacementStore placements;
 
   private JdbcGapStore(DataSource database) {
+    placements = new PlacementRows(database);
     transactions =
         new Transactions(
             database,
@@ -206,5 +212,16 @@ public final class JdbcGapStore implements GapStore {
       }
     }
     return lanes;
+  }
+
+  /**
+   * The records of the broker that this state belongs to.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Override
+  @SuppressWarnings("InvalidBlockTag")
+  public Optional<PlacementStore> placements() {
+    return Optional.of(placements);
   }
 }

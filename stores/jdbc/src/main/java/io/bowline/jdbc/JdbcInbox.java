@@ -11,11 +11,14 @@ import io.bowline.jdbc.engine.inbox.InboxPurge;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.inbox.InboxRun;
 import io.bowline.jdbc.engine.inbox.ServedGroups;
+import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Received;
+import io.bowline.move.engine.PlacementStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import javax.sql.DataSource;
 
 /**
@@ -48,12 +51,14 @@ public final class JdbcInbox implements AutoCloseable {
   private final InboxPurge purge;
   private final Duration remembers;
   private final ServedGroups groups;
+  private final PlacementStore placements;
 
   JdbcInbox(JdbcInboxBuilder settings) {
     InboxRows rows = new InboxRows(settings.group);
     this.rows = rows;
     this.run = new InboxRun(transactions(settings), MEMORY, settings.timeout, settings.manager);
     this.remembers = settings.remembers;
+    this.placements = new PlacementRows(settings.database);
     this.groups = new ServedGroups(MEMORY, settings.group);
     this.purge =
         new InboxPurge(
@@ -118,8 +123,8 @@ public final class JdbcInbox implements AutoCloseable {
   }
 
   /** Provides a consumer with the time for which messages are remembered. */
-  private abstract static sealed class Memory implements Remembers, OfOneGroup
-      permits Single, Several {
+  private abstract static sealed class Memory
+      implements Remembers, OfOneGroup, PlacementStore.Source permits Single, Several {
     final JdbcInbox inbox;
 
     Memory(JdbcInbox inbox) {
@@ -134,6 +139,11 @@ public final class JdbcInbox implements AutoCloseable {
     @Override
     public String memory() {
       return MEMORY;
+    }
+
+    @Override
+    public Optional<PlacementStore> placements() {
+      return Optional.of(inbox.placements);
     }
 
     @Override

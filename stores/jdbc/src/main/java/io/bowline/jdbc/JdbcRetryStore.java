@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.retry.KeyRows;
 import io.bowline.jdbc.engine.retry.LaneRows;
 import io.bowline.jdbc.engine.retry.MemberCalls;
@@ -8,9 +9,11 @@ import io.bowline.jdbc.engine.retry.MessageRows;
 import io.bowline.jdbc.engine.retry.OperatorCalls;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.move.engine.PlacementStore;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
+import java.util.Optional;
 import java.util.Set;
 import javax.sql.DataSource;
 
@@ -31,10 +34,13 @@ import javax.sql.DataSource;
  * {@code net_read_timeout} on MariaDB and MySQL, and {@code transaction_timeout} from PostgreSQL 17
  * on, if that is set.
  */
-public final class JdbcRetryStore implements RetryStore {
+@SuppressWarnings("exports") // placements are for Bowline's own modules
+public final class JdbcRetryStore implements RetryStore, PlacementStore.Source {
   private final Transactions transactions;
+  private final PlacementStore placements;
 
   private JdbcRetryStore(DataSource database) {
+    placements = new PlacementRows(database);
     transactions = new Transactions(database, LaneRows.TABLE, KeyRows.TABLE, MessageRows.TABLE);
   }
 
@@ -58,5 +64,16 @@ public final class JdbcRetryStore implements RetryStore {
     return transactions.run(
         "Reading the groups of " + RowKey.shown(topic) + " in the retry store",
         transaction -> LaneRows.groups(transaction, topic));
+  }
+
+  /**
+   * The records of the broker that this state belongs to.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Override
+  @SuppressWarnings("InvalidBlockTag")
+  public Optional<PlacementStore> placements() {
+    return Optional.of(placements);
   }
 }

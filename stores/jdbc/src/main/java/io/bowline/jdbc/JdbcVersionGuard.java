@@ -12,6 +12,7 @@ import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
 import io.bowline.jdbc.engine.inbox.InboxRun;
 import io.bowline.jdbc.engine.inbox.ServedGroups;
+import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.jdbc.engine.version.NumberRanges;
@@ -28,6 +29,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
+import io.bowline.move.engine.PlacementStore;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -75,6 +77,7 @@ public final class JdbcVersionGuard {
   private final InboxRun run;
   private final VersionRetries retries = new VersionRetries();
   private final ServedGroups groups;
+  private final PlacementStore placements;
   private final LongAdder duplicates = new LongAdder();
   private final LongAdder assumedDuplicates = new LongAdder();
   private final LongAdder refused = new LongAdder();
@@ -90,6 +93,7 @@ public final class JdbcVersionGuard {
     this.proofs = new VersionProofs(group, settings.remembers);
     this.purge = new VersionPurge(transactions, proofs, group);
     this.run = new InboxRun(transactions, MEMORY, settings.timeout, null);
+    this.placements = new PlacementRows(settings.database);
     this.groups = new ServedGroups(MEMORY, group);
   }
 
@@ -109,7 +113,7 @@ public final class JdbcVersionGuard {
     return new Guarded(work);
   }
 
-  private final class Guarded implements Handler, OfOneGroup {
+  private final class Guarded implements Handler, OfOneGroup, PlacementStore.Source {
     private final InboxHandler work;
 
     Guarded(InboxHandler work) {
@@ -125,6 +129,11 @@ public final class JdbcVersionGuard {
     @Override
     public boolean reorders() {
       return true;
+    }
+
+    @Override
+    public Optional<PlacementStore> placements() {
+      return Optional.of(placements);
     }
 
     @Override

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.jdbc.engine.durable.H2File;
+import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.outbox.IdleKeys;
 import io.bowline.jdbc.engine.outbox.OutboxLanes;
 import io.bowline.jdbc.engine.outbox.OutboxParking;
@@ -9,6 +11,7 @@ import io.bowline.jdbc.engine.outbox.OutboxSchedule;
 import io.bowline.jdbc.engine.outbox.OutboxSettings;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.SeekableOutboxStore;
@@ -26,7 +29,7 @@ import javax.sql.DataSource;
  * takes the outbox as its store, and hidden from the Javadoc.
  */
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
-abstract class RelayOperations implements SeekableOutboxStore {
+abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.Source {
   private static final Duration PURGED_EVERY = Duration.ofMinutes(1);
 
   final DataSource database;
@@ -248,5 +251,17 @@ abstract class RelayOperations implements SeekableOutboxStore {
   @Override
   public int releaseDue() {
     return schedule.releaseDue();
+  }
+
+  /**
+   * The records of the broker that this state belongs to.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Override
+  @SuppressWarnings({"InvalidBlockTag", "exports"})
+  public Optional<PlacementStore> placements() {
+    // A durable producer's file is locked, so no command could release its relay.
+    return database instanceof H2File ? Optional.empty() : Optional.of(new PlacementRows(database));
   }
 }

@@ -91,6 +91,7 @@ final class SchemaTest {
         .map(name -> JdbcSchema.text("bowline/" + name + "-" + dialect + ".sql"))
         .flatMap(text -> JdbcSchema.statements(text).stream())
         .map(sql -> sql.replaceAll("\\s+", " "))
+        .distinct()
         .sorted()
         .toList();
   }

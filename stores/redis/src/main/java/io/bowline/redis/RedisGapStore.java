@@ -6,10 +6,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.GapStore;
+import io.bowline.move.engine.PlacementStore;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -23,7 +25,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * docs/operation/redis-and-zookeeper.md}. Each method throws a {@link RedisStoreException} if Redis
  * fails or does not answer within 5 s.
  */
-public final class RedisGapStore implements GapStore {
+@SuppressWarnings("exports") // placements are for Bowline's own modules
+public final class RedisGapStore implements GapStore, PlacementStore.Source {
   /** The number of chains kept per lane: 1,000. */
   public static final int MAX_CHAINS_OF_LANE = 1_000;
 
@@ -147,5 +150,16 @@ public final class RedisGapStore implements GapStore {
       }
     }
     return lanes;
+  }
+
+  /**
+   * The records of the broker that this state belongs to.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Override
+  @SuppressWarnings("InvalidBlockTag")
+  public Optional<PlacementStore> placements() {
+    return Optional.of(new RedisPlacements(redis));
   }
 }

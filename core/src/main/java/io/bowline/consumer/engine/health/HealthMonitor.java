@@ -221,7 +221,11 @@ public final class HealthMonitor {
   }
 
   /** An attempt to join the group again has failed. */
-  public void joinFailed() {
+  public void joinFailed(Throwable failure) {
+    if (phase == Phase.WORKING) {
+      trouble = failure.getClass().getName();
+      phase = Phase.JOINING;
+    }
     triedToJoin = nanos.getAsLong();
   }
 
@@ -246,8 +250,19 @@ public final class HealthMonitor {
     trouble = failure.getClass().getName();
     triedToJoin = nanos.getAsLong();
     phase = Phase.JOINING;
-    flow = Flow.FREE;
     sweep.leaves(memory.takeLeft());
+    holdsNothing();
+  }
+
+  /** The polling thread is alive, and stays out of the group on purpose. */
+  public void standsBy() {
+    turned = nanos.getAsLong();
+    phase = Phase.WORKING;
+    holdsNothing();
+  }
+
+  private void holdsNothing() {
+    flow = Flow.FREE;
     held = HealthSnapshot.Held.NOTHING;
     heldMessages = 0;
     heldBytes = 0;

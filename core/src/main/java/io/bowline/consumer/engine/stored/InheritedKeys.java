@@ -2,32 +2,31 @@
 package io.bowline.consumer.engine.stored;
 
 import io.bowline.message.Lanes;
-import io.bowline.retrystore.RetryQueues;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a lane that were stored under lower lanes, before their topic grew. Their later
- * messages follow them into those queues. They are loaded when the lane is claimed, and after each
- * fence: its parent had stored them before the fence opened. Changed by the store's thread, except
- * where noted; any thread may read it.
+ * The keys of a lane that were stored under other lanes, when their topic had more or fewer. Their
+ * later messages follow them into those queues. They are loaded when the lane is claimed, and after
+ * each fence: its parent had stored them before the fence opened. Changed by the store's thread,
+ * except where noted; any thread may read it.
  */
 final class InheritedKeys {
   private final int lane;
 
-  /** The lanes of the topic; 0 if it cannot grow. Written by the polling thread. */
+  /** The lanes of the topic; 0 if unknown. Written by the polling thread. */
   private volatile int lanes;
 
   private final AtomicInteger fences = new AtomicInteger();
 
   /** The value of {@link #fences} before the last load. */
-  private volatile int loadedAfter;
+  private volatile int loadedAfter = -1;
 
   /** By the lanes that have their queues, the highest first. */
   private volatile Map<Integer, Set<String>> keys = Map.of();
@@ -35,7 +34,6 @@ final class InheritedKeys {
   InheritedKeys(int lane, int lanes) {
     this.lane = lane;
     this.lanes = lanes;
-    this.loadedAfter = lane == 0 || lanes == 0 ? 0 : -1;
   }
 
   /** For the polling thread. */
@@ -48,35 +46,31 @@ final class InheritedKeys {
     return loadedAfter != fences.get();
   }
 
-  void load(RetryQueues store) {
+  void load(StrayKeys strays) {
     int asked = fences.get();
-    int count = lanes;
-    Map<Integer, Long> parents = new HashMap<>();
-    for (int earlier = 1; earlier <= lane; earlier++) {
-      if (count <= lane || count % earlier == 0) {
-        parents.put(lane % earlier, RetryQueues.NO_VERSION);
-      }
-    }
+    int count = lanes > lane ? lanes : 0;
     Map<Integer, Set<String>> loaded = new TreeMap<>(Comparator.reverseOrder());
-    store
-        .entered(parents)
+    strays
+        .load(count)
         .forEach(
-            (parent, stored) -> {
+            (other, stored) -> {
+              // Another client's partitioner may have moved any key of a parent here.
+              boolean any = count == 0 || descendsFrom(other, count);
               Set<String> moved = ConcurrentHashMap.newKeySet();
-              stored.keys().stream()
-                  .filter(key -> mayHaveLeft(key, parent, count))
+              stored.stream()
+                  .filter(key -> any || StrayKeys.mayBeBinary(key) || Lanes.of(key, count) == lane)
                   .forEach(moved::add);
-              if (!moved.isEmpty()) {
-                loaded.put(parent, moved);
+              if (other != lane && !moved.isEmpty()) {
+                loaded.put(other, moved);
               }
             });
     keys = loaded.isEmpty() ? Map.of() : loaded;
     loadedAfter = asked;
   }
 
-  /** A text that begins with 0x may stand for a binary key, whose bytes choose its lane. */
-  private boolean mayHaveLeft(String key, int parent, int count) {
-    return count <= lane || key.startsWith("0x") || Lanes.of(key, count) != parent;
+  private boolean descendsFrom(int parent, int count) {
+    return IntStream.rangeClosed(1, lane)
+        .anyMatch(earlier -> count % earlier == 0 && lane % earlier == parent);
   }
 
   /** The lane that may have a queue of this key; negative if there is none. */

@@ -42,7 +42,7 @@ final class KnownKeys {
   private long claim;
 
   /**
-   * @param lanes of the topic; 0 if it cannot grow
+   * @param lanes of the topic; 0 if unknown
    */
   KnownKeys(LaneMessages lane, boolean shared, int lanes) {
     this.inherited = new InheritedKeys(lane.lane, lanes);

@@ -29,6 +29,7 @@ final class KnownLanes {
   private static final long AGAIN = Duration.ofMillis(250).toNanos();
 
   private final RetryQueues store;
+  private final StrayKeys strays;
   private final StoreState state;
   private final SteadyClock clock;
   private final Map<LaneMessages, KnownKeys> lanes = new ConcurrentHashMap<>();
@@ -36,6 +37,7 @@ final class KnownLanes {
 
   KnownLanes(RetryQueues store, StoreState state, SteadyClock clock) {
     this.store = store;
+    this.strays = new StrayKeys(store);
     this.state = state;
     this.clock = clock;
   }
@@ -95,11 +97,12 @@ final class KnownLanes {
     refresh(claimed.stream().filter(KnownKeys::isOutdated).toList(), false);
     for (KnownKeys known : claimed) {
       if (known.inherited.isOutdated()) {
-        state.attempt("load the keys of the retry store", () -> known.inherited.load(store));
+        state.attempt("load the keys of the retry store", () -> known.inherited.load(strays));
       }
     }
     if (clock.nanos() - prunedAt >= PRUNE_INTERVAL) {
       prunedAt = clock.nanos();
+      strays.forget();
       refresh(claimed.stream().filter(known -> !known.keys.isEmpty()).toList(), true);
     }
   }

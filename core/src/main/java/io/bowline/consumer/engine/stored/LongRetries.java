@@ -16,7 +16,6 @@ import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredKey;
-import io.bowline.transport.Growable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -72,8 +71,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
 
   @Override
   public void arrived(List<InFlightMessage> messages, boolean shared, int ofTopic) {
-    if (lanes.arrived(
-        messages, shared, parts.transport().capability(Growable.class).isPresent() ? ofTopic : 0)) {
+    if (lanes.arrived(messages, shared, ofTopic)) {
       thread.wake();
     }
   }
@@ -205,6 +203,11 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   public boolean unpark(String key) {
     return parts.state().keys().find(key).filter(StoredKey::isParked).isPresent()
         && parts.state().keys().retry(key);
+  }
+
+  /** Stops or resumes the handling of stored messages. */
+  public void suspend(boolean now) {
+    runner.suspend(now);
   }
 
   /** Starts no more stored messages. */

@@ -61,6 +61,7 @@ final class StoreRunner {
 
   private final Set<LeasedKey> published = ConcurrentHashMap.newKeySet();
   private volatile boolean closing;
+  private volatile boolean suspended;
   private long nextLease;
   private long nextRenewal;
   private boolean savingFails;
@@ -93,7 +94,7 @@ final class StoreRunner {
   }
 
   private boolean isHalted() {
-    return closing || parts.gate().isPaused();
+    return closing || suspended || parts.gate().isPaused();
   }
 
   /** The messages that are being handled, for any thread. */
@@ -113,6 +114,11 @@ final class StoreRunner {
   /** Starts no more messages; for any thread. */
   void close() {
     closing = true;
+  }
+
+  /** For any thread. */
+  void suspend(boolean now) {
+    suspended = now;
   }
 
   boolean isIdle() {

@@ -118,7 +118,7 @@ class HealthMonitorTest {
     monitor.broke(new IllegalStateException("fenced"), held);
     assertEquals(Status.DEGRADED, monitor.health().status());
     now += 60 * MINUTE;
-    monitor.joinFailed();
+    monitor.joinFailed(new IllegalStateException());
     assertEquals(Status.DEGRADED, monitor.health().status());
     now += 5 * MINUTE;
     assertEquals(Status.STUCK, monitor.health().status());

@@ -11,11 +11,13 @@ import io.bowline.kafka.engine.connect.SharedAdmin;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Cluster;
 import io.bowline.transport.Growable;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -42,6 +44,7 @@ public final class KafkaAdmin implements BrokerAdmin {
   private volatile Lookups backlogs;
 
   private final Duration patience;
+  private final IntSupplier largestRequest;
   private final KafkaAudit audit;
   private final TopicProvision provision;
   private final Optional<Growable> growth;
@@ -65,6 +68,7 @@ public final class KafkaAdmin implements BrokerAdmin {
     this.prompt = new Lookups(admin, patience, Pace.PROMPT);
     this.backlogs = prompt;
     this.patience = patience;
+    this.largestRequest = largestRequest;
     this.audit = new KafkaAudit(admin, patience, largestRequest);
     this.provision = new TopicProvision(admin, prompt, patience, audit::settings, Map.of());
     this.growth = Optional.of(growth.apply(provision));
@@ -196,6 +200,29 @@ public final class KafkaAdmin implements BrokerAdmin {
   @Override
   public TopicAudit audit(String topic) {
     return audit.of(topic);
+  }
+
+  @Override
+  public OptionalLong maxMessageBytes(String topic) {
+    Optional<Long> ofTopic =
+        topics().contains(topic)
+            ? audit.settings(topic).value().flatMap(all -> all.number("max.message.bytes"))
+            : Optional.empty();
+    return OptionalLong.of(Math.min(largestRequest.getAsInt(), ofTopic.orElse(Long.MAX_VALUE)));
+  }
+
+  @Override
+  public Optional<Cluster> cluster() {
+    Set<String> id = Set.of();
+    try {
+      String answer = KafkaAnswers.await(clusterId(), patience, "Looking up the cluster on Kafka");
+      id = answer == null || answer.isEmpty() ? id : Set.of(answer);
+    } catch (TransportException failed) {
+      if (failed.verdict() != Verdict.REFUSED) {
+        throw failed;
+      }
+    }
+    return Optional.of(new Cluster("", id, id));
   }
 
   public Future<String> clusterId() {

@@ -16,6 +16,7 @@ import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Cluster;
 import io.bowline.transport.Growth;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
@@ -29,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
@@ -196,6 +198,16 @@ public final class RabbitAdmin implements BrokerAdmin {
     return IntStream.range(0, topics.find(topic).lanes())
         .mapToObj(lane -> RabbitNames.queue(topic, group, lane))
         .toList();
+  }
+
+  @Override
+  public OptionalLong maxMessageBytes(String topic) {
+    return OptionalLong.of(topics.maxMessageBytes());
+  }
+
+  @Override
+  public Optional<Cluster> cluster() {
+    return Optional.of(topics.cluster());
   }
 
   @Override

@@ -117,4 +117,9 @@ public final class Channels implements AutoCloseable {
   public static void abortInBackground(Channel channel) {
     Threads.start("bowline-rabbitmq-close", () -> abort(channel));
   }
+
+  /** As the broker announced it at the login; empty if it did not. */
+  public String clusterName() {
+    return String.valueOf(connection.getServerProperties().getOrDefault("cluster_name", ""));
+  }
 }

@@ -5,11 +5,13 @@ import io.bowline.rabbitmq.engine.connect.Channels;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
 import io.bowline.rabbitmq.engine.connect.RequestChannels;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.transport.Cluster;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
@@ -106,6 +108,21 @@ public final class RabbitTopics {
     }
     new NamedQueue(topic).require(channels); // it is consumed under its own name
     return Topic.ofQueue(topic);
+  }
+
+  /** Until a cluster is given a name, each node answers with its own, such as rabbit@host. */
+  public Cluster cluster() {
+    String name = ask("name its cluster", Channels::clusterName);
+    Set<String> ids = name.isEmpty() ? Set.of() : Set.of(name);
+    return new Cluster(
+        settings.vhost().equals("/") ? "" : settings.vhost(),
+        name.contains("@") ? Set.of() : ids,
+        ids);
+  }
+
+  /** The limit of the address, since AMQP does not report that of the broker. */
+  public int maxMessageBytes() {
+    return settings.maxMessageBytes();
   }
 
   /** The cached topic, or null. */

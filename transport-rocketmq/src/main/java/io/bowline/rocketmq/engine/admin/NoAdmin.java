@@ -11,6 +11,7 @@ import io.bowline.rocketmq.engine.group.GroupNews;
 import io.bowline.rocketmq.engine.group.RocketMember;
 import io.bowline.rocketmq.engine.message.RocketMessages;
 import io.bowline.transport.Backlog;
+import io.bowline.transport.Cluster;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
@@ -102,6 +103,11 @@ final class NoAdmin implements TopicAdmin {
         "The backlog of topic '%s' for group '%s' cannot be read from the proxy at %s: add"
                 .formatted(topic, group, settings.endpoints())
             + " namesrv=host:9876 to the address");
+  }
+
+  @Override
+  public Optional<Cluster> cluster() {
+    return Optional.of(new Cluster(settings.namespace(), Set.of(), Set.of()));
   }
 
   @Override

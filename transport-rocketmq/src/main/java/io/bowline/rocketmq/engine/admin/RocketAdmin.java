@@ -27,6 +27,7 @@ import io.bowline.rocketmq.engine.message.RocketMessages.SubscribedTopic;
 import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.Cluster;
 import io.bowline.transport.Credentials;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
@@ -40,9 +41,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.MQClientException;
 import org.apache.rocketmq.common.TopicConfig;
@@ -433,6 +436,43 @@ final class RocketAdmin implements TopicAdmin {
       }
     }
     return true;
+  }
+
+  @Override
+  public OptionalLong maxMessageBytes(String topic) {
+    return ask(
+        "Asking for the largest message",
+        admin -> {
+          LongStream.Builder limits = LongStream.builder();
+          for (String master : masters(admin)) {
+            try {
+              Optional.ofNullable(admin.getBrokerConfig(master).getProperty("maxMessageSize"))
+                  .map(Long::valueOf)
+                  .ifPresent(limits::add);
+            } catch (MQBrokerException e) {
+              Brokers.rethrowUnlessForbidden(e);
+            }
+          }
+          return limits.build().min();
+        });
+  }
+
+  @Override
+  public Optional<Cluster> cluster() {
+    Set<String> names = new TreeSet<>();
+    Set<String> addresses = new TreeSet<>();
+    try {
+      for (BrokerData broker :
+          ask(
+              "Listing the brokers",
+              admin -> admin.examineBrokerClusterInfo().getBrokerAddrTable().values())) {
+        names.add(broker.getCluster());
+        addresses.addAll(broker.getBrokerAddrs().values());
+      }
+    } catch (TransportException unknown) { // messages need only the proxy
+      log.debug("The cluster is known only by its address", unknown);
+    }
+    return Optional.of(new Cluster(settings.namespace(), names, addresses));
   }
 
   @Override

@@ -129,7 +129,7 @@ public final class RocketSettings {
     return text("cluster");
   }
 
-  String namespace() {
+  public String namespace() {
     return text("namespace").orElse("");
   }
 

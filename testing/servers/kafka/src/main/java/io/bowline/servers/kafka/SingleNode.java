@@ -20,6 +20,7 @@ import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.metadata.storage.Formatter;
 
@@ -29,7 +30,6 @@ import org.apache.kafka.metadata.storage.Formatter;
  */
 public final class SingleNode {
 
-  private static final String CLUSTER_ID = "AAAAAAAAAAAAAAAAAAAAAQ";
   private static final Duration SERVING_WITHIN = Duration.ofMinutes(5);
   private static final Duration POLL = Duration.ofMillis(50);
 
@@ -64,13 +64,18 @@ public final class SingleNode {
       return;
     }
     new Formatter()
-        .setClusterId(CLUSTER_ID)
+        .setClusterId(clusterId(properties))
         .setNodeId(Integer.parseInt(properties.getProperty("node.id")))
         .addDirectory(folder)
         .setMetadataLogDirectory(folder)
         .setControllerListenerName(properties.getProperty("controller.listener.names"))
         .setPrintStream(System.out)
         .run();
+  }
+
+  /** The same for all nodes of a cluster, and another for each cluster. */
+  private static String clusterId(Properties properties) {
+    return new Uuid(1, properties.getProperty("controller.quorum.voters").hashCode()).toString();
   }
 
   private static void awaitServing(String address, int id)

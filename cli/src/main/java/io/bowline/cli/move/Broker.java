@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import io.bowline.Bowline;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Connected;
+import io.bowline.transport.GroupStarting;
+import io.bowline.transport.LetterQueues;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** The old or the new broker of a move. */
+record Broker(Bowline bowline, Transport transport, BrokerIdentity identity) {
+  /** The source of the command's own messages, and the beginning of its groups' names. */
+  static final String NAME = "bowline.move";
+
+  static Broker of(Bowline bowline) {
+    Connected connected = bowline.producer(NAME).broker();
+    BrokerIdentity identity =
+        BrokerIdentity.of(connected)
+            .orElseThrow(
+                () ->
+                    new WrongUsage(
+                        "The transport for %s does not identify its cluster, so services would not notice a move"
+                            .formatted(connected.system())));
+    return new Broker(bowline, connected.transport(), identity);
+  }
+
+  BrokerAdmin admin() {
+    return transport.admin();
+  }
+
+  /** Whether all groups read one log, instead of queues of their own. */
+  boolean keepsLog() {
+    return transport.capability(LetterQueues.class).isEmpty();
+  }
+
+  /** Gives a new group its position: at a time, or else after the newest message. */
+  void startGroup(String topic, String group, Optional<Instant> time) {
+    transport
+        .capability(GroupStarting.class)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "A move needs to choose where a group starts, which " + this + " cannot"))
+        .start(new SubscriptionSpec(topic, group, 1), time);
+  }
+
+  /** Empty if the topic does not exist. */
+  OptionalInt lanes(String topic) {
+    Provisioning found = admin().plan(TopicSpec.of(topic));
+    return found.parts().get(0).state() == Provisioning.Part.State.MISSING
+        ? OptionalInt.empty()
+        : OptionalInt.of(found.lanes());
+  }
+
+  @Override
+  public String toString() {
+    return identity.toString();
+  }
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import io.bowline.message.Watermark;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.LaneListener;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Finds out whether the groups of a topic have everything that the old broker holds, and whether
+ * more arrives. Watermarks do not count, since idle producers keep writing them.
+ */
+final class DrainProof {
+  private static final Duration READ_WAIT = Duration.ofMillis(200);
+
+  /** Something that the move waits for, and what the operator can do about it. */
+  record Obstacle(String text, long messages) {}
+
+  private final Broker broker;
+  private final TopicSpec spec;
+  private final String topic;
+
+  /** A group without members, whose backlog shows arrivals that the others finish at once. */
+  private final String witness = Broker.NAME + "." + UUID.randomUUID();
+
+  private long witnessed;
+
+  /** The groups whose queues were seen to have a message, and have had no member since. */
+  private final Set<String> unread = new HashSet<>();
+
+  DrainProof(Broker broker, TopicSpec spec) {
+    this.broker = broker;
+    this.spec = spec;
+    this.topic = spec.topic();
+    if (broker.keepsLog()) {
+      broker.startGroup(topic, witness, Optional.empty());
+    }
+  }
+
+  /**
+   * What the groups have not finished.
+   *
+   * @param last whether empty queues are read too, since one without a leader is counted as empty
+   */
+  List<Obstacle> unfinished(boolean last) {
+    return spec.groups().stream().flatMap(group -> unfinished(group, last).stream()).toList();
+  }
+
+  private Optional<Obstacle> unfinished(String group, boolean last) {
+    boolean held = broker.admin().holdsUncounted(topic, group);
+    Backlog left = broker.admin().backlog(topic, group);
+    held |= broker.admin().holdsUncounted(topic, group);
+    if (held || left.messages() == 0) {
+      unread.remove(group);
+    }
+    String who = "group " + group + " of " + topic;
+    if (left.quality() == Backlog.Quality.ESTIMATE) {
+      return Optional.of(
+          new Obstacle(
+              "%s, whose backlog the broker only estimates. Run bowline ensure and bowline backlog to see why, or check the group yourself and add --skip-group"
+                  .formatted(who),
+              0));
+    }
+    if (held && left.messages() == 0) {
+      return Optional.of(
+          new Obstacle(
+              "the consumers of %s to leave, since the broker does not count what they hold. Those with a --store do that themselves; stop the others once they are idle"
+                  .formatted(who),
+              0));
+    }
+    boolean waits =
+        broker.keepsLog()
+            ? left.messages() > 0 && (!left.heldBack().isEmpty() || hasMessageInLog(group, left))
+            : held || ((last || left.messages() > 0) && hasMessageInQueues(group));
+    return waits
+        ? Optional.of(
+            new Obstacle(
+                who + " to finish. Its consumers must run with the old address", left.messages()))
+        : Optional.empty();
+  }
+
+  private boolean hasMessageInLog(String group, Backlog counted) {
+    try (BacklogCursor cursor = browse(group)) {
+      while (!cursor.isAtEnd()) {
+        if (!messages(cursor).isEmpty()) {
+          return true;
+        }
+      }
+      return cursor.size() < counted.messages(); // the rest may be in the broker's retry topics
+    }
+  }
+
+  /** Joins the group and removes watermarks. Other messages return to their queues. */
+  private boolean hasMessageInQueues(String group) {
+    if (unread.contains(group)) {
+      return true;
+    }
+    int lanes = broker.transport().lanes(topic);
+    try (Subscription member =
+        broker.transport().subscribe(new SubscriptionSpec(topic, group, lanes), new AnyLanes())) {
+      List<Delivery> next;
+      do {
+        next = member.poll(lanes, READ_WAIT);
+        for (Delivery delivery : next) {
+          if (!Watermark.is(delivery.asReceived())) {
+            unread.add(group);
+            return true;
+          }
+          member.accept(delivery);
+        }
+      } while (!next.isEmpty());
+      if (member.readFailure().isPresent()) {
+        return true;
+      }
+    }
+    return broker.admin().backlog(topic, group).messages() > 0;
+  }
+
+  /** Whether a message has arrived since the last call. Queues without members show that anyway. */
+  Optional<Obstacle> arrivals() {
+    if (!broker.keepsLog()) {
+      return Optional.empty();
+    }
+    long before = witnessed;
+    witnessed = 0;
+    try (BacklogCursor cursor = browse(witness)) {
+      while (!cursor.isAtEnd()) {
+        witnessed += messages(cursor).size();
+      }
+    }
+    return witnessed == before
+        ? Optional.empty()
+        : Optional.of(
+            new Obstacle(
+                "the senders of topic %s, which still gets messages on the old broker. Name the --store of each outbox, and stop senders without one or give them the new address"
+                    .formatted(topic),
+                0));
+  }
+
+  private BacklogCursor browse(String group) {
+    return broker
+        .admin()
+        .browse(topic, group)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "What group %s has left of topic %s cannot be read on %s"
+                        .formatted(group, topic, broker)));
+  }
+
+  private static List<Delivery> messages(BacklogCursor cursor) {
+    return cursor.next(READ_WAIT).stream().filter(one -> !Watermark.is(one.asReceived())).toList();
+  }
+
+  private static final class AnyLanes implements LaneListener {
+    @Override
+    public void assigned(Set<Integer> lanes) {}
+
+    @Override
+    public void revoking(Set<Integer> lanes) {}
+
+    @Override
+    public void lost(Set<Integer> lanes) {}
+  }
+}

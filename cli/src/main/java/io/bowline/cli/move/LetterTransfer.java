@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.replay.DeadLetterSummary;
+import io.bowline.replay.DiscardReport;
+import io.bowline.replay.ReplayBuilder;
+import io.bowline.transport.LetterQueues;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Carries the dead letters of one group to the new broker. A letter that is there already is not
+ * copied again, and none is removed before its copy is confirmed.
+ */
+final class LetterTransfer {
+  private static final Duration NO_LIMIT = Duration.ofDays(365);
+
+  /** The most letters that are recognised as copied; further ones may be copied twice. */
+  private static final int MAX_KNOWN = 1_000_000;
+
+  /** Vouches for a queue of the old broker. */
+  private static final String KEPT_FOR = DeadLetterHeaders.PREFIX + "kept-for";
+
+  private final Broker from;
+  private final Broker to;
+  private final String topic;
+  private final String group;
+  private final Set<UUID> copied = new HashSet<>();
+
+  LetterTransfer(Broker from, Broker to, String topic, String group) {
+    this.from = from;
+    this.to = to;
+    this.topic = topic;
+    this.group = group;
+  }
+
+  String topic() {
+    return topic;
+  }
+
+  /** Passes the letters on the old broker to a reader, and changes nothing. */
+  DeadLetterSummary read(Consumer<Received> reader) {
+    return read(from, reader);
+  }
+
+  /** A replay would turn a failure of the reader into a remark. */
+  private DeadLetterSummary read(Broker on, Consumer<Received> reader) {
+    List<RuntimeException> failures = new ArrayList<>();
+    DeadLetterSummary summary =
+        letters(on)
+            .read(
+                NO_LIMIT,
+                letter -> {
+                  try {
+                    reader.accept(letter);
+                  } catch (RuntimeException failure) {
+                    failures.add(failure);
+                    throw failure;
+                  }
+                });
+    if (!failures.isEmpty()) {
+      throw failures.get(0);
+    }
+    return summary;
+  }
+
+  private ReplayBuilder letters(Broker on) {
+    return on.bowline().replay(topic, group).join();
+  }
+
+  /** Copies what can be read without changing the old broker. */
+  void copy(ReliableProducer producer) {
+    to.transport()
+        .capability(LetterQueues.class)
+        .ifPresent(queues -> queues.keepLetters(topic, group));
+    read(to, this::remember);
+    read(letter -> copy(letter, producer));
+  }
+
+  /** Copies the rest, and removes all, so that no replay sends them to the old broker. */
+  long finish(ReliableProducer producer, String who) {
+    DiscardReport report =
+        letters(from)
+            .by(who)
+            .where(
+                letter -> {
+                  copy(letter, producer);
+                  return true;
+                })
+            .discard(NO_LIMIT);
+    if (!report.complete()) {
+      throw new IllegalStateException(
+          "Some %s are still on %s: %s"
+              .formatted(this, from, Objects.toString(report.trouble(), report.end().name())));
+    }
+    return report.discarded();
+  }
+
+  /** One at a time, so that no letter overtakes a refused one. */
+  private void copy(Received letter, ReliableProducer producer) {
+    if (copied.contains(fingerprint(letter))) {
+      return;
+    }
+    try {
+      producer.send(Message.copyOf(letter, topic).withoutHeaders(KEPT_FOR::equals)).join();
+    } catch (CompletionException failed) {
+      Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
+      throw new IllegalStateException(
+          "Dead letter %s of group %s in %s was not copied to %s: %s. Fix the cause, or replay or discard that letter"
+              .formatted(letter.id(), group, topic, to, cause.getMessage()),
+          cause);
+    }
+    remember(letter);
+  }
+
+  private void remember(Received letter) {
+    if (copied.size() < MAX_KNOWN) {
+      copied.add(fingerprint(letter));
+    }
+  }
+
+  /** One message can fail several times, and other clients may give two messages one id. */
+  private static UUID fingerprint(Received letter) {
+    String facts =
+        Stream.of(
+                DeadLetterHeaders.AT,
+                DeadLetterHeaders.TOPIC,
+                DeadLetterHeaders.LANE,
+                DeadLetterHeaders.POSITION)
+            .map(name -> letter.headers().getOrDefault(name, ""))
+            .collect(
+                Collectors.joining(
+                    "\n",
+                    letter.id() + "\n" + letter.key() + "\n",
+                    "\n" + UUID.nameUUIDFromBytes(letter.body())));
+    return UUID.nameUUIDFromBytes(facts.getBytes(UTF_8));
+  }
+
+  @Override
+  public String toString() {
+    return "dead letters of group " + group + " in " + topic;
+  }
+}

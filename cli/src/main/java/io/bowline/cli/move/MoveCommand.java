@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import io.bowline.Bowline;
+import io.bowline.cli.access.Access;
+import io.bowline.cli.access.StoreLogin;
+import io.bowline.cli.access.StoreOptions;
+import io.bowline.cli.access.TwoBrokers;
+import io.bowline.cli.command.Change;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.ChangeLog;
+import io.bowline.engine.TypedText;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.Placement.State;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.redis.RedisAccess;
+import io.bowline.redis.RedisGapStore;
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.Cluster;
+import io.bowline.transport.TopicSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline move}: changes the broker of running services. */
+@Command(
+    name = "move",
+    description = {
+      "Moves topics of running services to another broker, and keeps the order of each key.",
+      "It holds the outbox relays, waits until every group has finished, carries the dead letters"
+          + " over, and says what to deploy."
+    },
+    footer = {
+      "",
+      "Name the store of every sender and consumer. If it is interrupted, repeat it.",
+      "",
+      "  bowline move rabbitmq://mq kafka://kafka:9092 orders --group billing \\",
+      "      --store jdbc:postgresql://db/shop --dry-run"
+    })
+public final class MoveCommand extends Subcommand {
+  private final Terminal terminal;
+
+  @Mixin private final TwoBrokers brokers;
+
+  @Parameters(
+      index = "2..*",
+      arity = "1..*",
+      paramLabel = "TOPIC",
+      description = "The topics that move together.")
+  private Set<String> topics = new LinkedHashSet<>();
+
+  @Mixin private final StoreOptions stores = new StoreOptions();
+
+  @Option(
+      names = "--group",
+      paramLabel = "GROUP",
+      description = "A group, if the old broker cannot list them; repeat it for every group.")
+  private Set<String> groups = new LinkedHashSet<>();
+
+  @Option(
+      names = "--skip-group",
+      paramLabel = "GROUP",
+      description = "A group whose messages may be left behind; may be repeated.")
+  private Set<String> skipped = new LinkedHashSet<>();
+
+  @Option(
+      names = "--dead-letters",
+      paramLabel = "TOPIC",
+      description = "A dead-letter topic of groups without a store; may be repeated.")
+  private Set<String> letterTopics = new LinkedHashSet<>();
+
+  @Option(
+      names = "--outbox",
+      paramLabel = "NAME",
+      description = "An outbox to hold although it has sent only other topics; may be repeated.")
+  private Set<String> outboxes = new LinkedHashSet<>();
+
+  @Option(
+      names = "--lanes",
+      paramLabel = "N",
+      description = "The lanes on the new broker; as many as on the old one by default.")
+  private @Nullable Integer lanes;
+
+  @Option(
+      names = "--quiet",
+      paramLabel = "SPAN",
+      defaultValue = "10s",
+      description = "How long the old broker must get no message, ${DEFAULT-VALUE} by default.")
+  private Duration quiet = Duration.ofSeconds(10);
+
+  @Option(
+      names = "--wait",
+      paramLabel = "SPAN",
+      description = "The longest wait for senders and groups; no limit by default.")
+  private @Nullable Duration wait;
+
+  @Option(
+      names = "--cancel",
+      description = "Ends an unfinished move: the services continue on the old broker.")
+  private boolean cancel;
+
+  @Option(
+      names = "--old-is-gone",
+      description = "Lets the services work on the new broker, and gives up what the old one has.")
+  private boolean gone;
+
+  @Option(
+      names = "--keep-both",
+      description = "Moves nothing, and lets the services use the topics on any broker.")
+  private boolean keepBoth;
+
+  @Mixin private final Change change = new Change();
+
+  public MoveCommand(Terminal terminal) {
+    super(terminal);
+    this.terminal = terminal;
+    this.brokers = new TwoBrokers(terminal);
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    checkOptions();
+    List<RedisAccess> opened = new ArrayList<>();
+    try {
+      List<PlacementStore> records =
+          stores.logins(terminal, brokers.from().timeout()).stream()
+              .map(login -> open(login, opened))
+              .toList();
+      if (gone) {
+        abandon(records);
+      } else if (cancel || keepBoth) {
+        stay(records);
+      } else {
+        move(records);
+      }
+      return Exit.FINE;
+    } finally {
+      opened.forEach(RedisAccess::close);
+    }
+  }
+
+  private void checkOptions() {
+    long modes = Stream.of(cancel, gone, keepBoth).filter(set -> set).count();
+    if (modes > 1 || (modes == 1 && stores.isEmpty())) {
+      throw new WrongUsage(
+          "Give only one of --cancel, --old-is-gone and --keep-both, and a --store with it");
+    }
+    if (lanes != null) {
+      WrongUsage.requireWithin("--lanes", lanes, 1, TopicSpec.MAX_LANES);
+    }
+  }
+
+  private static PlacementStore open(StoreLogin login, List<RedisAccess> opened) {
+    if (login.isDatabase()) {
+      return JdbcGapStore.in(login.database()).placements().orElseThrow();
+    }
+    RedisAccess redis = WrongUsage.checked(() -> RedisAccess.connect(login.redis()));
+    opened.add(redis);
+    return RedisGapStore.in(redis).placements().orElseThrow();
+  }
+
+  private MovePlan.Request request() {
+    return new MovePlan.Request(
+        topics,
+        groups,
+        skipped,
+        letterTopics,
+        outboxes,
+        lanes == null ? OptionalInt.empty() : OptionalInt.of(lanes));
+  }
+
+  private Services services(List<PlacementStore> records, BrokerIdentity from, BrokerIdentity to) {
+    if (from.match(to).isSame()) {
+      throw new WrongUsage(
+          "%s and %s are the same broker, by their hosts or their cluster's id. A new host name needs no move"
+              .formatted(from, to));
+    }
+    return new Services(records, topics, from, to);
+  }
+
+  private void move(List<PlacementStore> records) throws InterruptedException {
+    try (Bowline old = brokers.from().connect();
+        Bowline fresh = brokers.to().connect()) {
+      Broker from = Broker.of(old);
+      Broker to = Broker.of(fresh);
+      Services services = services(records, from.identity(), to.identity());
+      try {
+        MovePlan plan = MovePlan.of(request(), from, to, services);
+        Move move =
+            new Move(from, to, services, plan, output.isJson() ? output::remark : output::print);
+        long letters = move.survey();
+        if (!change.isDryRun()) {
+          log("moves %s from %s to %s".formatted(topics, from, to));
+          letters = move.run(outboxes, quiet, Optional.ofNullable(wait), change.who());
+        }
+        report(plan, letters, to);
+      } catch (RuntimeException failure) {
+        output.remark(stateAfterFailure(services));
+        throw failure;
+      }
+    }
+  }
+
+  private static String stateAfterFailure(Services services) {
+    if (services.anyHasMoved()) {
+      return "Services may work on the new broker already. Repeat the command to finish the move.";
+    }
+    return services.all().stream().anyMatch(one -> one.state() == State.MOVING)
+        ? "Everything is still on the old broker, and the relays stay held. Repeat the command, or"
+            + " run it with --cancel."
+        : "Everything is still on the old broker.";
+  }
+
+  private void report(MovePlan plan, long letters, Broker to) {
+    List<String> deploy =
+        Stream.concat(
+                plan.groups().stream().map(group -> "the consumers of group " + group),
+                plan.outboxes().stream().map(outbox -> "the relays of outbox " + outbox))
+            .toList();
+    output.result(
+        Output.fields(
+            "topics",
+            topics,
+            "groups",
+            plan.groups(),
+            "outboxes",
+            plan.outboxes(),
+            "deadLetters",
+            letters,
+            "dryRun",
+            change.isDryRun()),
+        () -> {
+          if (change.isDryRun()) {
+            output.print("The checks have passed; nothing was changed");
+            return;
+          }
+          output.print(
+              "Moved %s to %s, with %s dead letters"
+                  .formatted(String.join(", ", topics), to, letters));
+          output.print("Deploy with the new address now, in any order:");
+          deploy.forEach(service -> output.print("  " + service));
+          output.print("  any other sender");
+          output.print(
+              "Before you switch the old broker off, repeat this command to check that it has"
+                  + " stayed empty");
+        });
+  }
+
+  private void abandon(List<PlacementStore> records) {
+    try (Bowline fresh = brokers.to().connect()) {
+      Broker to = Broker.of(fresh);
+      Services services = services(records, unreached(brokers.from(), records), to.identity());
+      MovePlan plan = MovePlan.ofStores(request(), to, services);
+      if (!change.isDryRun()) {
+        plan.create(to);
+      }
+      apply(
+          services,
+          one ->
+              one.movedTo(to.identity(), MovePlan.lanes(request(), one.topic(), one.lanes(), to)),
+          "on " + to + ", without what the old broker had");
+    }
+  }
+
+  /** Needs neither broker, since a move is often cancelled because one of them fails. */
+  private void stay(List<PlacementStore> records) {
+    Services services =
+        services(records, unreached(brokers.from(), records), unreached(brokers.to(), records));
+    if (keepBoth) {
+      apply(services, one -> one.with(State.ANYWHERE, null), "on any broker");
+    } else if (services.anyHasMoved()) {
+      throw new IllegalStateException(
+          "Services may work on the new broker already. Finish the move, and then move back with"
+              + " the addresses swapped");
+    } else {
+      apply(
+          services,
+          one -> one.state() == State.MOVING ? one.with(State.SETTLED, null) : one,
+          "on the old broker");
+    }
+  }
+
+  /** A broker that is not asked: as the stores know its address, or else by that alone. */
+  private static BrokerIdentity unreached(Access access, List<PlacementStore> records) {
+    BrokerAddress address =
+        WrongUsage.checked(() -> BrokerAddress.parse(TypedText.address(access.address())));
+    String namespace =
+        address.query().getOrDefault("namespace", address.path().equals("/") ? "" : address.path());
+    BrokerIdentity named = BrokerIdentity.of(address, new Cluster(namespace, Set.of(), Set.of()));
+    return records.stream()
+        .flatMap(store -> store.all().stream())
+        .map(Placement::broker)
+        .filter(known -> known.match(named).isSame())
+        .findFirst()
+        .orElse(named);
+  }
+
+  private void apply(Services services, UnaryOperator<Placement> next, String where) {
+    if (services.all().isEmpty()) {
+      throw new IllegalStateException(
+          "No --store has a record of %s on these brokers: check the names and addresses"
+              .formatted(topics));
+    }
+    List<String> owners =
+        (change.isDryRun() ? services.changedBy(next) : services.change(next))
+            .stream().map(one -> one.owner().toString()).distinct().sorted().toList();
+    if (!change.isDryRun() && !owners.isEmpty()) {
+      log("lets %s use %s %s".formatted(owners, topics, where));
+    }
+    String verb = change.isDryRun() ? "would continue" : "continues";
+    output.result(
+        Output.fields("topics", topics, "changed", owners, "dryRun", change.isDryRun()),
+        () -> {
+          owners.forEach(owner -> output.print("The %s %s %s".formatted(owner, verb, where)));
+          if (owners.isEmpty()) {
+            output.print("Nothing had to be changed");
+          }
+        });
+  }
+
+  private void log(String what) {
+    ChangeLog.record(change.who(), Instant.now(), what);
+  }
+}

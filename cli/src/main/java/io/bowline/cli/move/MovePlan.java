@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import io.bowline.cli.topics.TailCommand;
+import io.bowline.move.engine.Placement;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * What a move creates on the new broker, and for whom it waits.
+ *
+ * @param topics with their groups, and their lanes on the new broker
+ * @param letters the dead-letter topics, each with the groups that have letters there
+ */
+record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<String> outboxes) {
+  /** What the operator has named. */
+  record Request(
+      Set<String> topics,
+      Set<String> groups,
+      Set<String> skippedGroups,
+      Set<String> letterTopics,
+      Set<String> outboxes,
+      OptionalInt lanes) {}
+
+  /**
+   * Asks brokers and stores, and changes nothing.
+   *
+   * @throws RuntimeException if the move cannot be made
+   */
+  static MovePlan of(Request request, Broker from, Broker to, Services services) {
+    services.requireNoOtherMove();
+    List<Placement> readers = readers(request, services);
+    Map<String, Set<String>> letters = letters(request, readers, Set.of());
+    List<TopicSpec> topics = new ArrayList<>();
+    for (String topic : request.topics) {
+      int lanes = lanes(request, topic, from.transport().lanes(topic), to);
+      Set<String> groups = groups(request, from, topic);
+      readers.stream()
+          .filter(one -> one.topic().equals(topic))
+          .forEach(one -> groups.add(one.owner().name()));
+      groups.removeIf(
+          group -> letters.containsKey(topic) && group.endsWith(TopicSpec.replayGroup("")));
+      topics.add(new TopicSpec(topic, lanes, List.copyOf(groups)));
+    }
+    MovePlan plan = new MovePlan(topics, letters, services.outboxes(request.outboxes));
+    plan.findGroupsOfLetters(request, from);
+    requireKnown("No topic has the group", request.groups, plan.groups());
+    requireKnown("No --store has the outbox", request.outboxes, plan.outboxes);
+    plan.requireWholeOutboxes(request, from, services);
+    plan.specs().forEach(to.admin()::plan);
+    return plan;
+  }
+
+  /** A plan for which the old broker is not asked. */
+  static MovePlan ofStores(Request request, Broker to, Services services) {
+    List<Placement> readers = readers(request, services);
+    Map<String, TopicSpec> topics = new TreeMap<>();
+    for (Placement placed : services.all()) {
+      String topic = placed.topic();
+      Set<String> groups = new TreeSet<>(request.groups);
+      readers.stream()
+          .filter(one -> one.topic().equals(topic))
+          .forEach(one -> groups.add(one.owner().name()));
+      topics.put(
+          topic,
+          new TopicSpec(topic, lanes(request, topic, placed.lanes(), to), List.copyOf(groups)));
+    }
+    return new MovePlan(
+        List.copyOf(topics.values()), letters(request, readers, request.groups), Set.of());
+  }
+
+  private static List<Placement> readers(Request request, Services services) {
+    return services.all().stream()
+        .filter(
+            one -> !one.owner().isOutbox() && !request.skippedGroups.contains(one.owner().name()))
+        .toList();
+  }
+
+  private static Map<String, Set<String>> letters(
+      Request request, List<Placement> readers, Set<String> ofNamedTopics) {
+    Map<String, Set<String>> letters = new TreeMap<>();
+    request.letterTopics.forEach(dead -> letters.put(dead, new TreeSet<>(ofNamedTopics)));
+    for (Placement one : readers) {
+      one.letterTopics()
+          .forEach(
+              dead ->
+                  letters.computeIfAbsent(dead, first -> new TreeSet<>()).add(one.owner().name()));
+    }
+    return letters;
+  }
+
+  /** Those that the new broker has already, or else those that are asked for. */
+  static int lanes(Request request, String topic, int before, Broker to) {
+    int lanes = to.lanes(topic).orElse(request.lanes.orElse(before));
+    if (lanes != request.lanes.orElse(lanes)) {
+      throw new IllegalStateException(
+          "Topic %s exists on %s with %s lanes: leave out --lanes, or delete it there"
+              .formatted(topic, to, lanes));
+    }
+    return lanes;
+  }
+
+  private static Set<String> groups(Request request, Broker from, String topic) {
+    Set<String> groups = new TreeSet<>();
+    try {
+      groups.addAll(from.admin().groups(topic));
+    } catch (TransportException unlisted) {
+      if (unlisted.verdict() != Verdict.REFUSED || request.groups.isEmpty()) {
+        throw new TransportException(
+            unlisted.verdict(),
+            unlisted.getMessage() + ". Or name every group with --group",
+            unlisted);
+      }
+    }
+    request.groups.stream().filter(group -> knows(from, topic, group)).forEach(groups::add);
+    groups.removeIf(
+        group ->
+            request.skippedGroups.contains(group)
+                || group.startsWith(Broker.NAME + ".")
+                || TailCommand.isOwn(group));
+    return groups;
+  }
+
+  /** Brokers refuse a missing group as they refuse a missing right; a plan tells them apart. */
+  private static boolean knows(Broker broker, String topic, String group) {
+    try {
+      return broker.admin().knowsGroup(topic, group);
+    } catch (TransportException refused) {
+      TopicSpec spec = new TopicSpec(topic, broker.transport().lanes(topic), List.of(group));
+      if (broker.admin().plan(spec).parts(Provisioning.Part.State.MISSING).isEmpty()) {
+        throw refused;
+      }
+      return false;
+    }
+  }
+
+  /**
+   * A log may have letters of a group that has never replayed; queues are made before the first.
+   */
+  private void findGroupsOfLetters(Request request, Broker from) {
+    for (String dead : request.letterTopics) {
+      groups().stream()
+          .filter(group -> from.keepsLog() || knows(from, dead, TopicSpec.replayGroup(group)))
+          .forEach(Objects.requireNonNull(letters.get(dead))::add);
+    }
+  }
+
+  private static void requireKnown(String none, Set<String> named, Set<String> found) {
+    for (String name : named) {
+      if (!found.contains(name)) {
+        throw new IllegalStateException("%s %s: check its name".formatted(none, name));
+      }
+    }
+  }
+
+  private void requireWholeOutboxes(Request request, Broker from, Services services) {
+    for (Placement one : services.onOld()) {
+      if (one.owner().isOutbox()
+          && outboxes.contains(one.owner().name())
+          && !request.topics.contains(one.topic())
+          && from.lanes(one.topic()).isPresent()) {
+        throw new IllegalStateException(
+            "Outbox %s also sends to topic %s, and its relay has only one broker: name that topic too"
+                .formatted(one.owner().name(), one.topic()));
+      }
+    }
+  }
+
+  Set<String> groups() {
+    return topics.stream()
+        .flatMap(topic -> topic.groups().stream())
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** Everything that the new broker needs. */
+  List<TopicSpec> specs() {
+    List<TopicSpec> specs = new ArrayList<>(topics);
+    for (TopicSpec topic : topics) {
+      letters.forEach(
+          (dead, groups) -> {
+            String[] own = topic.groups().stream().filter(groups::contains).toArray(String[]::new);
+            if (own.length > 0 && !dead.equals(topic.topic())) {
+              specs.add(topic.groups(own).deadLetters(dead));
+            }
+          });
+    }
+    return specs;
+  }
+
+  /** A group gets its position now, or fromNewest() would skip what is sent before it starts. */
+  void create(Broker on) {
+    specs().forEach(on.admin()::ensure);
+    for (TopicSpec topic : on.keepsLog() ? topics : List.<TopicSpec>of()) {
+      for (String group : topic.groups()) {
+        on.startGroup(topic.topic(), group, Optional.of(Instant.EPOCH));
+      }
+    }
+  }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.Placement.Owner;
+import io.bowline.move.engine.Placement.State;
+import io.bowline.move.engine.PlacementStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * The groups and outboxes that a move concerns, as their stores record them. These records are all
+ * the state that a move has, so each method reads them again and can be repeated.
+ */
+final class Services {
+  private final List<PlacementStore> stores;
+  private final Set<String> topics;
+  private final BrokerIdentity from;
+  private final BrokerIdentity to;
+
+  Services(
+      List<PlacementStore> stores, Set<String> topics, BrokerIdentity from, BrokerIdentity to) {
+    this.stores = stores;
+    this.topics = topics;
+    this.from = from;
+    this.to = to;
+  }
+
+  /** Those of the topics, on either broker. */
+  List<Placement> all() {
+    return stored()
+        .filter(one -> topics.contains(one.topic()) && (isOnOld(one) || isOnNew(one)))
+        .toList();
+  }
+
+  /** Those of any topic that are on the old broker. */
+  List<Placement> onOld() {
+    return stored().filter(this::isOnOld).toList();
+  }
+
+  private Stream<Placement> stored() {
+    return stores.stream().flatMap(store -> store.all().stream());
+  }
+
+  private boolean isOnOld(Placement one) {
+    return one.isOn(from) && !isOnNew(one);
+  }
+
+  private boolean isOnNew(Placement one) {
+    BrokerIdentity.Match match = to.match(one.broker());
+    return match.isSame() && match.compareTo(from.match(one.broker())) > 0;
+  }
+
+  /** Whether an earlier run has let some of them work on the new broker. */
+  boolean anyHasMoved() {
+    return all().stream().anyMatch(one -> isOnNew(one) && one.other() != null);
+  }
+
+  boolean allHaveMoved() {
+    return anyHasMoved() && all().stream().noneMatch(this::isOnOld);
+  }
+
+  /** Two moves of one topic would release each other's relays. */
+  void requireNoOtherMove() {
+    for (Placement one : all()) {
+      BrokerIdentity target = one.other();
+      if (one.state() == State.MOVING && target != null && !to.match(target).isSame()) {
+        throw new IllegalStateException(
+            "Topic %s is being moved from %s to %s: finish that move, or run it with --cancel"
+                .formatted(one.topic(), one.broker(), target));
+      }
+    }
+  }
+
+  /**
+   * The outboxes that send one of the topics to the old broker, or may do so because they have
+   * recorded none.
+   *
+   * @param named further ones
+   */
+  Set<String> outboxes(Set<String> named) {
+    Set<String> names = new TreeSet<>();
+    stores.forEach(store -> names.addAll(outboxes(store, named)));
+    return names;
+  }
+
+  private Set<String> outboxes(PlacementStore store, Set<String> named) {
+    Set<String> names = new TreeSet<>();
+    for (String name : store.relays().keySet()) {
+      List<Placement> own = store.read(Owner.outbox(name));
+      if (own.isEmpty() || named.contains(name) || own.stream().anyMatch(this::isToMove)) {
+        names.add(name);
+      }
+    }
+    return names;
+  }
+
+  private boolean isToMove(Placement one) {
+    return topics.contains(one.topic()) && isOnOld(one);
+  }
+
+  /** Gives those outboxes a record of each topic, through which they can be held. */
+  void include(Set<String> named, ToIntFunction<String> lanes) {
+    for (PlacementStore store : stores) {
+      for (String name : outboxes(store, named)) {
+        Owner outbox = Owner.outbox(name);
+        if (store.read(outbox).stream().noneMatch(one -> topics.contains(one.topic()))) {
+          topics.forEach(
+              topic ->
+                  store.replace(
+                      null,
+                      new Placement(
+                          outbox,
+                          topic,
+                          State.SETTLED,
+                          from,
+                          lanes.applyAsInt(topic),
+                          null,
+                          Set.of())));
+        }
+      }
+    }
+  }
+
+  /** Asks the relays to pause. */
+  void hold() {
+    change(one -> one.state() == State.MOVING ? one : one.with(State.MOVING, to));
+  }
+
+  /** The held outboxes that still have a relay at work. */
+  List<String> stillSending() {
+    List<String> names = new ArrayList<>();
+    for (PlacementStore store : stores) {
+      store
+          .relays()
+          .forEach(
+              (name, relays) -> {
+                if (relays > 0
+                    && store.read(Owner.outbox(name)).stream().anyMatch(this::isToMove)) {
+                  names.add(name);
+                }
+              });
+    }
+    return names;
+  }
+
+  /** Names a message that an outbox would send to the new broker, and that has more bytes. */
+  Optional<String> largerThan(String topic, long bytes) {
+    return stores.stream()
+        .flatMap(
+            store ->
+                outboxes(store, Set.of()).stream()
+                    .flatMap(
+                        name ->
+                            store.largerThan(name, topic, bytes).stream()
+                                .map(id -> "Message " + id + " in outbox " + name)))
+        .findFirst();
+  }
+
+  /** What {@link #change} would change. */
+  List<Placement> changedBy(UnaryOperator<Placement> next) {
+    return stored().filter(one -> isToMove(one) && !next.apply(one).equals(one)).toList();
+  }
+
+  /** Changes those that are on the old broker, and returns what they were. */
+  List<Placement> change(UnaryOperator<Placement> next) {
+    List<Placement> changed = new ArrayList<>();
+    for (boolean raced = true; raced; ) {
+      raced = false;
+      for (PlacementStore store : stores) {
+        for (Placement one : store.all().stream().filter(this::isToMove).toList()) {
+          Placement after = next.apply(one);
+          if (after.equals(one)) {
+            continue;
+          }
+          if (store.replace(one, after)) {
+            changed.add(one);
+          } else {
+            raced = true;
+          }
+        }
+      }
+    }
+    return changed;
+  }
+}

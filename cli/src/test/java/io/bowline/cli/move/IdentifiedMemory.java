@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Cluster;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportProvider;
+import io.bowline.transport.Transports;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/** Opens {@code identified://HOST?cluster=NAME}: a broker in memory that has an id and any host. */
+public final class IdentifiedMemory implements TransportProvider {
+  /** For {@link java.util.ServiceLoader}. */
+  public IdentifiedMemory() {}
+
+  @Override
+  public String scheme() {
+    return "identified";
+  }
+
+  @Override
+  public Transport open(TransportConfig config) {
+    Map<String, String> query = config.address().query();
+    String name = query.getOrDefault("cluster", "");
+    Set<String> id = query.containsKey("unreadable") ? Set.of() : Set.of(name);
+    Transport memory = Transports.open(TransportConfig.of(BrokerAddress.parse("memory://" + name)));
+    BrokerAdmin admin =
+        answering(
+            BrokerAdmin.class, memory.admin(), "cluster", Optional.of(new Cluster("", id, id)));
+    return answering(
+        Transport.class,
+        memory,
+        "admin",
+        answering(BrokerAdmin.class, admin, "maxMessageBytes", OptionalLong.of(50_000)));
+  }
+
+  private static <T> T answering(Class<T> type, T target, String name, Object answer) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, arguments) -> {
+              try {
+                return method.getName().equals(name) ? answer : method.invoke(target, arguments);
+              } catch (InvocationTargetException failed) {
+                throw failed.getTargetException();
+              }
+            }));
+  }
+}

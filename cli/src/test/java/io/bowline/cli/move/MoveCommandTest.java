@@ -1,0 +1,371 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.Bowline;
+import io.bowline.cli.Shell;
+import io.bowline.cli.Shell.Result;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.Health;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.TopicSpec;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.h2.jdbcx.JdbcConnectionPool;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Moves and careless changes between brokers in memory, with the stores in H2. */
+final class MoveCommandTest {
+  private static final TopicSpec ORDERS =
+      TopicSpec.of("orders").groups("billing").deadLetters("dead");
+
+  private final String run = UUID.randomUUID().toString();
+  private final String store = "jdbc:h2:mem:" + run;
+  private final JdbcConnectionPool database = JdbcConnectionPool.create(store, "", "");
+  private final JdbcOutbox outbox = JdbcOutbox.in(database, "shop");
+  private final List<Bowline> connections = new ArrayList<>();
+  private final List<String> handled = new CopyOnWriteArrayList<>();
+  private final String from = address("old", "old");
+  private final String to = address("new", "new");
+  private final Bowline old = connect(from);
+  private final Bowline fresh = connect(to);
+  private volatile boolean repaired;
+
+  @BeforeEach
+  void createTopic() {
+    JdbcSchema.of(database).create();
+    old.admin().ensure(ORDERS);
+  }
+
+  @AfterEach
+  void close() {
+    connections.forEach(Bowline::close);
+    database.dispose();
+  }
+
+  private String address(String host, String cluster) {
+    return "identified://" + host + "?cluster=" + cluster + run;
+  }
+
+  private Bowline connect(String address) {
+    Bowline bowline = Bowline.connect(address);
+    connections.add(bowline);
+    return bowline;
+  }
+
+  private Bowline withTopic(String address) {
+    Bowline bowline = connect(address);
+    bowline.admin().ensure(ORDERS);
+    return bowline;
+  }
+
+  private ReliableConsumer billing(Bowline on) {
+    return on.consumer(ORDERS, "billing").gapStore(JdbcGapStore.in(database)).start(this::bill);
+  }
+
+  private void bill(Received order) {
+    if (order.text().startsWith("bad") && !repaired) {
+      throw new Unprocessable("no account");
+    }
+    handled.add(order.text());
+  }
+
+  private OutboxRelay relay(Bowline on) {
+    return OutboxRelay.of(outbox, on.producer("shop").watermarks(Duration.ofSeconds(1)))
+        .lease(Duration.ofSeconds(2))
+        .start();
+  }
+
+  private void order(String topic, String text) throws Exception {
+    outbox.inTransaction(
+        connection -> outbox.append(connection, Message.to(topic).key("anna").text(text)));
+  }
+
+  private void awaitSent() {
+    Patience.until("the outbox is empty", () -> outbox.pending().rows() == 0);
+  }
+
+  private static void send(Bowline on, String key, String text) {
+    try (ReliableProducer producer = on.producer("plain").open()) {
+      producer.send(Message.to("orders").key(key).text(text)).join();
+    }
+  }
+
+  private void awaitHandled(String... texts) {
+    Patience.until("all are handled", () -> handled.size() >= texts.length, () -> handled);
+    assertEquals(List.of(texts), handled);
+  }
+
+  private Result move(String... more) {
+    return Shell.run(
+        Stream.concat(
+                Stream.of("move", from, to, "orders", "--store", store, "--quiet=50ms"),
+                Stream.of(more))
+            .toArray(String[]::new));
+  }
+
+  private static void assertSays(int status, String text, Result result) {
+    assertEquals(status, result.status(), result.toString());
+    assertTrue((result.out() + result.err()).contains(text), result.toString());
+  }
+
+  private static long letters(Bowline on) {
+    return on.replay("dead", "billing").summary(Patience.limit()).letters();
+  }
+
+  @Test
+  void instancesOnTheNewBrokerWaitUntilTheMoveHasDrainedTheOldOne() throws Exception {
+    ReliableConsumer before = billing(old);
+    before.pause();
+    OutboxRelay oldRelay = relay(old);
+    order("orders", "bad");
+    order("orders", "1");
+    awaitSent();
+    oldRelay.close();
+    ReliableConsumer after = billing(fresh);
+    OutboxRelay newRelay = relay(fresh);
+    order("orders", "2");
+    String command = "bowline move identified://old identified://new orders";
+    Patience.until("the relay waits", () -> newRelay.health().toString().contains(command));
+    assertEquals(Health.Status.DEGRADED, after.health().status());
+    assertTrue(after.health().reason().contains(command));
+    assertSays(Exit.FINDINGS, "group billing of orders to finish", move("--wait=1ms"));
+    assertEquals(1, outbox.pending().rows());
+
+    before.resume();
+    assertSays(Exit.FINE, "the relays of outbox shop", move());
+
+    awaitHandled("1", "2");
+    assertEquals(Health.Status.UP, after.health().status());
+    assertEquals(List.of(0L, 1L), List.of(letters(old), letters(fresh)));
+    assertTrue(billing(old).health().reason().contains("Deploy this service"));
+  }
+
+  @Test
+  void aRunningRelayIsHeldUntilTheMoveIsCancelled() throws Exception {
+    OutboxRelay relay = relay(old);
+    order("orders", "1");
+    awaitSent();
+    assertSays(Exit.FINDINGS, "the relays stay held", move("--wait=1ms"));
+    PlacementStore records = outbox.placements().orElseThrow();
+    Patience.until("the relay has left", () -> records.relays().equals(Map.of("shop", 0L)));
+    assertTrue(relay.health().toString().contains("is being moved"));
+    order("orders", "2");
+
+    assertSays(Exit.FINE, "outbox shop continues on the old broker", move("--cancel"));
+
+    billing(old);
+    awaitHandled("1", "2");
+  }
+
+  @Test
+  void aRelayOfAnEarlierVersionIsWaitedFor() {
+    outbox.beat("released", Duration.ofHours(1));
+    assertSays(Exit.FINDINGS, "upgrade or stop them", move("--wait=1ms"));
+  }
+
+  @Test
+  void aMessageThatItsGroupHasFinishedStillCountsAsAnArrival() {
+    DrainProof proof = new DrainProof(Broker.of(old), ORDERS);
+    billing(old);
+    send(old, "anna", "1");
+    Patience.until("it is finished", () -> proof.unfinished(true).isEmpty());
+    assertTrue(proof.arrivals().isPresent());
+    assertTrue(proof.arrivals().isEmpty());
+  }
+
+  @Test
+  void aRepetitionFindsLateMessagesButIgnoresWatermarks() throws Exception {
+    OutboxRelay relay = relay(old);
+    ReliableConsumer billing = billing(old);
+    order("orders", "1");
+    awaitHandled("1");
+    billing.close();
+    relay.close();
+    assertTrue(old.admin().backlog("orders", "billing").messages() > 0);
+    assertSays(Exit.FINE, "Moved orders", move());
+    assertSays(Exit.FINE, "\"deadLetters\"", move("--json"));
+    assertSays(Exit.FINDINGS, "move back", move("--cancel"));
+
+    send(old, "anna", "2");
+
+    assertSays(Exit.FINDINGS, "have arrived on identified://old since the move", move());
+    assertSays(
+        Exit.FINE, "Moved", Shell.run("move", to, from, "orders", "--store", store, "--quiet=1ms"));
+    billing(old);
+    awaitHandled("1", "2");
+  }
+
+  @Test
+  void aRefusedDeadLetterIsNamedAndNoLetterIsCopiedTwice() {
+    ReliableConsumer billing = billing(old);
+    List.of("bad", "bad" + "x".repeat(20_000), "1").forEach(text -> send(old, "anna", text));
+    awaitHandled("1");
+    billing.close();
+    InMemoryBroker.named("new" + run).limitMessages(10_000);
+
+    Result refused = move();
+
+    assertSays(Exit.FINDINGS, "Dead letter ", refused);
+    assertSays(Exit.FINDINGS, "Everything is still on the old broker.", refused);
+    assertEquals(2, letters(old));
+    InMemoryBroker.named("new" + run).limitMessages(100_000);
+    assertSays(Exit.FINE, "with 2 dead letters", move());
+    assertEquals(2, letters(fresh));
+  }
+
+  @Test
+  void aWaitingMessageThatIsTooLargeForTheNewBrokerIsNamed() throws Exception {
+    outbox.beat("relay", Duration.ofSeconds(1));
+    order("orders", "x".repeat(60_000));
+    assertSays(Exit.FINDINGS, "in outbox shop is larger than the 50000 bytes", move("--dry-run"));
+  }
+
+  @Test
+  void aDryRunAndBadInputChangeNothing() throws Exception {
+    old.admin().ensure(TopicSpec.of("refunds"));
+    OutboxRelay relay = relay(old);
+    order("orders", "1");
+    order("refunds", "2");
+    awaitSent();
+    relay.close();
+    var before = outbox.placements().orElseThrow().all();
+
+    assertSays(Exit.FINE, "Outboxes to hold: shop", move("refunds", "--dry-run"));
+    assertSays(Exit.FINE, "would continue", move("--old-is-gone", "--dry-run"));
+    assertSays(Exit.FINDINGS, "also sends to topic refunds", move());
+    assertSays(Exit.FINDINGS, "biling", move("refunds", "--group=biling"));
+    assertSays(Exit.FINDINGS, "refnuds", move("refnuds"));
+    assertSays(Exit.USAGE, "only one of", move("--cancel", "--old-is-gone"));
+    assertSays(
+        Exit.USAGE, "the same broker", Shell.run("move", from, address("alias", "old"), "orders"));
+
+    assertEquals(before, outbox.placements().orElseThrow().all());
+    assertEquals(List.of(), fresh.admin().topics());
+  }
+
+  @Test
+  void anOperatorCanDeclareTheOldBrokerGone() {
+    billing(old).close();
+    InMemoryBroker.named("old" + run).kill();
+    billing(fresh);
+    assertSays(Exit.FINE, "group billing of orders continues", move("--old-is-gone"));
+    send(fresh, "anna", "1");
+    awaitHandled("1");
+  }
+
+  @Test
+  void aNewHostNameARecreatedBrokerAnUnreadableIdAndMemoryStopNothing() {
+    for (String address :
+        List.of(
+            from,
+            address("alias", "old"),
+            address("alias", "recreated"),
+            address("other", "recreated") + "&unreadable=true",
+            "memory://" + run)) {
+      try (ReliableConsumer billing = billing(withTopic(address))) {
+        assertEquals(Health.Status.UP, billing.health().status(), address);
+      }
+    }
+    assertEquals(Health.Status.DEGRADED, billing(fresh).health().status());
+  }
+
+  @Test
+  void aLocalBrokerIsReplacedOnceItHasStopped() throws IOException {
+    InetAddress local = InetAddress.getLoopbackAddress();
+    try (ServerSocket second = new ServerSocket(0, 1, local)) {
+      Bowline successor = withTopic(address("localhost:" + second.getLocalPort(), "new"));
+      try (ServerSocket first = new ServerSocket(0, 1, local)) {
+        billing(connect(address("localhost:" + first.getLocalPort(), "old"))).close();
+        assertEquals(Health.Status.DEGRADED, billing(successor).health().status());
+      }
+      send(successor, "anna", "1");
+      awaitHandled("1");
+    }
+  }
+
+  @Test
+  void anInboxMayServeTwoBrokers() {
+    try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
+      Handler handler = inbox.handler((order, connection) -> bill(order));
+      old.consumer(ORDERS, "billing").start(handler);
+      ReliableConsumer second = withTopic(to).consumer(ORDERS, "billing").start(handler);
+      send(fresh, "anna", "1");
+      awaitHandled("1");
+      assertTrue(second.health().reason().contains("--keep-both"));
+      assertSays(Exit.FINE, "on any broker", move("--keep-both"));
+      Patience.until("it is UP", () -> second.health().status() == Health.Status.UP);
+    }
+  }
+
+  @Test
+  void aRelayWorksWithoutTheTableOfTheRecords() throws Exception {
+    try (var connection = database.getConnection();
+        var statement = connection.createStatement()) {
+      statement.execute("drop table bowline_gap_chain");
+    }
+    relay(old);
+    order("orders", "1");
+    awaitSent();
+    assertSays(Exit.FINDINGS, "bowline_gap_chain", move());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 12})
+  void parkedKeysSurviveAnyNumberOfLanes(int lanes) {
+    JdbcRetryStore retries = JdbcRetryStore.in(database);
+    StoredKeys stored = retries.keys("orders", "billing");
+    Function<Bowline, ReliableConsumer> parking =
+        on ->
+            on.consumer(ORDERS, "billing")
+                .retryStore(retries, Duration.ofSeconds(5))
+                .parkKey()
+                .start(this::bill);
+    List<String> keys = IntStream.range(0, 20).mapToObj(key -> "user-" + key).toList();
+    ReliableConsumer before = parking.apply(old);
+    keys.forEach(key -> send(old, key, "bad"));
+    Patience.until("all are parked", () -> stored.summary().messages() == 20);
+    assertSays(Exit.FINE, "Moved", move("--lanes=" + lanes));
+    before.close();
+
+    ReliableConsumer after = parking.apply(fresh);
+    keys.forEach(key -> send(fresh, key, "later"));
+
+    Patience.until("all have arrived", () -> stored.summary().messages() + handled.size() == 40);
+    assertEquals(List.of(), handled);
+    repaired = true;
+    after.unpark("user-7");
+    awaitHandled("bad", "later");
+  }
+}

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.Bowline;
+import io.bowline.cli.Shell;
+import io.bowline.cli.Shell.Result;
+import io.bowline.cli.access.StoreLogin;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.consumer.Health;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.GapStore;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.redis.RedisAccess;
+import io.bowline.redis.RedisGapStore;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.LocalKafka;
+import io.bowline.testkit.servers.LocalRabbit;
+import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.TopicSpec;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Moves with each real store, and what real brokers refuse. {@code ./demo move} has traffic. */
+@Tag("long")
+final class MoveServersIT {
+  private final String topic = "move-" + UUID.randomUUID();
+  private final String dead = topic + "-dead";
+  private final TopicSpec spec = TopicSpec.of(topic).lanes(2).groups("billing").deadLetters(dead);
+
+  private static Result move(String from, String to, String... more) {
+    return Shell.run(
+        Shell.patient(
+            Stream.concat(
+                    Stream.of(
+                        "move",
+                        from,
+                        to,
+                        "--quiet=1s",
+                        "--wait=" + Patience.limit().toSeconds() + "s"),
+                    Stream.of(more))
+                .toArray(String[]::new)));
+  }
+
+  private static void assertSays(int status, String text, Result result) {
+    assertEquals(status, result.status(), result.toString());
+    assertTrue((result.out() + result.err()).contains(text), result.toString());
+  }
+
+  private static GapStore gapsIn(String address) {
+    DataSource database =
+        new StoreLogin(address, Optional.empty(), Optional.empty(), Patience.connect()).database();
+    JdbcSchema.of(database).create();
+    JdbcOutbox.in(database, "idle").beat("stopped", Duration.ofSeconds(1)); // is held too
+    return JdbcGapStore.in(database);
+  }
+
+  private void deadLetter(Bowline on, Message message) {
+    try (ReliableProducer producer = on.producer("shop").open()) {
+      producer
+          .send(
+              message
+                  .header(DeadLetterHeaders.GROUP, "billing")
+                  .header(DeadLetterHeaders.TOPIC, topic))
+          .join();
+    }
+  }
+
+  private void aGroupMoves(String from, String to, String store, GapStore gaps) {
+    List<String> handled = new CopyOnWriteArrayList<>();
+    try (Bowline old = Patience.connect(from);
+        Bowline fresh = Patience.connect(to)) {
+      old.admin().ensure(spec);
+      old.consumer(spec, "billing").gapStore(gaps).start(order -> {});
+      deadLetter(old, Message.to(dead).id("order-1").key("anna").header("city", "Köln").text("1"));
+      ReliableConsumer early =
+          fresh
+              .consumer(spec, "billing")
+              .gapStore(gaps)
+              .start(
+                  order ->
+                      handled.add(
+                          order.id()
+                              + " "
+                              + order.key().orElse("")
+                              + " "
+                              + order.headers().get("city")));
+      Patience.until("it waits", () -> early.health().status() == Health.Status.DEGRADED);
+
+      assertSays(Exit.FINE, "with 1 dead letters", move(from, to, topic, "--store", store));
+
+      fresh.replay(dead, "billing").all().run(Patience.limit());
+      Patience.until("the letter is replayed", () -> !handled.isEmpty(), early::health);
+      assertEquals(List.of("order-1 anna Köln"), handled);
+    }
+  }
+
+  @Test
+  void aGroupInRedisMovesFromKafkaToRabbitMq() {
+    String store = Servers.redis().address();
+    try (RedisAccess redis = RedisAccess.connect(store)) {
+      aGroupMoves(
+          Servers.kafka().address(), Servers.rabbitmq().address(), store, RedisGapStore.in(redis));
+    }
+  }
+
+  @Test
+  void aGroupInPostgresMovesBetweenTwoKafkaClusters() {
+    String store = Servers.postgres().address();
+    try (LocalKafka second = LocalKafka.startNew()) {
+      aGroupMoves(Servers.kafka().address(), second.address(), store, gapsIn(store));
+    }
+  }
+
+  @Test
+  void aGroupInMariaDbMovesToAnotherVirtualHostOnceTheUserHasTheRights() {
+    String store = Servers.mariaDb().address();
+    try (LocalRabbit rabbit = LocalRabbit.startNewest();
+        Bowline old = Patience.connect(rabbit.address())) {
+      String to = rabbit.address().replace("?", "/other?");
+      old.admin().ensure(spec);
+      rabbit.control("add_vhost", "other");
+      rabbit.control("set_permissions", "-p", "other", "guest", "^$", ".*", ".*");
+      Result refused = move(rabbit.address(), to, topic);
+      assertSays(Exit.FINDINGS, "set_permissions", refused);
+      assertSays(Exit.FINDINGS, "Everything is still on the old broker.", refused);
+
+      rabbit.control("set_permissions", "-p", "other", "guest", ".*", ".*", ".*");
+      aGroupMoves(rabbit.address(), to, store, gapsIn(store));
+    }
+  }
+
+  @Test
+  void anotherHostNameIsTheSameBroker() {
+    for (String address : List.of(Servers.kafka().address(), Servers.rabbitmq().address())) {
+      assertSays(
+          Exit.USAGE,
+          "the same broker",
+          move(address, address.replaceFirst("127.0.0.1", "localhost"), topic));
+    }
+  }
+
+  @Test
+  void aNameOrALetterThatKafkaRefusesIsNamed() {
+    String from = Servers.rabbitmq().address();
+    String to = Servers.kafka().address();
+    try (Bowline old = Patience.connect(from)) {
+      old.admin().ensure(TopicSpec.of(topic + ":eu").lanes(1));
+      assertSays(Exit.FINDINGS, topic + ":eu", move(from, to, topic + ":eu", "--dry-run"));
+
+      old.admin().ensure(spec);
+      assertSays(
+          Exit.FINDINGS, "name every group", move(from.replaceFirst("\\?.*", ""), to, topic));
+      byte[] body = new byte[3 << 20];
+      new Random(1).nextBytes(body);
+      deadLetter(old, Message.to(dead).id("large").body(body));
+      assertSays(
+          Exit.FINDINGS,
+          "Dead letter large",
+          move(from, to, topic, "--dead-letters", dead, "--dry-run"));
+      assertEquals(1, old.replay(dead, "billing").summary(Patience.limit()).letters());
+    }
+  }
+}

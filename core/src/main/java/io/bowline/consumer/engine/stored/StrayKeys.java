@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import io.bowline.message.Lanes;
+import io.bowline.retrystore.RetryQueues;
+import io.bowline.transport.TopicSpec;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The keys that are stored under another lane than the one that their hash gives now, because the
+ * topic had another number of lanes then. All lanes of a member share it, so that the store's keys
+ * are read once. It may have too many. Confined to the store's thread.
+ */
+final class StrayKeys {
+  private final RetryQueues store;
+  private final Map<Integer, Long> versions = new HashMap<>();
+  private final Map<Integer, Set<String>> keys = new HashMap<>();
+  private int lanes;
+
+  StrayKeys(RetryQueues store) {
+    this.store = store;
+  }
+
+  /**
+   * Asks the store what has changed.
+   *
+   * @param count the lanes of the topic; 0 if unknown, so that any key may be astray
+   * @return by the lanes that have their queues
+   */
+  Map<Integer, Set<String>> load(int count) {
+    if (count != lanes) {
+      forget();
+      lanes = count;
+    }
+    for (int lane = versions.size(); lane < Math.max(count, TopicSpec.MAX_LANES); lane++) {
+      versions.put(lane, RetryQueues.NO_VERSION);
+    }
+    store.entered(Map.copyOf(versions)).forEach(this::add);
+    return keys;
+  }
+
+  private void add(int lane, RetryQueues.LaneKeys entered) {
+    versions.put(lane, entered.version());
+    for (String key : entered.keys()) {
+      if (lanes == 0 || mayBeBinary(key) || Lanes.of(key, lanes) != lane) {
+        keys.computeIfAbsent(lane, first -> new HashSet<>()).add(key);
+      }
+    }
+  }
+
+  /** A text that begins with 0x may stand for a binary key, whose bytes choose its lane. */
+  static boolean mayBeBinary(String key) {
+    return key.startsWith("0x");
+  }
+
+  void forget() {
+    versions.clear();
+    keys.clear();
+  }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.move.engine;
+
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.Cluster;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Transports;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * A broker as a connection sees it. Contains no secret.
+ *
+ * @param system such as {@code kafka}
+ * @param hosts of the address, each with a port, which is 0 for the default
+ */
+public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) {
+  private static final Pattern LOOPBACK =
+      Pattern.compile("(localhost|127\\.0\\.0\\.1):([1-9]\\d*)");
+
+  /** How sure it is that two identities mean one broker, in rising order. */
+  public enum Match {
+    DIFFERENT,
+    UNKNOWN,
+    /** Also a broker that was created again: its predecessor is out of reach. */
+    SAME_ADDRESS,
+    SAME_CLUSTER;
+
+    public boolean isSame() {
+      return this == SAME_ADDRESS || this == SAME_CLUSTER;
+    }
+  }
+
+  /** Asks the broker; empty if its transport does not identify clusters. */
+  public static Optional<BrokerIdentity> of(Connected broker) {
+    return broker
+        .transport()
+        .admin()
+        .cluster()
+        .map(cluster -> of(broker.config().address(), cluster));
+  }
+
+  public static BrokerIdentity of(BrokerAddress address, Cluster cluster) {
+    return new BrokerIdentity(Transports.system(address), Set.copyOf(address.hosts(0)), cluster);
+  }
+
+  public Match match(BrokerIdentity other) {
+    if (!system.equals(other.system) || !cluster.namespace().equals(other.cluster.namespace())) {
+      return Match.DIFFERENT;
+    }
+    if (!Collections.disjoint(cluster.ids(), other.cluster.ids())) {
+      return Match.SAME_CLUSTER;
+    }
+    if (!Collections.disjoint(hosts, other.hosts)) {
+      return Match.SAME_ADDRESS;
+    }
+    boolean named = !cluster.names().isEmpty() && !other.cluster.names().isEmpty();
+    return named && Collections.disjoint(cluster.names(), other.cluster.names())
+        ? Match.DIFFERENT
+        : Match.UNKNOWN;
+  }
+
+  /**
+   * Whether both are of one kind and on this machine, and the other has stopped: a container for
+   * development gets a new port and a new id at each start.
+   */
+  boolean replacesLocal(BrokerIdentity earlier) {
+    return system.equals(earlier.system)
+        && hosts.stream().allMatch(LOOPBACK.asMatchPredicate())
+        && earlier.hosts.stream().allMatch(BrokerIdentity::isFreeLocalPort);
+  }
+
+  /** Binds instead of connecting, which would disturb whatever has the port by now. */
+  private static boolean isFreeLocalPort(String host) {
+    Matcher local = LOOPBACK.matcher(host);
+    if (!local.matches()) {
+      return false;
+    }
+    int port = Integer.parseInt(local.group(2));
+    try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+      return socket.isBound();
+    } catch (IOException inUse) {
+      return false;
+    }
+  }
+
+  @Override
+  public String toString() {
+    String namespace = cluster.namespace();
+    return system
+        + "://"
+        + hosts.stream()
+            .map(host -> host.replaceFirst(":0$", ""))
+            .sorted()
+            .collect(Collectors.joining(","))
+        + (namespace.isEmpty() ? "" : "/" + namespace);
+  }
+}

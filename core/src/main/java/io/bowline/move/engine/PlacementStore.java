@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.move.engine;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The placements in one database or Redis. Each method throws if the store fails; an {@link
+ * io.bowline.engine.UnreadableTable} means that a retry is useless. Thread-safe.
+ */
+public interface PlacementStore {
+  /** A store or a handler that keeps placements beside its own state. */
+  interface Source {
+    /** Does not access the store. */
+    Optional<PlacementStore> placements();
+  }
+
+  /** The placements that a store or a handler keeps, if it does. */
+  static Optional<PlacementStore> of(@Nullable Object part) {
+    return part instanceof Source source ? source.placements() : Optional.empty();
+  }
+
+  List<Placement> read(Placement.Owner owner);
+
+  /** For tools, since it may scan a table. */
+  List<Placement> all();
+
+  /**
+   * Stores a placement, unless its owner and topic have another than the expected one by now.
+   *
+   * @param expected null if there is none
+   */
+  boolean replace(@Nullable Placement expected, Placement next);
+
+  /** The outboxes of this store, each with the number of its relays that may be sending. */
+  default Map<String, Long> relays() {
+    return Map.of();
+  }
+
+  /** The id of a message that waits in an outbox, is not parked, and has more bytes than these. */
+  default Optional<String> largerThan(String outbox, String topic, long bytes) {
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.move.engine;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.transport.Cluster;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+final class PlacementTest {
+  private static final String STORED =
+      "1;group=billing;topic=orders;state=SETTLED;lanes=8;letters=orders.dead;system=kafka;host=k%3A9092;namespace=;name=c1;id=c1";
+  private static final Placement ON_KAFKA =
+      new Placement(
+          Placement.Owner.group("billing", "orders"),
+          "orders",
+          Placement.State.SETTLED,
+          new BrokerIdentity(
+              "kafka", Set.of("k:9092"), new Cluster("", Set.of("c1"), Set.of("c1"))),
+          8,
+          null,
+          Set.of("orders.dead"));
+
+  private static BrokerIdentity unnamedRabbit(String host, String vhost) {
+    return new BrokerIdentity(
+        "rabbitmq", Set.of(host), new Cluster(vhost, Set.of(), Set.of("rabbit@" + host)));
+  }
+
+  @Test
+  void theStoredFormIsFixedAndIgnoresUnknownFields() {
+    assertEquals(STORED, new String(PlacementCodec.write(ON_KAFKA), UTF_8));
+    assertEquals(ON_KAFKA, PlacementCodec.read((STORED + ";later=1").getBytes(UTF_8)));
+    Placement moved = ON_KAFKA.movedTo(unnamedRabbit("a", "x;y=ü +%"), 3);
+    assertEquals(moved, PlacementCodec.read(PlacementCodec.write(moved)));
+  }
+
+  @Test
+  void anUnknownNodeCountsAsTheSameClusterUntilAMoveSaysOtherwise() {
+    Placement onA = ON_KAFKA.movedTo(unnamedRabbit("a", ""), 8);
+    BrokerIdentity b = unnamedRabbit("b", "");
+    assertTrue(onA.isOn(b));
+    assertFalse(onA.isOn(unnamedRabbit("a", "other")));
+    assertFalse(onA.with(Placement.State.MOVING, b).isOn(b));
+    assertFalse(onA.movedTo(b, 8).isOn(onA.broker()));
+  }
+}

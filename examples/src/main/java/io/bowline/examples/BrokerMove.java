@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.Bowline;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.Health;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.TopicSpec;
+import java.io.BufferedReader;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Three services change their broker while the shop takes 200 orders a second. Billing has parked
+ * keys, shipping has a backlog and dead letters, and {@code bowline move} is killed once. {@code
+ * ./demo move} runs it.
+ */
+public final class BrokerMove {
+  private static final Map<String, Supplier<BrokerServer>> BROKERS =
+      Map.of("kafka", Servers::kafka, "rabbitmq", Servers::rabbitmq, "rocketmq", Servers::rocketmq);
+  private static final String BILLING = "billing";
+  private static final String SHIPPING = "shipping";
+  private static final int CUSTOMERS = 100;
+  private static final int PER_TRANSACTION = 10;
+  private static final int MILLIS_APART = 50;
+  private static final int BACKLOG = 1_000;
+
+  /** The orders with lower numbers fail until the move is over. */
+  private static final int FAILING = 10;
+
+  private final String topic = "orders-" + Long.toString(System.nanoTime(), 36);
+  private final String dead = topic + "-dead";
+  private final TopicSpec spec = TopicSpec.of(topic).groups(BILLING, SHIPPING).deadLetters(dead);
+  private final DataSource database;
+  private final JdbcOutbox outbox;
+  private final AtomicInteger orders = new AtomicInteger();
+  private final AtomicInteger failedTransactions = new AtomicInteger();
+  private final AtomicInteger gaps = new AtomicInteger();
+  private volatile boolean repaired;
+
+  private BrokerMove(DataSource database) throws SQLException {
+    this.database = database;
+    this.outbox = JdbcOutbox.in(database, "shop").keySequences("shop");
+    JdbcSchema.of(database).create();
+    try (Connection connection = database.getConnection();
+        Statement sql = connection.createStatement()) {
+      sql.execute(
+          "create table applied (turn bigint generated always as identity, service varchar(20), n"
+              + " int)");
+    }
+  }
+
+  /** The arguments are the path of the program {@code bowline}, and optionally two brokers. */
+  public static void main(String[] args) throws Exception {
+    List<String> kinds =
+        args.length == 1 ? List.of("rabbitmq", "kafka") : Stream.of(args).skip(1).toList();
+    if (kinds.size() != 2
+        || kinds.get(0).equals(kinds.get(1))
+        || !BROKERS.keySet().containsAll(kinds)) {
+      System.err.println("Usage: demo move [OLD NEW], with two of kafka, rabbitmq and rocketmq");
+      System.exit(2);
+    }
+    System.out.printf("Starting %s, %s and a database …%n", kinds.get(0), kinds.get(1));
+    List<String> addresses =
+        kinds.stream()
+            .map(kind -> Objects.requireNonNull(BROKERS.get(kind)).get().address())
+            .toList();
+    boolean fine = false;
+    try (BeanDatabase place = BeanDatabase.at(null);
+        HikariDataSource database = BeanDatabase.pool(place.url(), 32)) {
+      fine = new BrokerMove(database).run(args[0], addresses.get(0), addresses.get(1), place.url());
+    } catch (Exception | AssertionError failure) {
+      System.out.println("RESULT failed: " + failure);
+    }
+    System.exit(fine ? 0 : 1);
+  }
+
+  private boolean run(String program, String from, String to, String store) throws Exception {
+    List<String> command =
+        List.of(
+            program,
+            "move",
+            from,
+            to,
+            topic,
+            "--store",
+            store,
+            "--group",
+            BILLING,
+            "--group",
+            SHIPPING,
+            "--lanes=12",
+            "--timeout=" + Patience.connect().toSeconds() + "s",
+            "--wait=" + Patience.limit().toSeconds() + "s");
+    ScheduledExecutorService shop = Executors.newSingleThreadScheduledExecutor();
+    try (Bowline fresh = Patience.connect(to)) {
+      try (Bowline old = Patience.connect(from)) {
+        old.admin().ensure(spec);
+        ReliableConsumer shipping = startServices(old);
+        var unused = shop.scheduleAtFixedRate(this::order, 0, MILLIS_APART, TimeUnit.MILLISECONDS);
+        Patience.until(
+            "orders are shipped", () -> count("where service = 'shipping'") > 2 * CUSTOMERS);
+        shipping.pause("to build up a backlog");
+        System.out.println("The shop takes 200 orders a second, and shipping falls behind.");
+        awaitMoreOrders();
+
+        System.out.println(
+            "\nInstances with the new address start too early. Shipping there says:");
+        Health early = startServices(fresh).health();
+        System.out.println("  " + early.status() + ": " + early.reason());
+
+        move(command, "Waiting for group " + SHIPPING);
+        System.out.println("\nThe command is killed, and started again. Shipping catches up.");
+        shipping.resume();
+        if (move(command, null) != 0) {
+          throw new IllegalStateException("bowline move has failed");
+        }
+      }
+      System.out.println(
+          "\nThe old instances are stopped. Parked keys and dead letters are retried.");
+      awaitMoreOrders();
+      shop.shutdown();
+      Patience.until("the shop has closed", shop::isTerminated);
+      repair(fresh);
+    }
+    return result();
+  }
+
+  /** The services end with their connection. Returns shipping. */
+  private ReliableConsumer startServices(Bowline broker) {
+    OutboxRelay.of(outbox, broker.producer("shop").watermarks(Duration.ofSeconds(2))).start();
+    consumer(broker, BILLING)
+        .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
+        .parkKey()
+        .start(handler(BILLING));
+    return consumer(broker, SHIPPING).start(handler(SHIPPING));
+  }
+
+  private ConsumerBuilder consumer(Bowline broker, String group) {
+    return broker
+        .consumer(spec, group)
+        .concurrency(4)
+        .gapStore(JdbcGapStore.in(database))
+        .onGap(gap -> gaps.incrementAndGet());
+  }
+
+  private Handler handler(String group) {
+    return JdbcInbox.in(database, group)
+        .open()
+        .handler(
+            (order, connection) -> {
+              int number = Integer.parseInt(order.text());
+              if (number < FAILING && !repaired) {
+                throw new Unprocessable("The customer has no account");
+              }
+              try (PreparedStatement insert =
+                  connection.prepareStatement("insert into applied (service, n) values (?, ?)")) {
+                insert.setString(1, group);
+                insert.setInt(2, number);
+                insert.executeUpdate();
+              }
+            });
+  }
+
+  private void order() {
+    List<Message> batch =
+        IntStream.range(orders.get(), orders.get() + PER_TRANSACTION)
+            .mapToObj(
+                n -> Message.to(topic).key("customer-" + n % CUSTOMERS).text(Integer.toString(n)))
+            .toList();
+    try {
+      outbox.inTransaction(connection -> outbox.append(connection, batch));
+      orders.addAndGet(PER_TRANSACTION);
+    } catch (Exception failure) {
+      failedTransactions.incrementAndGet();
+    }
+  }
+
+  private void awaitMoreOrders() {
+    int goal = orders.get() + BACKLOG;
+    Patience.until("more orders are taken", () -> orders.get() >= goal);
+  }
+
+  /** Runs the command, and kills it at the first line that begins with this text. */
+  private static int move(List<String> command, @Nullable String killAt) throws Exception {
+    System.out.println(
+        "\n$ bowline move OLD NEW TOPIC --store STORE --group billing --group shipping --lanes 12");
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    try (BufferedReader lines = process.inputReader(UTF_8)) {
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        System.out.println("  " + line);
+        if (killAt != null && line.startsWith(killAt)) {
+          return process.destroyForcibly().waitFor();
+        }
+      }
+    }
+    if (killAt != null) {
+      throw new IllegalStateException("bowline move has ended although shipping has a backlog");
+    }
+    return process.waitFor();
+  }
+
+  private void repair(Bowline broker) {
+    StoredKeys parked = JdbcRetryStore.in(database).keys(topic, BILLING);
+    long all = 2L * orders.get();
+    Patience.until(
+        "the rest is applied",
+        () -> count("") + parked.summary().messages() >= all - FAILING,
+        () -> count(""));
+    repaired = true;
+    IntStream.range(0, FAILING).forEach(customer -> parked.retry("customer-" + customer));
+    broker.replay(dead, SHIPPING).all().onlyToGroup().run(Patience.limit());
+    var unused = Patience.holdsWithin(Patience.limit(), () -> count("") >= all);
+  }
+
+  /** A dead letter lets later orders pass, so its replay is not counted as out of order. */
+  private boolean result() {
+    long once = number("select count(*) from (select distinct service, n from applied)");
+    long lost = 2L * orders.get() - once;
+    long twice = count("") - once;
+    long outOfOrder =
+        number(
+            ("select count(*) from (select n, lag(n) over (partition by service, mod(n, %s) order"
+                 + " by turn) as earlier from applied where service = 'billing' or n >= %s) where"
+                 + " earlier > n")
+                .formatted(CUSTOMERS, FAILING));
+    int allGaps =
+        gaps.get()
+            + spec.groups().stream()
+                .mapToInt(group -> JdbcGapStore.in(database).gaps(topic, group).size())
+                .sum();
+    System.out.printf(
+        "RESULT orders=%d lost=%d twice=%d outOfOrder=%d gaps=%d failedTransactions=%d%n",
+        orders.get(), lost, twice, outOfOrder, allGaps, failedTransactions.get());
+    return LongStream.of(lost, twice, outOfOrder, allGaps, failedTransactions.get())
+        .allMatch(wrong -> wrong == 0);
+  }
+
+  private long count(String where) {
+    return number("select count(*) from applied " + where);
+  }
+
+  private long number(String query) {
+    try (Connection connection = database.getConnection();
+        Statement sql = connection.createStatement();
+        ResultSet row = sql.executeQuery(query)) {
+      return row.next() ? row.getLong(1) : 0;
+    } catch (SQLException failure) {
+      throw new IllegalStateException("The applied orders cannot be counted", failure);
+    }
+  }
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.move;
+
+import io.bowline.engine.UnreadableTable;
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.SqlFailure;
+import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.PlacementCodec;
+import io.bowline.move.engine.PlacementStore;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Placements, as rows of {@code bowline_gap_chain}: every release has that table, and a gap store
+ * touches only rows whose key is that of a lane. Thread-safe.
+ */
+public final class PlacementRows implements PlacementStore {
+  private static final Table TABLE =
+      new Table("bowline_gap_chain", "lane_key, chain_key, source, epoch, state, saved_at");
+  private static final String SOURCE = "bowline-placement";
+
+  private static final String SELECT = "select state from bowline_gap_chain where ";
+  private static final String OF_OWNER = SELECT + "lane_key = ?";
+  private static final String LOCK = OF_OWNER + " and chain_key = ? for update";
+
+  /** No producer has a negative epoch. */
+  private static final String ALL = SELECT + "epoch = -1 and source = ?";
+
+  private static final String INSERT =
+      "insert into bowline_gap_chain ("
+          + TABLE.columns()
+          + ") values (?, ?, ?, -1, ?, current_timestamp)";
+  private static final String UPDATE =
+      "update bowline_gap_chain set state = ?, saved_at = current_timestamp where lane_key = ? and"
+          + " chain_key = ?";
+  private static final String RELAYS =
+      "select l.outbox, (select count(*) from bowline_outbox_relay r where r.outbox = l.outbox"
+          + " and r.alive_until > ?) from bowline_outbox_lane l where l.lane = 0";
+  private static final String LARGE =
+      "select message_id from bowline_outbox where outbox = ? and lane >= 0 and topic = ? and"
+          + " octet_length(message) > ?";
+
+  private final Transactions transactions;
+
+  public PlacementRows(DataSource database) {
+    this.transactions = new Transactions(database, TABLE);
+  }
+
+  @Override
+  public List<Placement> read(Placement.Owner owner) {
+    return run(
+        "Reading the broker of " + owner,
+        t -> t.list(OF_OWNER, PlacementRows::placement, key(owner)));
+  }
+
+  @Override
+  public List<Placement> all() {
+    return run(
+        "Reading the brokers of all topics", t -> t.list(ALL, PlacementRows::placement, SOURCE));
+  }
+
+  @Override
+  public boolean replace(@Nullable Placement expected, Placement next) {
+    byte[] owner = key(next.owner());
+    byte[] topic = RowKey.of(next.topic());
+    byte[] state = PlacementCodec.write(next);
+    return run(
+        "Recording the broker of " + next.owner(),
+        transaction -> {
+          transaction.commitToDisk();
+          Optional<Placement> found =
+              transaction.first(LOCK, PlacementRows::placement, owner, topic);
+          if (!found.equals(Optional.ofNullable(expected))) {
+            return false;
+          }
+          if (expected == null) {
+            // If another transaction inserts it at the same time, this one is repeated.
+            transaction.update(INSERT, owner, topic, SOURCE, state);
+          } else {
+            transaction.update(UPDATE, state, owner, topic);
+          }
+          return true;
+        });
+  }
+
+  @Override
+  public Map<String, Long> relays() {
+    try {
+      return transactions
+          .run(
+              "Counting the relays of outboxes",
+              t -> t.list(RELAYS, row -> Map.entry(row.getString(1), row.getLong(2)), t.now()))
+          .stream()
+          .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    } catch (JdbcStoreException failure) {
+      if (SqlFailure.in(failure).filter(SqlFailure::isMissingTable).isPresent()) {
+        return Map.of();
+      }
+      throw failure;
+    }
+  }
+
+  @Override
+  public Optional<String> largerThan(String outbox, String topic, long bytes) {
+    return transactions.run(
+        "Checking the sizes in outbox " + outbox,
+        t ->
+            t.limit(LARGE, row -> row.getString(1), outbox, RowKey.shown(topic), bytes, 1).stream()
+                .findFirst());
+  }
+
+  private <T> T run(String what, Transactions.Work<T> work) {
+    try {
+      return transactions.run(what, work);
+    } catch (JdbcStoreException failure) {
+      if (SqlFailure.in(failure).filter(SqlFailure::isDenied).isEmpty()) {
+        throw failure;
+      }
+      String advice = "grant select, insert and update on it";
+      throw new UnreadableTable(
+          failure.getMessage() + ": " + advice, TABLE.name(), advice, false, failure);
+    }
+  }
+
+  private static byte[] key(Placement.Owner owner) {
+    return RowKey.of(
+        SOURCE, owner.isOutbox() ? "outbox" : "group", owner.name(), owner.topic().orElse(""));
+  }
+
+  private static Placement placement(ResultSet row) throws SQLException {
+    return PlacementCodec.read(row.getBytes(1));
+  }
+}
