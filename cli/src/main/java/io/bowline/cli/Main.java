@@ -57,6 +57,7 @@ import picocli.CommandLine.Command;
       "Addresses: kafka://host:9092, rabbitmq://user@host:5672/vhost,"
           + " rocketmq://proxy:8081?namesrv=host:9876",
       "Passwords: BOWLINE_PASSWORD or --password-file; for stores BOWLINE_STORE_PASSWORD.",
+      "Further transports and JDBC drivers: name their jars in BOWLINE_CLASSPATH.",
       "",
       "Exit status: 0 correct, 1 problems found, 2 wrong arguments, 3 broker or store not reached.",
       "",
@@ -119,7 +120,8 @@ public final class Main implements Runnable {
         .setExecutionStrategy(
             parsed -> {
               Arguments.refuseGarbled(parsed);
-              return new CommandLine.RunLast().execute(parsed);
+              return ExtraJars.runWith(
+                  terminal, all, () -> new CommandLine.RunLast().execute(parsed));
             })
         .setParameterExceptionHandler(failures)
         .setExecutionExceptionHandler(failures);

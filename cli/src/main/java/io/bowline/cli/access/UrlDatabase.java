@@ -4,12 +4,15 @@ package io.bowline.cli.access;
 import io.bowline.engine.TypedText;
 import java.io.PrintWriter;
 import java.sql.Connection;
+import java.sql.Driver;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.ServiceLoader;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
@@ -23,6 +26,7 @@ public final class UrlDatabase implements DataSource {
       Pattern.compile("(?:jdbc:)?(?:postgres(?:ql)?|mariadb|mysql)://[^/?]*@");
 
   private final String url;
+  private final Driver driver;
   private final Properties login = new Properties();
 
   /**
@@ -33,23 +37,25 @@ public final class UrlDatabase implements DataSource {
    */
   public UrlDatabase(
       String address, Optional<String> user, Optional<Password> password, Duration timeout) {
-    // The program has MariaDB's driver, which also works with MySQL.
-    this.url = TypedText.address(address).replaceFirst("^jdbc:mysql:", "jdbc:mariadb:");
-    if (LOGIN_BEFORE_HOST.matcher(url).lookingAt()) {
+    String typed = TypedText.address(address);
+    if (LOGIN_BEFORE_HOST.matcher(typed).lookingAt()) {
       throw new IllegalArgumentException(
           "The address of a database begins with jdbc: and has no login before its host. Write"
               + " jdbc:postgresql://host/database or jdbc:mysql://host/database, with --store-user"
               + " and --store-password-file");
     }
-    try {
-      DriverManager.getDriver(url);
-    } catch (SQLException unknown) {
-      throw new IllegalArgumentException(
-          "Not the address of a store. Examples: jdbc:postgresql://host/database,"
-              + " jdbc:mariadb://host/database, jdbc:mysql://host/database, jdbc:h2:file; only for"
-              + " gaps: redis://host:6379",
-          unknown);
-    }
+    // The program has MariaDB's driver, which also works with MySQL.
+    this.url =
+        driver(typed).isPresent() ? typed : typed.replaceFirst("^jdbc:mysql:", "jdbc:mariadb:");
+    this.driver =
+        driver(url)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "Not the address of a store. Examples: jdbc:postgresql://host/database,"
+                            + " jdbc:mariadb://host/database, jdbc:mysql://host/database,"
+                            + " jdbc:h2:file; only for gaps: redis://host:6379. For another driver,"
+                            + " name its jar in BOWLINE_CLASSPATH"));
     user.ifPresent(name -> login.setProperty("user", name));
     password.ifPresent(secret -> login.setProperty("password", secret.text()));
     int seconds = (int) Math.max(1, timeout.toSeconds());
@@ -62,14 +68,31 @@ public final class UrlDatabase implements DataSource {
     }
   }
 
+  /** {@link DriverManager} would not return a driver from the context class loader. */
+  private static Optional<Driver> driver(String url) {
+    for (Driver driver : ServiceLoader.load(Driver.class)) {
+      try {
+        if (driver.acceptsURL(url)) {
+          return Optional.of(driver);
+        }
+      } catch (SQLException refused) {
+        // Another driver may accept it.
+      }
+    }
+    return Optional.empty();
+  }
+
   @Override
   public Connection getConnection() throws SQLException {
-    return DriverManager.getConnection(url, login);
+    return driver.connect(url, login);
   }
 
   @Override
   public Connection getConnection(String username, String password) throws SQLException {
-    return DriverManager.getConnection(url, username, password);
+    Properties other = new Properties();
+    other.putAll(login);
+    other.putAll(Map.of("user", username, "password", password));
+    return driver.connect(url, other);
   }
 
   @Override

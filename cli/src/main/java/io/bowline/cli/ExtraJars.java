@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli;
+
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.transport.TransportProvider;
+import java.io.File;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.sql.Driver;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.ServiceConfigurationError;
+import java.util.ServiceLoader;
+import java.util.function.IntSupplier;
+import java.util.jar.JarFile;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.ParameterException;
+
+/** The jars with further transports and JDBC drivers that the user names in the environment. */
+final class ExtraJars {
+  private static final String VARIABLE = "BOWLINE_CLASSPATH";
+
+  private ExtraJars() {}
+
+  /** Runs a command with the jars in its context class loader, which its threads inherit. */
+  static int runWith(Terminal terminal, CommandLine program, IntSupplier command) {
+    String named = terminal.environment().getOrDefault(VARIABLE, "");
+    if (named.isBlank()) {
+      return command.getAsInt();
+    }
+    Thread thread = Thread.currentThread();
+    ClassLoader before = thread.getContextClassLoader();
+    thread.setContextClassLoader(load(named, program));
+    try {
+      return command.getAsInt();
+    } catch (LinkageError missing) {
+      throw unusable(program, missing);
+    } finally {
+      thread.setContextClassLoader(before);
+    }
+  }
+
+  /** The loader stays open, since clients still load classes while the process ends. */
+  private static ClassLoader load(String named, CommandLine program) {
+    List<URL> urls = new ArrayList<>();
+    for (String entry : named.split(File.pathSeparator, -1)) {
+      try {
+        for (Path jar : jars(entry)) {
+          new JarFile(jar.toFile()).close(); // a class loader would skip a damaged one silently
+          urls.add(jar.toUri().toURL());
+        }
+      } catch (IOException | InvalidPathException unreadable) {
+        throw new ParameterException(
+            program,
+            "%s names %s, which cannot be loaded: %s. Name jars or folders of jars, separated by '%s'"
+                .formatted(VARIABLE, entry, unreadable, File.pathSeparator));
+      }
+    }
+    ClassLoader loader = new URLClassLoader(urls.toArray(URL[]::new), Main.class.getClassLoader());
+    try {
+      ServiceLoader.load(TransportProvider.class, loader).forEach(provider -> {});
+      ServiceLoader.load(Driver.class, loader).forEach(driver -> {});
+    } catch (ServiceConfigurationError | LinkageError broken) {
+      throw unusable(program, broken);
+    }
+    return loader;
+  }
+
+  private static List<Path> jars(String entry) throws IOException {
+    if (entry.isBlank()) {
+      return List.of(); // never the working directory, as it would be for Java
+    }
+    Path path =
+        Path.of(
+            entry.endsWith(File.separator + "*") ? entry.substring(0, entry.length() - 1) : entry);
+    if (!Files.isDirectory(path)) {
+      return List.of(path);
+    }
+    try (Stream<Path> files = Files.list(path)) {
+      List<Path> jars = files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
+      if (jars.isEmpty()) {
+        throw new IOException("the folder has no jar");
+      }
+      return jars;
+    }
+  }
+
+  private static ParameterException unusable(CommandLine program, Error seen) {
+    return new ParameterException(
+        program,
+        "A jar of %s cannot be used: %s. Add the jars that it depends on".formatted(VARIABLE, seen),
+        seen);
+  }
+}
