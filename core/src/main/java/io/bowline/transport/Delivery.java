@@ -75,7 +75,7 @@ public interface Delivery {
 
   /**
    * The id of a message that Bowline did not send: the broker's own id if there is one, otherwise
-   * topic/lane/position.
+   * topic/lane/position. It must be unique across the lanes of the topic.
    */
   String nativeId();
 

@@ -13,7 +13,8 @@ import java.util.concurrent.CompletableFuture;
 public interface Transport extends AutoCloseable {
 
   /**
-   * The number of lanes of a topic, at least 1. May ask the broker; answers are cached.
+   * The number of lanes of a topic, at least 1. May ask the broker; an answer may be cached until a
+   * send or subscription finds that the topic was created again.
    *
    * @throws TransportException REFUSED if the topic does not exist, UNKNOWN if the broker did not
    *     answer in time

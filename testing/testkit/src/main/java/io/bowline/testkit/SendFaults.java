@@ -10,12 +10,15 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendReport;
 import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.Samples;
 import io.bowline.testkit.engine.scenario.SendReading;
 import io.bowline.testkit.engine.scenario.SendScenario;
 import io.bowline.testkit.engine.scenario.SendScenario.Keys;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
+import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -217,6 +220,26 @@ public abstract class SendFaults extends FaultConformance {
     scenario.sendUntilConfirmed(confirmed + 100);
     scenario.awaitEnded(fixture().patience());
     check(scenario);
+  }
+
+  /** Asks the transport itself, since the retry of a producer would hide a wrong verdict. */
+  @Test
+  final void aSendThatIsCutAfterItsWriteIsNotReportedAsUnstored() {
+    BrokerFault fault = fault(FaultKind.CUT_BEFORE_ANSWER);
+    Place place = env().place(1);
+    Transport transport = env().connect(throughProxy());
+    Member reader = env().worker(place);
+    env().awaitTexts(reader, env().sendUntilConfirmed(transport, place, 0, "warm"));
+    fault.strike();
+    var cut = transport.send(Samples.message(place.topic(), 0, "cut"));
+    // A client that needs another answer first does not write the message.
+    env().holdsWithin(confirm(), () -> reader.count("cut") > 0);
+    fault.heal();
+    if (!env().isConfirmed(cut) && env().failed(cut).verdict() != Verdict.UNKNOWN) {
+      env().awaitTexts(reader, env().sendUntilConfirmed(transport, place, 0, "later"));
+      assertEquals(
+          0, reader.count("cut"), "deliveries after the verdict " + env().failed(cut).verdict());
+    }
   }
 
   @Test

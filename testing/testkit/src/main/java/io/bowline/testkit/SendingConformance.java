@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -77,6 +78,30 @@ abstract class SendingConformance extends Conformance {
       assertEquals(0, got.lane());
       assertThrows(UnsupportedOperationException.class, () -> got.headers().put("x", "y"));
     }
+  }
+
+  /** An inbox skips a message whose id it knows, whatever lane it came by. */
+  @Test
+  final void messagesWithoutAStampHaveDifferentIdsInAllLanes() {
+    Place place = env().place(4);
+    IntStream.range(0, 80)
+        .mapToObj(
+            i -> new Outgoing("plain-" + i, place.topic(), i % 4, null, Map.of(), new byte[] {1}))
+        .map(env().transport()::send)
+        .toList()
+        .forEach(env()::confirmed);
+    Member member = env().worker(place);
+    LongSupplier ids =
+        () ->
+            member.arrivals().stream()
+                .map(one -> one.delivery().asReceived().id())
+                .distinct()
+                .count();
+    env()
+        .await(
+            "80 different ids, for which nativeId must be unique in the topic",
+            () -> ids.getAsLong() >= 80,
+            () -> ids.getAsLong() + " in " + member.arrivals().size() + " deliveries");
   }
 
   @Test

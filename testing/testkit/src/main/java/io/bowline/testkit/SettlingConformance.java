@@ -15,16 +15,22 @@ import io.bowline.testkit.engine.broker.AcceptOnRevoke;
 import io.bowline.testkit.engine.broker.Arrival;
 import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Member;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.DryRunning;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.Transports;
 import java.lang.invoke.MethodHandles;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests accepting and releasing deliveries, and leaving them unsettled. */
@@ -182,6 +188,40 @@ abstract class SettlingConformance extends SendingConformance {
     } else {
       env().awaitTexts(env().worker(place), "a");
     }
+  }
+
+  @Test
+  @Tag("long")
+  final void aDryRunLeavesItsMessages() {
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b");
+    try (Subscription subscription = env().subscribe(place)) {
+      subscription.capability(DryRunning.class).ifPresent(DryRunning::beginDryRun);
+      env().awaitDelivery(subscription);
+    }
+    env().awaitTexts(env().worker(place), "a", "b");
+  }
+
+  @Test
+  @Tag("long")
+  final void prefetchedMessagesAreTakenInOrderAndCanBeAccepted() {
+    Place place = env().place(1);
+    env().store(place, 0, "a", "b", "c");
+    try (Subscription subscription = env().subscribe(place)) {
+      Prefetching ahead =
+          subscription
+              .capability(Prefetching.class)
+              .orElseGet(() -> Assumptions.abort("This transport does not prefetch"));
+      env().awaitOne(subscription);
+      for (String text : List.of("b", "c")) {
+        List<Delivery> taken = ahead.takePrefetched(1);
+        Delivery next = taken.isEmpty() ? env().awaitDelivery(subscription) : taken.get(0);
+        assertTrue(taken.size() <= 1, "more were taken than requested");
+        assertEquals(text, new String(next.body(), StandardCharsets.UTF_8));
+        assertTrue(subscription.accept(next));
+      }
+    }
+    assertOnlySentinelIsLeft(place);
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.bowline.testkit.engine.broker.Environment.Place;
 import io.bowline.testkit.engine.broker.Member;
 import io.bowline.testkit.engine.broker.Round;
 import io.bowline.testkit.engine.broker.Samples;
+import io.bowline.testkit.engine.broker.SlowHandOver;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
@@ -129,6 +130,33 @@ abstract class SharingConformance extends SettlingConformance {
     for (Arrival arrival : env().seen()) {
       assertTrue(arrival.term().held(), () -> arrival + " came by a lane that was not assigned");
     }
+  }
+
+  @Test
+  final void aLaneHasOneOwnerDuringItsHandOver() {
+    Place place = env().place(2);
+    env().store(place, 0, "a");
+    env().store(place, 1, "b");
+    SlowHandOver first = new SlowHandOver(env());
+    Member second;
+    try (Subscription subscription = env().transport().subscribe(place.spec(), first)) {
+      Assumptions.assumeTrue(
+          subscription.holdsLanesAlone(), "Nothing to show: members share lanes");
+      env().awaitDelivery(subscription);
+      env().awaitDelivery(subscription);
+      second = env().holder(place);
+      // A broker that takes no lane from a living member hands over only when it leaves.
+      env()
+          .holdsWithin(
+              REBALANCE,
+              () -> {
+                subscription.poll(1, Duration.ofMillis(50));
+                return first.hasHandedOver() && !second.arrivals().isEmpty();
+              });
+      first.noteShared();
+    }
+    assertEquals(Set.of(), first.shared(), "lanes that two members owned at once");
+    env().awaitTexts(second, "a", "b");
   }
 
   @Test

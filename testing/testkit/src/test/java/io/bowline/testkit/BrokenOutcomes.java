@@ -90,6 +90,20 @@ final class BrokenOutcomes {
     }
   }
 
+  @CaughtBy("aSendThatIsCutAfterItsWriteIsNotReportedAsUnstored")
+  static final class ReportsACutAsNotStored extends Broken {
+    @Override
+    Transport broken(Transport healthy) {
+      return sending(
+          healthy,
+          (transport, message) ->
+              translated(
+                  transport.send(message),
+                  failure -> new TransportException(Verdict.NOT_STORED, "the connection was cut"),
+                  null));
+    }
+  }
+
   private static CompletableFuture<Receipt> refusesWhatWasCut(Transport transport, Outgoing sent) {
     return translated(
         transport.send(sent),

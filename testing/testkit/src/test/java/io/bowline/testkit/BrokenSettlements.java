@@ -4,12 +4,15 @@ package io.bowline.testkit;
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import io.bowline.testkit.Forwarding.Reading;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.DryRunning;
+import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -217,6 +220,44 @@ final class BrokenSettlements {
     }
   }
 
+  @CaughtBy("messagesWithoutAStampHaveDifferentIdsInAllLanes")
+  static final class CountsNativeIdsByLane extends BrokenKit {
+    @Override
+    Subscription broken(Subscription healthy) {
+      return new Altering(
+          healthy, real -> new Altered(real, real.attempt(), real.headers(), real.position()));
+    }
+  }
+
+  @CaughtBy({"aDryRunLeavesItsMessages", "prefetchedMessagesAreTakenInOrderAndCanBeAccepted"})
+  static final class AcceptsWhatItFetchesAhead extends BrokenKit {
+    @Override
+    Subscription broken(Subscription healthy) {
+      return new AcceptingAhead(healthy);
+    }
+  }
+
+  private static final class AcceptingAhead extends Reading implements DryRunning, Prefetching {
+    AcceptingAhead(Subscription healthy) {
+      super(healthy);
+    }
+
+    @Override
+    public void beginDryRun() {
+      takePrefetched(1);
+    }
+
+    @Override
+    public void reportDemand(boolean idle, Set<Integer> starved) {}
+
+    @Override
+    public List<Delivery> takePrefetched(int max) {
+      List<Delivery> taken = healthy.poll(max, Duration.ZERO);
+      taken.forEach(healthy::accept);
+      return taken;
+    }
+  }
+
   private static final class Altering extends Reading {
     private final Subscription real;
     private final Function<Delivery, Delivery> alter;
@@ -243,7 +284,8 @@ final class BrokenSettlements {
     }
   }
 
-  private record Altered(Delivery counted, int attempt, Map<String, String> headers)
+  private record Altered(
+      Delivery counted, int attempt, Map<String, String> headers, String nativeId)
       implements Delivery {
     @Override
     public String topic() {
@@ -270,9 +312,8 @@ final class BrokenSettlements {
       return counted.position();
     }
 
-    @Override
-    public String nativeId() {
-      return counted.nativeId();
+    Altered(Delivery counted, int attempt, Map<String, String> headers) {
+      this(counted, attempt, headers, counted.nativeId());
     }
   }
 }

@@ -12,6 +12,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,6 +39,30 @@ final class BrokenSharing {
         @Override
         public List<Delivery> poll(int max, Duration timeout) {
           return lost.isEmpty() ? healthy.poll(max, timeout) : List.of();
+        }
+      };
+    }
+  }
+
+  @CaughtBy("aLaneHasOneOwnerDuringItsHandOver")
+  static final class HandsOverBeforeRevoking extends BrokenKit {
+    @Override
+    Subscription broken(SubscriptionSpec spec, LaneListener lanes, Transport healthy) {
+      Set<Integer> given = new HashSet<>();
+      LaneListener listener =
+          new Forwarding(lanes) {
+            @Override
+            public void revoking(Set<Integer> leaving) {
+              given.addAll(leaving);
+            }
+          };
+      return new Reading(healthy.subscribe(spec, listener)) {
+        @Override
+        public List<Delivery> poll(int max, Duration timeout) {
+          List<Delivery> polled = healthy.poll(max, timeout);
+          lanes.revoking(Set.copyOf(given));
+          given.clear();
+          return polled;
         }
       };
     }
