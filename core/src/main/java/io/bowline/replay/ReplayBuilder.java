@@ -35,7 +35,10 @@ public final class ReplayBuilder {
   /** The default {@link #quiet}: 10 s. */
   public static final Duration DEFAULT_QUIET = Duration.ofSeconds(10);
 
-  /** The most dead letters that a dry run reads where it must join a group: 10,000. */
+  /**
+   * The most dead letters that a dry run reads where it must join a group: 10,000. On RabbitMQ it
+   * reads up to 250,000.
+   */
   public static final int MAX_DRY_RUN_LETTERS = 10_000;
 
   /**

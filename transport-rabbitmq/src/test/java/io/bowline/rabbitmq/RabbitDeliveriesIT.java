@@ -4,6 +4,7 @@ package io.bowline.rabbitmq;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +16,7 @@ import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.Gap;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment.Diary;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
@@ -32,6 +34,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -67,6 +70,46 @@ class RabbitDeliveriesIT {
   void close() {
     bowline.close();
     env.close();
+  }
+
+  /** A look at some of the letters that another look returned must not put them behind the rest. */
+  @Test
+  void allDeadLettersAreListedAndKeepTheirOrder() throws Exception {
+    int count = Boolean.getBoolean("bowline.long") ? 60_000 : 5_000;
+    String dead = env.topic();
+    bowline.admin().ensure(TopicSpec.of(dead).lanes(1).groups(TopicSpec.replayGroup("g")));
+    List<String> ids = IntStream.range(0, count).mapToObj(i -> "letter-" + i).toList();
+    var channel = env.plainChannel();
+    channel.confirmSelect();
+    for (String id : ids) {
+      var properties =
+          RabbitEnvironment.persistent(id)
+              .builder()
+              .headers(Map.of(DeadLetterHeaders.GROUP, "g", DeadLetterHeaders.TOPIC, "orders"));
+      channel.basicPublish(
+          dead,
+          "0",
+          properties.build(),
+          String.format("%-1000s", id).getBytes(StandardCharsets.UTF_8));
+    }
+    channel.waitForConfirmsOrDie(Patience.limit().toMillis());
+
+    var summary = bowline.replay(dead, "g").summary(Patience.limit());
+    assertTrue(summary.complete(), summary::toString);
+    assertEquals(count, summary.letters());
+    for (int limit : List.of(3, count)) {
+
+      List<String> listed = new ArrayList<>();
+      bowline
+          .replay(dead, "g")
+          .limit(limit)
+          .read(Patience.limit(), letter -> listed.add(letter.text().strip()));
+      assertIterableEquals(ids.subList(0, limit), listed);
+    }
+
+    List<String> discarded = new ArrayList<>();
+    bowline.replay(dead, "g").all().discard(Patience.limit(), discarded::add);
+    assertEquals(count, discarded.size());
   }
 
   @Test

@@ -74,11 +74,14 @@ final class MemberCursor implements BacklogCursor, LaneListener {
 
   @Override
   public List<Delivery> next(Duration wait) {
-    int room = (int) Math.min(BATCH, limits.maxUnacknowledged() - countdown.passed());
+    // A prefetch is a limit of its own. Other members may keep each unsettled letter in memory.
+    Optional<Prefetching> prefetching = subscription.capability(Prefetching.class);
+    int room =
+        prefetching.isPresent()
+            ? BATCH
+            : (int) Math.min(BATCH, limits.maxUnacknowledged() - countdown.passed());
     requireMore(room);
-    subscription
-        .capability(Prefetching.class)
-        .ifPresent(ahead -> ahead.reportDemand(true, Set.copyOf(lanes)));
+    prefetching.ifPresent(ahead -> ahead.reportDemand(true, Set.copyOf(lanes)));
     List<Delivery> fresh = new ArrayList<>();
     for (Delivery delivery : subscription.poll(room, wait)) {
       lastHeard = time.now();

@@ -19,6 +19,7 @@ import io.bowline.rabbitmq.engine.receive.SpillFiles.Spilled;
 import io.bowline.rabbitmq.engine.topology.QueueKind;
 import io.bowline.rabbitmq.engine.topology.QueueKind.Replacement;
 import io.bowline.rabbitmq.engine.topology.RabbitMessages;
+import io.bowline.transport.TopicSpec;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -93,6 +94,10 @@ public final class ConsumeChannel {
 
     String queue(int lane) {
       return named.orElseGet(() -> RabbitNames.queue(topic, group, lane));
+    }
+
+    boolean isOfReplay() {
+      return group.endsWith(TopicSpec.replayGroup(""));
     }
 
     String members() {

@@ -7,7 +7,6 @@ import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
 import io.bowline.rabbitmq.engine.topology.QueueFacts;
 import io.bowline.rabbitmq.engine.topology.QueueKind;
-import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.List;
@@ -31,7 +30,7 @@ record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
   /** Checks the queues of a replay's group, and no others; waits for the management API. */
   static DryRunCheck of(
       ConsumeTarget target, Version server, Supplier<Fact<List<QueueFacts>>> management) {
-    if (!target.group().endsWith(TopicSpec.replayGroup(""))) {
+    if (!target.isOfReplay()) {
       return PASSED;
     }
     Fact<List<QueueFacts>> facts = ask(management);

@@ -133,7 +133,7 @@ final class LaneConsumer {
     }
     boolean continues;
     if (window.isFull()) {
-      continues = roundTrip < SLOW_LINK && collectMore();
+      continues = (roundTrip < SLOW_LINK || limit.collectingStep() > 0) && collectMore();
     } else if (announced > 0) {
       continues = Math.min(now - arrivedAt, now - creditedAt) < ANNOUNCED_WITHIN;
     } else {
@@ -150,6 +150,10 @@ final class LaneConsumer {
     // A queue that answers late is reported as empty and without consumers.
     boolean empty = queue.getMessageCount() == 0 && queue.getConsumerCount() > 0;
     announce(queue.getMessageCount());
+    int letters = limit.collectingStep();
+    if (letters > 0) {
+      return !empty && extend(letters, Integer.MAX_VALUE);
+    }
     int most = limit.mostCollected();
     int step = Math.min(Math.max(least, window.collected() / 2), Math.max(limit.most(), most / 2));
     return !empty && extend(step, most);
@@ -164,6 +168,12 @@ final class LaneConsumer {
   void adapt(int lane, PollDemand demand, long now) throws IOException {
     if (replacement == Replacement.NEVER || outgrown || window.collected() > 0) {
       filling = false;
+      return;
+    }
+    if (limit.looks()) {
+      if (window.isExhausted()) {
+        extend(lookingStep(), Integer.MAX_VALUE);
+      }
       return;
     }
     boolean paused = demand.room().applyAsInt(lane) == 0;
@@ -190,6 +200,10 @@ final class LaneConsumer {
       fillingSince = wasFilling ? fillingSince : now;
       filling = true;
     }
+  }
+
+  private int lookingStep() {
+    return window.takesAnotherLookingConsumer() ? limit.lookingStep(window.sorts()) : 0;
   }
 
   private int wanted(boolean idle, boolean paused, long now) {
@@ -219,7 +233,11 @@ final class LaneConsumer {
   /** The limit that keeps the queue from delivering more before a message is accepted, if any. */
   Optional<String> limitReached() {
     boolean fixed = replacement == Replacement.NEVER;
-    boolean grows = !fixed && window.unsettled() < most() && window.takesAnotherConsumer();
+    boolean grows =
+        !fixed
+            && (limit.looks()
+                ? lookingStep() > 0
+                : window.unsettled() < most() && window.takesAnotherConsumer());
     if (grows || !window.isExhausted()) {
       return Optional.empty();
     }

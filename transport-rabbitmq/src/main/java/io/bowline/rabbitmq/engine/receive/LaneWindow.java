@@ -95,6 +95,15 @@ final class LaneWindow {
     return present.accepted > 0 && 4 * present.accepted >= present.prefetch - taken;
   }
 
+  boolean sorts() {
+    return sorts;
+  }
+
+  /** Leaves some consumers unused, since the next member may need more to collect as much. */
+  boolean takesAnotherLookingConsumer() {
+    return consumers.size() < MOST_CONSUMERS - 3;
+  }
+
   boolean takesAnotherConsumer() {
     return consumers.size() < MOST_CONSUMERS;
   }

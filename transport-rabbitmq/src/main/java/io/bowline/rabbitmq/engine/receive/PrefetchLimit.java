@@ -2,7 +2,7 @@
 package io.bowline.rabbitmq.engine.receive;
 
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +16,7 @@ final class PrefetchLimit {
   static final long MOST_BYTES = 32L << 20;
 
   /** What a smaller message counts as, since its objects take about that much memory. */
-  private static final int SMALLEST = 1 << 10;
+  static final int SMALLEST = 1 << 10;
 
   /** Shared by all lanes: a message for each handler of a consumer with default settings. */
   private static final int FIRST = 16;
@@ -29,6 +29,7 @@ final class PrefetchLimit {
   private final long share;
   private final List<Lane> lanes;
   private final SpillFiles files;
+  private @Nullable LetterLimit letters;
   private volatile long waiting;
 
   /**
@@ -40,7 +41,7 @@ final class PrefetchLimit {
     this.usual = Math.min(usual, Math.max(1, USUAL_TOTAL / lanes));
     this.most = most;
     this.share = MOST_BYTES / lanes;
-    this.lanes = Stream.generate(Lane::new).limit(lanes).toList();
+    this.lanes = IntStream.range(0, lanes).mapToObj(Lane::new).toList();
   }
 
   SpillFiles files() {
@@ -51,9 +52,9 @@ final class PrefetchLimit {
     return lanes.get(lane);
   }
 
-  /** The most messages of all lanes together. */
-  int total() {
-    return (int) Math.min(MOST_BYTES / SMALLEST, (long) most * lanes.size());
+  /** Applies further limits, to queues of dead letters. Call it before any lane is consumed. */
+  void widen(LetterLimit wider) {
+    letters = wider;
   }
 
   /** How to stop the lane that is furthest above its share; null if none can be. */
@@ -74,6 +75,26 @@ final class PrefetchLimit {
     private volatile long largest = SMALLEST;
     private volatile long waiting;
     private @Nullable Runnable stop;
+    private final int number;
+
+    private Lane(int number) {
+      this.number = number;
+    }
+
+    /** Whether this member looks at all dead letters. */
+    boolean looks() {
+      return letters != null && letters.looks();
+    }
+
+    /** How many more letters a look may request; not positive at its limit. */
+    int lookingStep(boolean spills) {
+      return letters == null ? 0 : Math.min(letters.step(number, spills), letters.left(number));
+    }
+
+    /** How many more returned letters to request; 0 if {@link #mostCollected} applies. */
+    int collectingStep() {
+      return letters != null && letters.collectsAll() ? letters.step(number, true) : 0;
+    }
 
     /** The most unsettled messages. */
     int most() {
@@ -122,6 +143,9 @@ final class PrefetchLimit {
 
     /** Records the size of a message. Called by one thread at a time. */
     void observed(int bytes) {
+      if (letters != null) {
+        letters.arrived(number, bytes);
+      }
       long before = largest;
       largest = Math.max(Math.max(SMALLEST, bytes), before - before / 64);
     }
@@ -156,6 +180,9 @@ final class PrefetchLimit {
 
     /** Its channel has ended, with all waiting messages. */
     void ended() {
+      if (letters != null) {
+        letters.ended(number);
+      }
       synchronized (PrefetchLimit.this) {
         add(-waiting);
         stop = null;

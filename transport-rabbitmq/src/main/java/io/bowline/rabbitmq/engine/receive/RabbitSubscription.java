@@ -57,6 +57,7 @@ public final class RabbitSubscription
   private final LaneListener listener;
   private final Signal signal = new Signal();
   private final LaneShares shares;
+  private final LetterLimit letters;
   private final GroupMembers members;
   private final OncePerMinute warnings = new OncePerMinute();
   private final long clockStart = System.nanoTime();
@@ -99,6 +100,10 @@ public final class RabbitSubscription
     this.deletedQueues = new DeletedQueues(target, listener);
     PrefetchLimit limit =
         new PrefetchLimit(target.usualPrefetch(), target.mostPrefetch(), target.lanes(), files);
+    this.letters = new LetterLimit(target.lanes(), files);
+    if (target.isOfReplay()) {
+      limit.widen(letters);
+    }
     this.shares = new LaneShares(target, consuming, signal, limit, deliveryLimits);
     shares.spread(reservation.forLanes());
     this.members = new GroupMembers(target.members(), consuming, signal);
@@ -127,6 +132,7 @@ public final class RabbitSubscription
   @Override
   public void beginDryRun() {
     dryRun.enforce();
+    letters.beginLook();
   }
 
   private void openAll(Connection connection) throws IOException {

@@ -60,6 +60,10 @@ public final class SpillFiles {
     this.mostBytes = mostBytes;
   }
 
+  long mostBytes() {
+    return mostBytes;
+  }
+
   /** Whether half as much again as the files hold would fit. */
   boolean hasRoom() {
     return mostBytes > 0 && !nearlyFull && System.nanoTime() - refusedUntil >= 0;
