@@ -23,4 +23,13 @@ public interface GroupStarting {
    *     not exist; UNKNOWN if the broker did not answer
    */
   boolean start(SubscriptionSpec spec, Optional<Instant> time);
+
+  /**
+   * Whether {@code ensure} on this connection has named the group, and so has given it a position
+   * that {@link #start} cannot change. A consumer then warns that its start has no effect. Does not
+   * wait. The default is false.
+   */
+  default boolean isPlacedByEnsure(SubscriptionSpec spec) {
+    return false;
+  }
 }

@@ -145,6 +145,7 @@ final class RabbitTransport implements Transport, GroupStarting, HeaderCodec {
     boolean byTags = groups.mayCreate(spec.topic(), spec.group()) && bindings.markIfNew();
     List<QueueKind> queues =
         groups.ensure(spec.topic(), spec.group(), topic, byTags ? Keys.NONE : Keys.ALL);
+    groups.late().subscribed(spec);
     boolean filtered = bindings.extend(queues.get(0));
     Membership membership =
         new Membership(
@@ -209,6 +210,11 @@ final class RabbitTransport implements Transport, GroupStarting, HeaderCodec {
   }
 
   @Override
+  public boolean isPlacedByEnsure(SubscriptionSpec spec) {
+    return admin.ensured().contains(spec);
+  }
+
+  @Override
   public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
     if (time.isPresent()) {
       throw new TransportException(
@@ -216,6 +222,7 @@ final class RabbitTransport implements Transport, GroupStarting, HeaderCodec {
           "Group %s of topic %s cannot start at %s: RabbitMQ keeps no messages for a group before its queues exist. Use fromNewest(), or create the group earlier by ensure"
               .formatted(spec.group(), spec.topic(), time.get()));
     }
+    groups.late().startsAtNewest(spec);
     // The subscription creates missing queues, which begin with the next message.
     int lanes = lanes(spec.topic());
     RabbitNames.check(spec.topic(), spec.group());

@@ -5,12 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.BuiltinExchangeType;
 import com.rabbitmq.client.Channel;
+import io.bowline.Bowline;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment.Diary;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
@@ -18,6 +20,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.io.IOException;
@@ -29,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -340,6 +344,31 @@ final class RabbitReceivingIT {
       assertEquals("plain", RabbitEnvironment.text(RabbitEnvironment.next(subscription)));
       env.confirmed(env.message(0, "ours"));
       assertEquals("ours", RabbitEnvironment.text(RabbitEnvironment.next(subscription)));
+    }
+  }
+
+  @Test
+  void aProgramIsWarnedOnlyWhereAnotherBrokerWouldActDifferently() {
+    String topic = env.topic();
+    try (CapturedLog log = CapturedLog.begin();
+        Bowline bowline = Patience.connect(env.server().address())) {
+      Supplier<List<String>> warnings =
+          () -> log.with(topic).stream().filter(line -> line.startsWith("WARN")).toList();
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(1).groups("named"));
+      bowline.consumer(topic, "named").start(message -> {}).close();
+      bowline.consumer(topic, "newest").fromNewest().start(message -> {}).close();
+      assertEquals(List.of(), warnings.get());
+
+      bowline.consumer(topic, "named").fromNewest().start(message -> {}).close();
+      bowline.consumer(topic, "late").start(message -> {}).close();
+      bowline.consumer(topic, "late").start(message -> {}).close();
+      bowline.admin().ensure(TopicSpec.of(topic + "-unread").lanes(1));
+      assertLinesMatch(
+          List.of(
+              ".*Group named .* does not start at the newest.*",
+              ".*Group late .* does not receive earlier messages.*",
+              ".*-unread was created without a group.*"),
+          warnings.get());
     }
   }
 }

@@ -40,6 +40,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Instant;
 import java.util.List;
@@ -66,6 +67,7 @@ final class RocketTransport implements Transport, GroupStarting {
   private final ConsumingConnection connection;
   private final ConcurrentMap<String, Integer> lanes = new ConcurrentHashMap<>();
   private final TopicRoutes routes;
+  private final EnsuredGroups ensured = new EnsuredGroups();
   private volatile boolean closed;
 
   private RocketTransport(RocketSettings settings, RocketClient client, TopicAdmin admin) {
@@ -227,6 +229,11 @@ final class RocketTransport implements Transport, GroupStarting {
   }
 
   @Override
+  public boolean isPlacedByEnsure(SubscriptionSpec spec) {
+    return ensured.contains(spec);
+  }
+
+  @Override
   public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
     lanes(spec.topic()); // refuses a missing topic
     return admin.start(RocketNames.topic(spec.topic()), RocketNames.group(spec.group()), time);
@@ -246,6 +253,7 @@ final class RocketTransport implements Transport, GroupStarting {
         routes.lookUp(RocketNames.topic(spec.topic())); // records its masters
         sender.saw(spec.topic());
         lanes.put(spec.topic(), spec.lanes());
+        ensured.add(spec);
       }
       return found;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import io.bowline.transport.GroupStarting;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.engine.Capabilities;
@@ -32,10 +33,18 @@ public record GroupStart(Optional<Instant> time) {
               .formatted(spec.group(), spec.topic(), time.get()));
     }
     String where = time.map(Instant::toString).orElse("the newest message");
-    if (Capabilities.groupStarting(transport)
-        .start(spec, time.map(at -> at.isBefore(Instant.EPOCH) ? Instant.EPOCH : at))) {
+    GroupStarting starting = Capabilities.groupStarting(transport);
+    if (starting.start(spec, time.map(at -> at.isBefore(Instant.EPOCH) ? Instant.EPOCH : at))) {
       log.info(
           "Group {} is new on topic {}, and starts at {}: earlier messages are skipped",
+          spec.group(),
+          spec.topic(),
+          where);
+    } else if (starting.isPlacedByEnsure(spec)) {
+      log.warn(
+          "Group {} of {} does not start at {}: on this broker it receives every message since"
+              + " ensure or bowline.topics first named it. Leave the group out there, or remove its"
+              + " start position",
           spec.group(),
           spec.topic(),
           where);

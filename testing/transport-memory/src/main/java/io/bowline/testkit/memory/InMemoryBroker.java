@@ -32,6 +32,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A member that does not poll for 10 s is removed; {@code memory://tests?lease.ms=500} changes
  * that time for the members of one transport.
+ *
+ * <p>With {@code memory://tests?limits=kafka}, a connection meets the default limits of that broker
+ * on names and sizes, in place of {@link #MESSAGE_LIMIT}. The other values are {@code rabbitmq},
+ * which also keeps messages only for existing groups, {@code rocketmq} and {@code all}.
  */
 public final class InMemoryBroker {
   /**

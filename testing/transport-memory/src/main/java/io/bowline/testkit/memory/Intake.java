@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.memory;
 
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -28,7 +32,7 @@ final class Intake {
   private final InMemoryBroker broker;
   private final ThreadPoolExecutor thread;
   private long generation;
-  private int messageLimit = InMemoryBroker.MESSAGE_LIMIT;
+  private OptionalInt messageLimit = OptionalInt.empty();
   private int failing;
   private Verdict failure = Verdict.UNKNOWN;
   private int cutting;
@@ -69,7 +73,7 @@ final class Intake {
   }
 
   void limitMessages(int bytes) {
-    messageLimit = bytes;
+    messageLimit = OptionalInt.of(bytes);
   }
 
   CompletableFuture<Receipt> send(MemoryTransport from, Outgoing message, Duration timeout) {
@@ -123,7 +127,23 @@ final class Intake {
     if (message.lane() < 0 || message.lane() >= topic.lanes.size()) {
       return () -> sending.fail(Verdict.REFUSED, "it has " + topic.lanes.size() + " lanes");
     }
-    int limit = messageLimit;
+    Set<BrokerLimits> brokers = sending.from().limits();
+    for (BrokerLimits real : brokers) {
+      Optional<String> refusal = real.refusal(message);
+      if (refusal.isPresent()) {
+        return () -> sending.refuseMessage(refusal.get());
+      }
+    }
+    if (sending.from().keepsNoHistory()
+        && topic.groups.isEmpty()
+        && !message.headers().containsKey(DeadLetterHeaders.TOPIC)) {
+      return () ->
+          sending.fail(
+              Verdict.NOT_STORED,
+              "RabbitMQ would not store it before the topic has a group; name one in ensure");
+    }
+    int limit =
+        messageLimit.orElse(brokers.isEmpty() ? InMemoryBroker.MESSAGE_LIMIT : Integer.MAX_VALUE);
     if (sending.bytes() > limit) {
       return () -> sending.refuseMessage("larger than " + limit + " bytes");
     }

@@ -20,6 +20,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -38,11 +40,14 @@ import java.util.function.Supplier;
 /** A client of an {@link InMemoryBroker}. */
 final class MemoryTransport implements Transport, GroupStarting {
   private static final String LEASE = "lease.ms";
+  private static final String LIMITS = "limits";
   private static final Duration DEFAULT_LEASE = Duration.ofSeconds(10);
 
   private final InMemoryBroker broker;
   private final TransportConfig config;
   private final Duration lease;
+  private final Set<BrokerLimits> limits;
+  private final EnsuredGroups ensured = new EnsuredGroups();
   private final Map<Long, CompletableFuture<Receipt>> inFlight = new ConcurrentHashMap<>();
   private final AtomicLong sends = new AtomicLong();
   private final ConsumingConnection consuming;
@@ -54,6 +59,8 @@ final class MemoryTransport implements Transport, GroupStarting {
     this.broker = broker;
     this.config = config;
     this.lease = lease;
+    String brokers = config.properties().get(LIMITS);
+    this.limits = brokers == null ? Set.of() : BrokerLimits.parse(brokers);
     this.consuming = new ConsumingConnection(config.events());
     this.growth = Optional.of(new MemoryGrowth(this, broker));
   }
@@ -68,9 +75,10 @@ final class MemoryTransport implements Transport, GroupStarting {
 
   private static Duration lease(TransportConfig config) {
     for (String name : config.properties().keySet()) {
-      if (!name.equals(LEASE)) {
+      if (!name.equals(LEASE) && !name.equals(LIMITS)) {
         throw new TransportException(
-            Verdict.REFUSED, "Property " + name + ": the in-memory broker knows only " + LEASE);
+            Verdict.REFUSED,
+            "Property " + name + ": the in-memory broker knows only " + LEASE + " and " + LIMITS);
       }
     }
     String millis = config.properties().getOrDefault(LEASE, "" + DEFAULT_LEASE.toMillis());
@@ -107,14 +115,24 @@ final class MemoryTransport implements Transport, GroupStarting {
     MemorySubscription subscription =
         answered(
             "Subscribing to " + spec.topic(),
-            () ->
-                new MemorySubscription(
-                    this, broker.existing(spec.topic()).group(spec.group()), lanes));
+            () -> new MemorySubscription(this, group(spec.topic(), spec.group()), lanes));
     return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
   }
 
   @Override
+  public boolean isPlacedByEnsure(SubscriptionSpec spec) {
+    return ensured.contains(spec);
+  }
+
+  @Override
   public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
+    checkNames(spec.topic(), spec.group());
+    if (time.isPresent() && keepsNoHistory()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "RabbitMQ would refuse to start group %s at a time, since it keeps no history. Use fromNewest()"
+              .formatted(spec.group()));
+    }
     return answered(
         "Starting group " + spec.group(),
         () -> broker.existing(spec.topic()).start(spec.group(), time));
@@ -186,6 +204,8 @@ final class MemoryTransport implements Transport, GroupStarting {
   }
 
   private Provisioning provided(TopicSpec spec, Mode mode) {
+    checkNames(spec.topic(), "");
+    spec.groups().forEach(group -> checkNames(spec.topic(), group));
     List<Part> parts = new ArrayList<>();
     Topic found = broker.find(spec.topic());
     String wanted = spec.lanes() + " lanes";
@@ -211,7 +231,8 @@ final class MemoryTransport implements Transport, GroupStarting {
     if (broker.find(spec.topic()) == null) {
       broker.create(spec.topic(), spec.lanes());
     }
-    spec.groups().forEach(broker.existing(spec.topic())::group);
+    spec.groups().forEach(group -> group(spec.topic(), group));
+    ensured.add(spec);
   }
 
   @Override
@@ -235,6 +256,30 @@ final class MemoryTransport implements Transport, GroupStarting {
   @Override
   public String toString() {
     return broker.address();
+  }
+
+  Set<BrokerLimits> limits() {
+    return limits;
+  }
+
+  /** Whether a message reaches only the groups that exist when it is sent. */
+  boolean keepsNoHistory() {
+    return limits.contains(BrokerLimits.RABBITMQ);
+  }
+
+  private void checkNames(String topic, String group) {
+    limits.forEach(real -> real.checkNames(topic, group));
+  }
+
+  /** Returns a group, creating it if necessary. The caller holds the broker's lock. */
+  private Group group(String topic, String name) {
+    checkNames(topic, name);
+    Topic found = broker.existing(topic);
+    // On RabbitMQ, the group of a replay is created before the first dead letter.
+    if (keepsNoHistory() && !name.endsWith(TopicSpec.replayGroup(""))) {
+      found.start(name, Optional.empty());
+    }
+    return found.group(name);
   }
 
   boolean isOf(InMemoryBroker other) {

@@ -25,6 +25,7 @@ import io.bowline.transport.Provisioning.Part.State;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.EnsuredGroups;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -33,6 +34,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates topics and counts their backlog. The first step of creating a topic is a claim: an
@@ -41,6 +44,9 @@ import java.util.stream.IntStream;
  * messages, so that a client which finds it finds all lanes. Thread-safe.
  */
 public final class RabbitAdmin implements BrokerAdmin {
+  private static final Logger log = LoggerFactory.getLogger(RabbitAdmin.class);
+
+  private final EnsuredGroups ensured = new EnsuredGroups();
   private final RabbitTopics topics;
   private final GroupQueues groups;
   private final RabbitAudit audit;
@@ -68,7 +74,21 @@ public final class RabbitAdmin implements BrokerAdmin {
         parts.addAll(provided(spec.topic(), group, topic, mode));
       }
     }
+    if (mode == Mode.MAKE) {
+      ensured.add(spec);
+    }
+    if (topic.isNew() && spec.groups().isEmpty()) {
+      log.warn(
+          "Topic {} was created without a group. RabbitMQ stores a message only for existing"
+              + " groups, so sends fail until there is one. Name the groups in ensure or"
+              + " bowline.topics",
+          spec.topic());
+    }
     return new Provisioning(spec.topic(), topic.kind().lanes(), parts);
+  }
+
+  public EnsuredGroups ensured() {
+    return ensured;
   }
 
   @Override

@@ -67,6 +67,7 @@ public final class GroupQueues {
   private final RabbitTopics topics;
   private final Optional<Duration> expiry;
   private final QueueMapping mapping;
+  private final LateGroups late = new LateGroups();
   private final OncePerMinute warnings = new OncePerMinute();
 
   /** Queues on exchanges that Bowline did not create, each with whether it was created here. */
@@ -137,6 +138,10 @@ public final class GroupQueues {
     return provided.kinds();
   }
 
+  public LateGroups late() {
+    return late;
+  }
+
   /** False if its first queue is one that {@link #requireKnownBindings} would not create. */
   public boolean mayCreate(String topic, String group) {
     return created.getOrDefault(RabbitNames.queue(topic, group, 0), true);
@@ -163,8 +168,15 @@ public final class GroupQueues {
   /** Adds a group to an existing topic. New queues of a replay are first marked as late. */
   private Provided add(String topic, String group, Topic kind, Keys keys) {
     RabbitNames.check(topic, group);
-    if (!group.endsWith(TopicSpec.replayGroup(""))
-        || missing(topic, group, kind.lanes()).isEmpty()) {
+    if (!group.endsWith(TopicSpec.replayGroup(""))) {
+      Provided provided = provide(topic, group, kind, Mode.MAKE, keys);
+      // The owner of a foreign exchange knows RabbitMQ, and expects no history.
+      if (kind.ours() && provided.parts().stream().allMatch(part -> part.state() == State.MADE)) {
+        late.added(topic, group);
+      }
+      return provided;
+    }
+    if (missing(topic, group, kind.lanes()).isEmpty()) {
       return provide(topic, group, kind, Mode.MAKE, keys);
     }
     String marker = RabbitNames.late(topic, group);

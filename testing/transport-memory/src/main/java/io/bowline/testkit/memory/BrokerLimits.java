@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.memory;
+
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** What a real broker refuses with its default settings. */
+enum BrokerLimits {
+  KAFKA("Kafka") {
+    @Override
+    @Nullable String ruleForNames(String topic, String group) {
+      return topic.matches("(?!\\.{1,2}$)[\\w.-]{1,249}")
+          ? null
+          : "a topic's name has at most 249 letters, digits, '.', '_' and '-'";
+    }
+
+    @Override
+    @Nullable String ruleFor(Outgoing message) {
+      long size = message.body().length + headerBytes(message) + KAFKA_FRAMING;
+      // The transport compresses a dead letter that its headers have made too large.
+      return size <= MIB || message.headers().containsKey(DeadLetterHeaders.TOPIC)
+          ? null
+          : "body, key and headers take at most 1 MiB together";
+    }
+  },
+
+  RABBITMQ("RabbitMQ") {
+    @Override
+    @Nullable String ruleForNames(String topic, String group) {
+      if (topic.matches("amq\\..*|.*\\.(lanes|lane-\\d+)")) {
+        return "a topic's name does not begin with amq. or end in .lanes or .lane-<number>";
+      }
+      return bytes(topic + "." + group.replaceAll("[.%]", "%2E") + ".members") <= 255
+          ? null
+          : "topic and group take at most 246 bytes together";
+    }
+
+    @Override
+    @Nullable String ruleFor(Outgoing message) {
+      if (message.body().length > 16 * MIB) {
+        return "a body takes at most 16 MiB";
+      }
+
+      return headerBytes(message) <= 128 * KIB ? null : "key and headers take at most 128 KiB";
+    }
+  },
+
+  ROCKETMQ("RocketMQ") {
+    @Override
+    @Nullable String ruleForNames(String topic, String group) {
+      return topic.replace(".", "--").matches("[\\w-]{1,127}")
+              && group.replace(".", "--").matches("[\\w-]{0,120}")
+          ? null
+          : "names consist of letters, digits, '.', '_' and '-': at most 127 for a topic and 120"
+              + " for a group, where a dot counts twice";
+    }
+
+    @Override
+    @Nullable String ruleFor(Outgoing message) {
+      if (message.body().length > 4 * MIB) {
+        return "a body takes at most 4 MiB";
+      }
+      String tag = message.tag();
+      if (tag != null && tag.contains("|")) {
+        return "a tag has no '|'";
+      }
+      int headers = message.headers().size() + (message.key() == null ? 0 : 1);
+      return headers <= 128 && headerBytes(message) <= 16 * KIB
+          ? null
+          : "there are at most 128 headers, which take at most 16 KiB with the key";
+    }
+  };
+
+  private static final int KIB = 1 << 10;
+  private static final int MIB = 1 << 20;
+
+  /** About what a batch and its only record add, in bytes. */
+  private static final int KAFKA_FRAMING = 100;
+
+  private final String broker;
+
+  BrokerLimits(String broker) {
+    this.broker = broker;
+  }
+
+  /** The rule that these names break, or null. The group is empty if there is none. */
+  abstract @Nullable String ruleForNames(String topic, String group);
+
+  /** The rule that a message breaks, or null. */
+  abstract @Nullable String ruleFor(Outgoing message);
+
+  /** Reads the value of the property {@code limits}. */
+  static Set<BrokerLimits> parse(String names) {
+    if (names.equals("all")) {
+      return EnumSet.allOf(BrokerLimits.class);
+    }
+    Set<BrokerLimits> named = EnumSet.noneOf(BrokerLimits.class);
+    for (String name : names.split(",", -1)) {
+      try {
+        named.add(valueOf(name.strip().toUpperCase(Locale.ROOT)));
+      } catch (IllegalArgumentException unknown) {
+        throw new TransportException(
+            Verdict.REFUSED,
+            "Property limits names no broker by '%s': write kafka, rabbitmq or rocketmq, several with commas, or all"
+                .formatted(name),
+            unknown);
+      }
+    }
+    return named;
+  }
+
+  void checkNames(String topic, String group) {
+    String rule = ruleForNames(topic, group);
+    if (rule != null) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "%s would refuse topic '%s'%s: %s"
+              .formatted(
+                  broker, topic, group.isEmpty() ? "" : " with group '" + group + "'", rule));
+    }
+  }
+
+  Optional<String> refusal(Outgoing message) {
+    return Optional.ofNullable(ruleFor(message))
+        .map(rule -> broker + " would refuse it with its default settings: " + rule);
+  }
+
+  private static long headerBytes(Outgoing message) {
+    return bytes(message.key())
+        + message.headers().entrySet().stream()
+            .mapToLong(header -> bytes(header.getKey()) + bytes(header.getValue()))
+            .sum();
+  }
+
+  private static long bytes(@Nullable String text) {
+    return text == null ? 0 : text.getBytes(StandardCharsets.UTF_8).length;
+  }
+}
