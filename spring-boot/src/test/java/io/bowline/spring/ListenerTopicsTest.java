@@ -131,6 +131,19 @@ final class ListenerTopicsTest {
   }
 
   @Test
+  void oneLineSaysWhatIsReadAndPromised() {
+    try (ConnectionLog log = new ConnectionLog()) {
+      new Billing(Matching.class)
+          .run(
+              context ->
+                  assertThat(log.all())
+                      .containsOnlyOnce(
+                          "Consumer billing of orders started: at-least-once delivery, order per"
+                              + " key, concurrency 16, dead letters to orders.dead"));
+    }
+  }
+
+  @Test
   void mistakesEndTheStart() {
     several(Several.class, Single.class).with("single=refunds").isRefused("also reads refunds");
     several(Matching.class, Single.class).with("single=orders").isRefused("also reads orders");

@@ -162,7 +162,7 @@ final class PortedListenersIT {
             Patience.until(
                 "one is dead",
                 () -> broker.admin().backlog(topic + "-dead", "billing.replay").messages() == 1);
-            broker.replay(topic + "-dead", "billing").run(Patience.limit());
+            broker.replay(topic + "-dead", "billing").all().run(Patience.limit());
             List<Object> seen = context.getBean(Noting.class).seen();
             Patience.until("all arrive", () -> seen.size() == 3, () -> seen);
             assertThat(seen).containsExactlyInAnyOrder("a.placed c8", "b.placed c8", "b.placed c8");
