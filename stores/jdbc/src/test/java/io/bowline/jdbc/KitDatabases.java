@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.jdbc.engine.sql.BorrowedConnection;
+import io.bowline.testkit.engine.store.SessionCheck;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPgBouncer;
 import io.bowline.testkit.servers.LocalPostgres;
+import java.util.Set;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 
@@ -25,8 +28,19 @@ enum KitDatabases {
 
   /** A shared pool, with a {@link SessionCheck} around every call. */
   DataSource pooled() {
-    return SessionCheck.around(
-        this == PGBOUNCER ? Bouncer.POOL : TestDatabases.valueOf(name()).pooled());
+    return checked(this == PGBOUNCER ? Bouncer.POOL : TestDatabases.valueOf(name()).pooled());
+  }
+
+  /** Checks the connections that stores return, and not those of the test. */
+  static DataSource checked(DataSource database) {
+    Set<String> borrowers = Set.of(BorrowedConnection.class.getName(), JdbcSchema.class.getName());
+    return new SessionCheck(
+            () ->
+                StackWalker.getInstance()
+                    .walk(
+                        frames ->
+                            frames.anyMatch(frame -> borrowers.contains(frame.getClassName()))))
+        .around(database);
   }
 
   /** Started on first use, and ended with the JVM. */

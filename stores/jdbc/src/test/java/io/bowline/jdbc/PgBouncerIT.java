@@ -53,7 +53,7 @@ final class PgBouncerIT {
             }
             return result;
           };
-      new AllStores(between.around(DataSource.class, SessionCheck.around(pool))).useAll();
+      new AllStores(between.around(DataSource.class, KitDatabases.checked(pool))).useAll();
     }
     assertEquals(Set.of("serializable"), seen);
   }

@@ -90,8 +90,8 @@ final class PoolsIT {
   PoolsIT(Pool kind) {
     this.kind = kind;
     this.pool = kind.open();
-    this.stores = new AllStores(SessionCheck.around(pool));
-    JdbcSchema.of(SessionCheck.around(pool)).create();
+    this.stores = new AllStores(KitDatabases.checked(pool));
+    JdbcSchema.of(KitDatabases.checked(pool)).create();
   }
 
   @AfterEach

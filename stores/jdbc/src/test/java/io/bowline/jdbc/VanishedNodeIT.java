@@ -2,7 +2,6 @@
 package io.bowline.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,10 +10,9 @@ import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.broker.Interceptor;
 import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.store.VanishingNode;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,9 +40,6 @@ import org.junit.jupiter.params.provider.EnumSource;
     value = TestDatabases.class,
     names = {"POSTGRESQL", "MARIADB"})
 final class VanishedNodeIT {
-  /** The longest idle limit, which is the default timeout of a handler. */
-  private static final long MOST_SECONDS = 30;
-
   private static final int NODES_AT_ONCE = 24;
 
   private final TestDatabases kind;
@@ -58,18 +53,10 @@ final class VanishedNodeIT {
 
   @Test
   void anIdleLimitIsInForceAfterEachStatementOfEachStore() throws Exception {
-    String question =
-        postgres
-            ? "select extract(epoch from"
-                + " cast(current_setting('idle_in_transaction_session_timeout') as interval))"
-            : "select @@wait_timeout";
     for (String store : stores()) {
-      Set<Long> limits = new HashSet<>();
-      use(store, kind.pooled(), connection -> limits.add(number(connection, question)));
-
-      assertFalse(limits.isEmpty(), store);
-      assertTrue(
-          limits.stream().allMatch(limit -> limit > 0 && limit <= MOST_SECONDS), store + limits);
+      Set<Boolean> limited = new HashSet<>();
+      use(store, kind.pooled(), connection -> limited.add(VanishingNode.hasIdleLimit(connection)));
+      assertEquals(Set.of(true), limited, store);
     }
   }
 
@@ -149,7 +136,7 @@ final class VanishedNodeIT {
             }
           });
     } catch (Vanished | Exception failure) {
-      // An expected duplicate key suppresses Vanished, and the store fails at its next statement.
+      // The store may report the failure of its rollback instead.
       if (!ended.get()) {
         throw failure;
       }
@@ -181,38 +168,20 @@ final class VanishedNodeIT {
   /** Uses a store, with a step after each statement that this thread runs in a transaction. */
   private static void use(String store, DataSource database, FickleSource.Step step)
       throws Exception {
-    Thread caller = Thread.currentThread();
-    Interceptor statements =
-        (method, call) -> {
-          Object result = call.proceed();
-          return result instanceof PreparedStatement statement
-                  && Thread.currentThread().equals(caller)
-                  && !isOfApplication()
-              ? followedBy(step, statement)
-              : result;
-        };
-    Objects.requireNonNull(
-            new AllStores(statements.around(DataSource.class, database)).uses().get(store))
-        .run();
+    DataSource stepped =
+        VanishingNode.afterEachStatement(
+            database,
+            connection -> {
+              if (!isOfApplication()) {
+                step.in(connection);
+              }
+            });
+    Objects.requireNonNull(new AllStores(stepped).uses().get(store)).run();
   }
 
   /** The transaction in which an application appends messages is its own, with its own limits. */
   private static boolean isOfApplication() {
     return StackWalker.getInstance()
         .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("inTransaction")));
-  }
-
-  private static PreparedStatement followedBy(FickleSource.Step step, PreparedStatement statement)
-      throws SQLException {
-    Connection connection = statement.getConnection();
-    Interceptor closing =
-        (method, call) -> {
-          Object result = call.proceed();
-          if (method.equals("close")) {
-            step.in(connection);
-          }
-          return result;
-        };
-    return closing.around(PreparedStatement.class, statement);
   }
 }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc;
+package io.bowline.testkit.engine.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.sql.BorrowedConnection;
 import io.bowline.testkit.engine.broker.Interceptor;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -12,55 +11,71 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fails a call of a store that returns a connection in another state than it was lent in. It looks
  * before the pool can reset anything. All sessions of the data source must start alike.
  */
-final class SessionCheck {
-  private static final Set<String> BORROWERS =
-      Set.of(BorrowedConnection.class.getName(), JdbcSchema.class.getName());
+public final class SessionCheck {
+  private final BooleanSupplier byStore;
+  private final AtomicInteger lent = new AtomicInteger();
+  private volatile @Nullable List<String> usual;
+  private volatile @Nullable List<String> changed;
 
-  private SessionCheck() {}
-
-  static DataSource around(DataSource database) {
-    AtomicReference<List<String>> usual = new AtomicReference<>();
-    return new DelegatingDataSource(database) {
-      @Override
-      public Connection getConnection() throws SQLException {
-        Connection connection = database.getConnection();
-        if (usual.get() == null) {
-          usual.set(state(connection));
-        }
-        Interceptor check =
-            (method, call) -> {
-              if (method.equals("close") && isCalledByStore()) {
-                try (connection) {
-                  assertState(Objects.requireNonNull(usual.get()), connection);
-                }
-              }
-              return call.proceed();
-            };
-        return check.around(Connection.class, connection);
-      }
-    };
+  /** Checks the connections that are closed while this is true. */
+  public SessionCheck(BooleanSupplier byStore) {
+    this.byStore = byStore;
   }
 
-  private static boolean isCalledByStore() {
-    return StackWalker.getInstance()
-        .walk(frames -> frames.anyMatch(frame -> BORROWERS.contains(frame.getClassName())));
+  public DataSource around(DataSource database) {
+    Interceptor lending =
+        (method, call) ->
+            method.equals("getConnection") ? lend((Connection) call.proceed()) : call.proceed();
+    return lending.around(DataSource.class, database);
+  }
+
+  private Connection lend(Connection connection) throws SQLException {
+    if (usual == null) {
+      usual = state(connection);
+    }
+    lent.incrementAndGet();
+    AtomicBoolean open = new AtomicBoolean(true);
+    Interceptor check =
+        (method, call) -> {
+          if ((method.equals("close") || method.equals("abort")) && open.getAndSet(false)) {
+            lent.decrementAndGet();
+            if (method.equals("close") && byStore.getAsBoolean()) {
+              try (connection) {
+                assertState(connection);
+              }
+            }
+          }
+          return call.proceed();
+        };
+    return check.around(Connection.class, connection);
   }
 
   /** Throws an SQLException if the connection is broken, which stores expect of {@code close}. */
-  private static void assertState(List<String> usual, Connection connection) throws SQLException {
-    assertEquals(usual, state(connection), "the state of a returned connection");
+  private void assertState(Connection connection) throws SQLException {
+    List<String> returned = state(connection);
+    if (!returned.equals(usual)) {
+      changed = returned;
+    }
+    assertEquals(usual, returned, "the state of a returned connection");
+  }
+
+  /** Also fails if the failure of a {@code close} was suppressed. */
+  public void assertAllReturnedUnchanged() {
+    assertTrue(usual != null, "The store did not use the data source that it was given");
+    assertEquals(usual, changed == null ? usual : changed, "the state of a returned connection");
+    assertEquals(0, lent.get(), "connections that were not closed");
   }
 
   private static List<String> state(Connection connection) throws SQLException {
@@ -71,7 +86,7 @@ final class SessionCheck {
         ResultSet row = statement.executeQuery(question(connection))) {
       assertTrue(row.next());
       for (int column = 1; column <= row.getMetaData().getColumnCount(); column++) {
-        state.add(row.getString(column));
+        state.add(row.getMetaData().getColumnLabel(column) + " " + row.getString(column));
       }
       state.add("query timeout " + statement.getQueryTimeout());
     }
@@ -98,7 +113,7 @@ final class SessionCheck {
                   "enable_bitmapscan",
                   "search_path",
                   "timezone")
-              .map("current_setting('%s')"::formatted)
+              .map("current_setting('%1$s') as %1$s"::formatted)
               .collect(Collectors.joining(", ", "select ", ""));
       case "MariaDB" -> mysql + "@@tx_isolation, @@in_transaction, @@max_statement_time";
       case "MySQL" -> mysql + "@@transaction_isolation";

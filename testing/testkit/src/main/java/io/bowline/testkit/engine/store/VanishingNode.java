@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.store;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.testkit.engine.broker.Interceptor;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import javax.sql.DataSource;
+
+/** The steps of a test in which a node falls silent inside a transaction, with its socket open. */
+public final class VanishingNode {
+  /** The longest idle limit, which is the default timeout of a handler. */
+  private static final long MOST_SECONDS = 30;
+
+  private VanishingNode() {}
+
+  /** What happens on a connection between two statements. */
+  public interface Step {
+    void in(Connection connection) throws Exception;
+  }
+
+  /** Takes a step after each prepared statement that this thread executes in a transaction. */
+  public static DataSource afterEachStatement(DataSource database, Step step) {
+    Thread caller = Thread.currentThread();
+    Interceptor statements =
+        (method, call) -> {
+          Object result = call.proceed();
+          return method.equals("prepareStatement") && Thread.currentThread().equals(caller)
+              ? followedBy(step, (PreparedStatement) result)
+              : result;
+        };
+    return statements.around(DataSource.class, database);
+  }
+
+  private static PreparedStatement followedBy(Step step, PreparedStatement statement)
+      throws SQLException {
+    Connection connection = statement.getConnection();
+    Interceptor executing =
+        (method, call) -> {
+          Object result = call.proceed();
+          if (method.startsWith("execute") && !connection.getAutoCommit()) {
+            step.in(connection);
+          }
+          return result;
+        };
+    return executing.around(PreparedStatement.class, statement);
+  }
+
+  /** Whether the database would end this session within 30 s if its node vanished now. */
+  public static boolean hasIdleLimit(Connection connection) throws SQLException {
+    long seconds =
+        number(
+            connection,
+            isPostgres(connection)
+                ? "select ceil(extract(epoch from"
+                    + " cast(current_setting('idle_in_transaction_session_timeout') as"
+                    + " interval)))"
+                : "select @@wait_timeout");
+    return seconds > 0 && seconds <= MOST_SECONDS;
+  }
+
+  private static boolean isPostgres(Connection connection) throws SQLException {
+    return connection.getMetaData().getDatabaseProductName().equals("PostgreSQL");
+  }
+
+  private static long number(Connection connection, String query) throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery(query)) {
+      assertTrue(row.next());
+      return row.getLong(1);
+    }
+  }
+}
