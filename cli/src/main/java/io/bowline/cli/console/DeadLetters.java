@@ -2,6 +2,7 @@
 package io.bowline.cli.console;
 
 import io.bowline.Bowline;
+import io.bowline.engine.Plural;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.transport.Loss;
@@ -75,9 +76,11 @@ final class DeadLetters {
   }
 
   static String lost(Loss loss) {
-    return "The broker removed %s dead letters of lane %d, by %s: %s"
+    return "The broker removed %s of lane %d, by %s: %s"
         .formatted(
-            loss.messages() == 0 ? "some" : "up to " + loss.messages(),
+            loss.messages() == 0
+                ? "some dead letters"
+                : "up to " + Plural.of(loss.messages(), "dead letter"),
             loss.lane(),
             loss.cause(),
             loss.detail());

@@ -4,6 +4,7 @@ package io.bowline.cli.find;
 import io.bowline.cli.find.Whereabouts.Place;
 import io.bowline.cli.find.Whereabouts.State;
 import io.bowline.cli.topics.TailCommand;
+import io.bowline.engine.Plural;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
@@ -112,7 +113,9 @@ final class TopicSearch {
       throw new IllegalStateException(
           "%s, which this broker shows only to members of group %s%s"
               .formatted(
-                  messages > 0 ? messages + " messages wait" : "a running member may hold messages",
+                  messages > 0
+                      ? Plural.of(messages, "message waits", "messages wait")
+                      : "a running member may hold messages",
                   group,
                   advice));
     }

@@ -4,6 +4,7 @@ package io.bowline.cli.find;
 import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Failures;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Plural;
 import io.bowline.message.Received;
 import io.bowline.transport.Loss;
 import java.time.Instant;
@@ -135,7 +136,10 @@ final class Whereabouts {
 
   /** Notes that there were more messages than the limit. */
   void skipBeyondLimit(String where, String kept) {
-    skip(where, "only the %s %d messages are shown: raise --limit".formatted(kept, limit));
+    skip(
+        where,
+        "only the %s %s shown: raise --limit"
+            .formatted(kept, Plural.of(limit, "message is", "messages are")));
   }
 
   /** The id that is searched for, or else those that were found so far. */

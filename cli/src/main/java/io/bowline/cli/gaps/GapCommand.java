@@ -7,6 +7,7 @@ import io.bowline.cli.repair.ReportedGaps;
 import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import java.util.ArrayList;
@@ -74,7 +75,7 @@ abstract class GapCommand extends Subcommand.OnStore {
     }
     output.result(
         Output.fields("topic", topic, "group", group, "dryRun", change.isDryRun(), "gaps", results),
-        () -> output.print(results.size() + " gaps"));
+        () -> output.print(Plural.of(results.size(), "gap")));
     return Exit.of(fine);
   }
 }

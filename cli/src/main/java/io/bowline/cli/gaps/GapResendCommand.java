@@ -6,6 +6,7 @@ import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.ReportedGaps;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.jdbc.JdbcMessageSearch;
@@ -125,12 +126,12 @@ public final class GapResendCommand extends GapCommand {
     long lost = gap.cause() == Gap.Cause.UNKNOWN ? gap.to() - gap.from() + 1 : 1;
     return new Outcome(
         resent >= lost,
-        "%d messages of %s until %s %s sent again. %s"
+        "%s of %s until %s %s sent again. %s"
             .formatted(
-                resent,
+                Plural.of(resent, "message"),
                 from,
                 end,
-                change.isDryRun() ? "would be" : "are",
+                change.isDryRun() ? "would be" : resent == 1 ? "is" : "are",
                 resent >= lost
                     ? "Whether they include all lost ones cannot be known"
                     : "More were lost: they were sent at another time, or are not kept"));
@@ -151,8 +152,11 @@ public final class GapResendCommand extends GapCommand {
     Resent<KeyNumbers> result = repair.resend(gap, source, change.operator());
     int resent = result.resent().size();
     String detail =
-        "%d messages %s sent again, and %d still wait in the outbox"
-            .formatted(resent, change.isDryRun() ? "would be" : "are", result.waiting().size());
+        "%s %s sent again, and %s in the outbox"
+            .formatted(
+                Plural.of(resent, "message"),
+                change.isDryRun() ? "would be" : resent == 1 ? "is" : "are",
+                Plural.of(result.waiting().size(), "still waits", "still wait"));
     boolean complete = result.missing().isEmpty();
     return new Outcome(complete, complete ? detail : detail + "; not kept: " + result.missing());
   }

@@ -8,6 +8,7 @@ import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Table;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.text.Spans;
+import io.bowline.engine.Plural;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
@@ -102,18 +103,19 @@ public final class GapsCommand extends Subcommand.OnStore {
     }
     long gaps = missed.stream().filter(GapsCommand::isReported).count();
     String line =
-        "%d gaps, %d suspects, %d chains in %d lanes"
+        "%s, %s, %s in %s"
             .formatted(
-                gaps,
-                missed.size() - gaps,
-                lanes.values().stream().mapToInt(List::size).sum(),
-                lanes.size());
+                Plural.of(gaps, "gap"),
+                Plural.of(missed.size() - gaps, "suspect"),
+                Plural.of(lanes.values().stream().mapToInt(List::size).sum(), "chain"),
+                Plural.of(lanes.size(), "lane"));
     output.print(gaps > 0 ? Output.Colour.RED : Output.Colour.GREEN, line);
   }
 
   private void row(Table table, Gap one) {
     boolean numbered = one.cause() == Gap.Cause.UNKNOWN;
-    String messages = one.to() == 0 ? "(count unknown)" : "(up to " + one.to() + " messages)";
+    String messages =
+        one.to() == 0 ? "(count unknown)" : "(up to " + Plural.of(one.to(), "message") + ")";
     table.row(
         one.state().name(),
         one.lane(),

@@ -8,6 +8,7 @@ import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
+import io.bowline.engine.Plural;
 import io.bowline.message.Received;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.ReplayBuilder;
@@ -145,8 +146,8 @@ final class Letters {
     boolean intact = isIntact(report.losses());
     if (report.outOfOrder() > 0) {
       output.remark(
-          "%d dead letters came after newer ones of their keys: check the state of these keys"
-              .formatted(report.outOfOrder()));
+          "%s came after newer ones of their keys: check the state of these keys"
+              .formatted(Plural.of(report.outOfOrder(), "dead letter")));
     }
     return intact && report.outOfOrder() == 0;
   }
@@ -155,9 +156,11 @@ final class Letters {
   boolean isIntact(List<Loss> losses) {
     for (Loss loss : losses) {
       output.remark(
-          "LOST: %s dead letters in lane %d, by %s: %s"
+          "LOST: %s in lane %d, by %s: %s"
               .formatted(
-                  loss.messages() == 0 ? "an unknown number of" : "up to " + loss.messages(),
+                  loss.messages() == 0
+                      ? "an unknown number of dead letters"
+                      : "up to " + Plural.of(loss.messages(), "dead letter"),
                   loss.lane(),
                   loss.cause(),
                   loss.detail()));
@@ -199,8 +202,8 @@ final class Letters {
 
   /** The last line of a list or summary. */
   String counted(long letters, boolean complete) {
-    return "%s%d dead letters of %s in %s"
-        .formatted(complete ? "" : "at least ", letters, group, topic);
+    return "%s%s of %s in %s"
+        .formatted(complete ? "" : "at least ", Plural.of(letters, "dead letter"), group, topic);
   }
 
   /** The numbers by result. */

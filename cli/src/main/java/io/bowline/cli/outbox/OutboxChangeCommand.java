@@ -8,6 +8,7 @@ import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Plural;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.outbox.Parked;
@@ -143,8 +144,8 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
       JdbcOutbox outbox = numbered(key);
       Message corrected = corrected(repair().messages(key).withId(id));
       String effect =
-          "corrected to %d bytes and the headers %s"
-              .formatted(corrected.body().length, corrected.headers().keySet());
+          "corrected to %s and the headers %s"
+              .formatted(Plural.of(corrected.body().length, "byte"), corrected.headers().keySet());
       return apply(key, effect, () -> outbox.correct(key.token(), corrected, change.who()));
     }
 

@@ -8,6 +8,7 @@ import io.bowline.cli.terminal.Table;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
+import io.bowline.engine.Plural;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
@@ -76,12 +77,16 @@ public final class OutboxListCommand extends OutboxCommand {
                   one.reason()));
       output.print(table);
     }
-    String line = "%d messages wait in outbox %s".formatted(pending.rows(), name);
+    String line =
+        "%s in outbox %s"
+            .formatted(Plural.of(pending.rows(), "message waits", "messages wait"), name);
     if (!pending.oldest().isZero()) {
       line += pending.parked() == 0 ? ", the oldest for " : ", the oldest that is not parked for ";
       line += Spans.shown(pending.oldest());
     }
-    line += "; %d keys or messages are parked".formatted(pending.parked());
+    line +=
+        "; %s parked"
+            .formatted(Plural.of(pending.parked(), "key or message is", "keys or messages are"));
     if (!parked.isEmpty()) {
       line += ", the first for " + Spans.shown(parkedFor(parked));
     }

@@ -9,6 +9,7 @@ import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Table;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.text.Spans;
+import io.bowline.engine.Plural;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.Scheduled;
 import java.time.Duration;
@@ -72,10 +73,10 @@ public final class ScheduledListCommand extends OutboxCommand {
   }
 
   private String summary(long count, Duration overdue) {
-    return "%s%d messages are scheduled in outbox %s%s"
+    return "%s%s scheduled in outbox %s%s"
         .formatted(
             count == MOST_COUNTED ? "At least " : "",
-            count,
+            Plural.of(count, "message is", "messages are"),
             name,
             overdue.isZero() ? "" : "; the first is overdue by " + Spans.shown(overdue));
   }

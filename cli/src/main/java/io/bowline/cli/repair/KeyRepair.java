@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.repair;
 
+import io.bowline.engine.Plural;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
 import java.time.temporal.ChronoUnit;
@@ -62,7 +63,8 @@ public final class KeyRepair {
   /** See {@link StoredKeys#edit}. */
   public Outcome edit(String key, String id, byte[] body) {
     String effect =
-        "due now, with a new body of %d bytes for message %s".formatted(body.length, id);
+        "due now, with a new body of %s for message %s"
+            .formatted(Plural.of(body.length, "byte"), id);
     return change(key, effect, () -> keys.edit(key, id, body), found -> obstacle(key, id, found));
   }
 

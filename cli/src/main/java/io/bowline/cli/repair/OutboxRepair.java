@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.repair;
 
+import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxKeys;
@@ -161,7 +162,8 @@ public final class OutboxRepair {
     Resent<Gap.KeyNumbers> result = (operator.dryRun() ? ledger.dryRun() : ledger).resend(gap);
     if (!result.resent().isEmpty()) {
       operator.log(
-          "resent %d messages of %s from outbox %s".formatted(result.resent().size(), gap, name));
+          "resent %s of %s from outbox %s"
+              .formatted(Plural.of(result.resent().size(), "message"), gap, name));
     }
     return result;
   }
@@ -197,8 +199,8 @@ public final class OutboxRepair {
     Resent<String> result = ledger.resend(List.copyOf(ids));
     if (!result.resent().isEmpty()) {
       operator.log(
-          "resent %d messages of %s until %s for %s from outbox %s"
-              .formatted(result.resent().size(), from, until, gap, name));
+          "resent %s of %s until %s for %s from outbox %s"
+              .formatted(Plural.of(result.resent().size(), "message"), from, until, gap, name));
     }
     return result;
   }

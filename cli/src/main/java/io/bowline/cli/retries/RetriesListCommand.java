@@ -5,6 +5,7 @@ import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Plural;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
 import java.util.ArrayList;
@@ -78,12 +79,12 @@ public final class RetriesListCommand extends RetriesCommand.OnGroup {
     if (!listed.isEmpty()) {
       output.print(table(listed));
     }
-    String kind = parked ? "parked keys" : waiting ? "waiting keys" : "keys";
+    String kind = parked ? "parked key" : waiting ? "waiting key" : "key";
     output.print(
         (complete
-                ? "%d %s"
-                : "Only the first %d %s: bowline retries summary counts all, and --limit lists"
+                ? "%s"
+                : "Only the first %s: bowline retries summary counts all, and --limit lists"
                     + " more")
-            .formatted(listed.size(), kind));
+            .formatted(Plural.of(listed.size(), kind)));
   }
 }

@@ -5,6 +5,7 @@ import io.bowline.cli.repair.KeyRepair.Outcome;
 import io.bowline.cli.terminal.Escapes;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Plural;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
 import java.util.ArrayList;
@@ -77,7 +78,8 @@ public final class RetriesRetryCommand extends RetriesChangeCommand {
         retry(keys, parked.stream().limit(most).flatMap(one -> one.key().stream()).toList());
     if (parked.size() > most) {
       output.remark(
-          "More than %d keys were parked: repeat the command for the others".formatted(most));
+          "More than %s parked: repeat the command for the others"
+              .formatted(Plural.of(most, "key was", "keys were")));
     } else if (parked.isEmpty()) {
       output.remark("No key is parked. A waiting key is retried by its --key");
     }

@@ -8,6 +8,7 @@ import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Table;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Plural;
 import io.bowline.message.Received;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
@@ -110,8 +111,8 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
     }
     output.print(table);
     output.print(
-        (complete ? "%d messages" : "Only the first %d messages: --limit shows more")
-            .formatted(shown.size()));
+        (complete ? "%s" : "Only the first %s: --limit shows more")
+            .formatted(Plural.of(shown.size(), "message")));
     for (StoredMessage one : bodies ? shown : List.<StoredMessage>of()) {
       output.verbatim("\n" + view(one.message()).page());
       replacement(one).ifPresent(edited -> output.verbatim("edited " + edited.body()));

@@ -3,6 +3,7 @@ package io.bowline.cli.text;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.Plural;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
@@ -52,8 +53,10 @@ public record BodyText(String shown, boolean isText, int shownBytes, int size) {
 
   /** Says what is shown: {@code text, 9000 bytes, the first 4096}. */
   public String description() {
-    return "%s, %d bytes%s"
+    return "%s, %s%s"
         .formatted(
-            isText ? "text" : "hexadecimal", size, isCut() ? ", the first " + shownBytes : "");
+            isText ? "text" : "hexadecimal",
+            Plural.of(size, "byte"),
+            isCut() ? ", the first " + shownBytes : "");
   }
 }

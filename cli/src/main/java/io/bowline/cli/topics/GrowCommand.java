@@ -11,6 +11,7 @@ import io.bowline.cli.terminal.Stop;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Durations;
+import io.bowline.engine.Plural;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Growable;
 import io.bowline.transport.Growth;
@@ -114,7 +115,7 @@ public final class GrowCommand extends Subcommand.OnBroker {
 
   private String text(Growth planned, Duration wait) {
     if (planned.state() == Growth.State.DONE) {
-      return "Topic %s has %s lanes already".formatted(topic, lanes);
+      return "Topic %s has %s already".formatted(topic, Plural.of(lanes, "lane"));
     }
     String what = "from %s to %s lanes".formatted(planned.from(), planned.to());
     String would =

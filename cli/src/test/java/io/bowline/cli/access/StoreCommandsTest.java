@@ -38,7 +38,7 @@ final class StoreCommandsTest {
     assertEquals(Exit.FINDINGS, gaps.status(), gaps.err());
     assertTrue(gaps.out().contains("17..19"), gaps.out());
     assertTrue(gaps.out().contains("user-7:4..5"), gaps.out());
-    assertTrue(gaps.out().contains("1 gaps, 0 suspects, 1 chains in 1 lanes"), gaps.out());
+    assertTrue(gaps.out().contains("1 gap, 0 suspects, 1 chain in 1 lane"), gaps.out());
     Result json = Shell.run("gaps", address, "beans", "service", "--json");
     JsonNode missing = json.json().get("missing").get(0);
     assertEquals("GAP", missing.get("state").asText());
@@ -159,7 +159,7 @@ final class StoreCommandsTest {
       statement.execute("update bowline_outbox_parked set parked_at = parked_at - 7200000");
     }
     Result list = Shell.run("outbox", "list", address, "trades");
-    assertTrue(list.out().contains("are parked, the first for 2h"), list.out());
+    assertTrue(list.out().contains("is parked, the first for 2h"), list.out());
   }
 
   @Test

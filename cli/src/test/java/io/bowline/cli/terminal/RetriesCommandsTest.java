@@ -80,16 +80,16 @@ final class RetriesCommandsTest {
         List.of("PARKED", "WAITING"), group.run("list", "--json").json().findValuesAsText("state"));
     assertTrue(group.run("list", "--limit=2", "--json").json().get("complete").asBoolean());
     assertFalse(group.run("list", "--limit=1", "--json").json().get("complete").asBoolean());
-    ends(Exit.FINDINGS, "Only the first 1 keys", group.run("list", "--limit=1"));
-    ends(Exit.FINDINGS, "\n1 parked keys", group.run("list", "--limit=1", "--parked"));
-    ends(Exit.FINE, "the partner is down\n1 waiting keys", group.run("list", "--waiting"));
-    ends(Exit.FINE, "Only the first 1 messages", group.run("show", "--key=anna", "--limit=1"));
+    ends(Exit.FINDINGS, "Only the first 1 key:", group.run("list", "--limit=1"));
+    ends(Exit.FINDINGS, "\n1 parked key", group.run("list", "--limit=1", "--parked"));
+    ends(Exit.FINE, "the partner is down\n1 waiting key", group.run("list", "--waiting"));
+    ends(Exit.FINE, "Only the first 1 message:", group.run("show", "--key=anna", "--limit=1"));
     assertFalse(
         group.run("show", "--key=anna", "--limit=1", "--json").json().get("complete").asBoolean());
 
     group.store("carl", "bad");
     group.repaired = true;
-    ends(Exit.FINDINGS, "More than 1 keys were parked", group.run("retry", "--all", "--limit=1"));
+    ends(Exit.FINDINGS, "More than 1 key was parked", group.run("retry", "--all", "--limit=1"));
     group.awaitHandled("bad", "second");
     assertEquals(1, group.keys.summary().parked());
   }
@@ -237,7 +237,7 @@ final class RetriesCommandsTest {
   @CsvSource({"'', ''", "' ', ' '", "--json, \\x2d-json", "'$1\\\t', $1\\\\x09"})
   void anUnusualKeyCanBeNamed(String key, String typed) {
     group.store(key, "bad");
-    ends(Exit.FINE, "\n1 messages", group.run("show", "--key=" + typed, "--escaped"));
+    ends(Exit.FINE, "\n1 message", group.run("show", "--key=" + typed, "--escaped"));
   }
 
   @Test

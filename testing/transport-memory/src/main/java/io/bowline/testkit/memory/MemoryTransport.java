@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.memory;
 
+import io.bowline.engine.Plural;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
@@ -208,12 +209,12 @@ final class MemoryTransport implements Transport, GroupStarting {
     spec.groups().forEach(group -> checkNames(spec.topic(), group));
     List<Part> parts = new ArrayList<>();
     Topic found = broker.find(spec.topic());
-    String wanted = spec.lanes() + " lanes";
+    String wanted = Plural.of(spec.lanes(), "lane");
     int lanes = found == null ? spec.lanes() : found.lanes.size();
     parts.add(
         found == null
             ? Part.absent(mode, "topic " + spec.topic(), wanted)
-            : Part.compared("topic " + spec.topic(), wanted, lanes + " lanes"));
+            : Part.compared("topic " + spec.topic(), wanted, Plural.of(lanes, "lane")));
     if (lanes == spec.lanes()) {
       for (String group : spec.groups()) {
         String what = "group %s of topic %s".formatted(group, spec.topic());

@@ -5,6 +5,7 @@ import static io.bowline.kafka.engine.audit.TopicFindings.MIN_IN_SYNC;
 import static io.bowline.kafka.engine.audit.TopicFindings.UNCLEAN;
 
 import io.bowline.audit.Fact;
+import io.bowline.engine.Plural;
 import io.bowline.kafka.engine.audit.TopicFindings;
 import io.bowline.kafka.engine.connect.KafkaAnswers;
 import io.bowline.kafka.engine.connect.KafkaSettings;
@@ -176,7 +177,7 @@ public final class TopicProvision {
     int wanted = replicas(spec);
     List<Part> parts = new ArrayList<>();
     int lanes = found.partitions().size();
-    parts.add(Part.compared(topic, spec.lanes() + " lanes", lanes + " lanes"));
+    parts.add(Part.compared(topic, Plural.of(spec.lanes(), "lane"), Plural.of(lanes, "lane")));
     int replicas = TopicFindings.replicas(found);
     parts.add(atLeast("replication factor of " + topic, wanted, replicas));
     parts.addAll(comparedSettings(spec.topic(), wanted));
@@ -281,7 +282,8 @@ public final class TopicProvision {
 
   private Optional<Safe> create(Safe wanted) {
     String topic = wanted.spec.topic();
-    String tried = tried("Creating a topic with " + wanted.spec.lanes() + " lanes", wanted.spec);
+    String tried =
+        tried("Creating a topic with " + Plural.of(wanted.spec.lanes(), "lane"), wanted.spec);
     Optional<TransportException> refusal = Optional.empty();
     List<Safe> choices = new ArrayList<>(wanted.choices());
     limitForCopies(topic).ifPresent(bytes -> choices.add(0, wanted.withLimit(bytes)));

@@ -4,6 +4,7 @@ package io.bowline.rabbitmq.engine.admin;
 import com.rabbitmq.client.BuiltinExchangeType;
 import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
+import io.bowline.engine.Plural;
 import io.bowline.rabbitmq.engine.audit.RabbitAudit;
 import io.bowline.rabbitmq.engine.connect.Channels;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
@@ -129,10 +130,10 @@ public final class RabbitAdmin implements BrokerAdmin {
             ? topics.read(channels, spec.topic())
             : new Topic(spec.lanes(), true);
     String what = "topic " + spec.topic();
-    String wanted = "%d lanes".formatted(spec.lanes());
+    String wanted = Plural.of(spec.lanes(), "lane");
     Part part =
         there
-            ? Part.compared(what, wanted, "%d lanes".formatted(kind.lanes()))
+            ? Part.compared(what, wanted, Plural.of(kind.lanes(), "lane"))
             : Part.absent(mode, what, wanted);
     return new Provisioned(kind, List.of(part));
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.admin;
 
+import io.bowline.engine.Plural;
 import io.bowline.rocketmq.engine.broker.GroupPositions;
 import io.bowline.rocketmq.engine.broker.GroupSetup;
 import io.bowline.rocketmq.engine.broker.OrderedTopic;
@@ -57,7 +58,8 @@ final class TopicProvision {
    * @param headless its brokers without a master at present, which cannot be reached
    */
   Provisioning found(int lanes, Set<String> masters, List<String> headless) throws Exception {
-    parts.add(Part.compared("topic " + topic, spec.lanes() + " lanes", lanes + " lanes"));
+    parts.add(
+        Part.compared("topic " + topic, Plural.of(spec.lanes(), "lane"), Plural.of(lanes, "lane")));
     for (String master : masters) {
       TopicConfig config = admin.examineTopicConfig(master, topic);
       String where = "message.type of topic %s at %s".formatted(topic, master);
