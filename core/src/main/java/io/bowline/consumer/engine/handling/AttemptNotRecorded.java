@@ -8,4 +8,9 @@ public final class AttemptNotRecorded extends Deferral {
   public AttemptNotRecorded(Throwable cause) {
     super("The attempt store did not count an attempt: " + cause, cause);
   }
+
+  @Override
+  public String failedStore() {
+    return "the attempt store";
+  }
 }

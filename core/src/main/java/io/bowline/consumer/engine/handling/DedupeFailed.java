@@ -19,4 +19,9 @@ public final class DedupeFailed extends Deferral {
     return new DedupeFailed(
         "The message was processed, but the dedupe store did not record that", cause);
   }
+
+  @Override
+  public String failedStore() {
+    return "the dedupe store";
+  }
 }

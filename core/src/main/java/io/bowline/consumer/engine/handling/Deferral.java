@@ -17,6 +17,11 @@ public abstract class Deferral extends RuntimeException {
     super(message, cause, false, false);
   }
 
+  /** The store whose failure is the cause; null if none has failed. */
+  public @Nullable String failedStore() {
+    return null;
+  }
+
   /** Whether a handler deferred its message. */
   public static boolean isPostponed(Throwable failure) {
     return failure instanceof Postponed || failure instanceof OutOfTurn;

@@ -7,6 +7,7 @@ import io.bowline.consumer.Postponed;
 import io.bowline.consumer.engine.admission.Gate;
 import io.bowline.consumer.engine.admission.Gate.Obstacle;
 import io.bowline.consumer.engine.handling.ClaimBusy;
+import io.bowline.consumer.engine.handling.Deferral;
 import io.bowline.consumer.engine.health.HealthSnapshot.Fenced;
 import io.bowline.consumer.engine.health.HealthSnapshot.Flow;
 import io.bowline.consumer.engine.health.HealthSnapshot.Phase;
@@ -14,8 +15,10 @@ import io.bowline.consumer.engine.held.Call;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UserText;
 import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.TransportException;
 import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +44,7 @@ public final class HealthMonitor {
 
   private static final long LOSSES_WITHIN = Duration.ofMinutes(10).toNanos();
   private static final int MOST_LOSSES = 100;
+  private static final int MOST_FAILURE_CHARS = 500;
 
   private final String who;
   private final long period;
@@ -49,7 +53,7 @@ public final class HealthMonitor {
   private final Gate gate;
   private final Supplier<List<String>> outside;
   private final AtomicInteger failures = new AtomicInteger();
-  private volatile String lastFailure = "";
+  private volatile Failure lastFailure = new Failure("", null);
   private volatile @Nullable Obstacle postponed;
   private final HeldMessageScan sweep = new HeldMessageScan();
   private Supplier<List<InFlightMessage>> ofOtherSources = List::of;
@@ -75,12 +79,15 @@ public final class HealthMonitor {
 
   private volatile int heldMessages;
   private volatile long heldBytes;
+  private String brokeBy = "";
   private long settled;
   private long heldSince;
   private long sweptAt;
 
   /** Written by {@link #check}. */
   private Status last = Status.UP;
+
+  private record Failure(String type, @Nullable String store) {}
 
   /**
    * @param who for the log
@@ -146,7 +153,11 @@ public final class HealthMonitor {
         postponed = null;
       }
     } else if (call.first.lane.isOpen() && !(failure instanceof ClaimBusy)) {
-      lastFailure = failure.getClass().getName();
+      String store = failure instanceof Deferral deferral ? deferral.failedStore() : null;
+      Throwable cause = store == null ? null : failure.getCause();
+      String type = failure.getClass().getName();
+      lastFailure =
+          new Failure(cause == null ? type : cause.getClass().getName() + " (" + type + ")", store);
       postponed = failure instanceof Postponed later ? postponed(later) : null;
       failures.incrementAndGet();
     }
@@ -223,8 +234,11 @@ public final class HealthMonitor {
   /** An attempt to join the group again has failed. */
   public void joinFailed(Throwable failure) {
     if (phase == Phase.WORKING) {
-      trouble = failure.getClass().getName();
+      brokeBy = described(failure);
+      trouble = brokeBy;
       phase = Phase.JOINING;
+    } else {
+      trouble = brokeBy + ", the last attempt to join failed by " + described(failure);
     }
     triedToJoin = nanos.getAsLong();
   }
@@ -247,7 +261,8 @@ public final class HealthMonitor {
 
   /** The subscription failed; its messages were dropped. */
   public void broke(Throwable failure, HeldMessages memory) {
-    trouble = failure.getClass().getName();
+    brokeBy = described(failure);
+    trouble = brokeBy;
     triedToJoin = nanos.getAsLong();
     phase = Phase.JOINING;
     sweep.leaves(memory.takeLeft());
@@ -267,6 +282,17 @@ public final class HealthMonitor {
     heldMessages = 0;
     heldBytes = 0;
     settled = 0;
+  }
+
+  /** Only the text of a transport is known to contain no secret. */
+  private static String described(Throwable failure) {
+    String type = failure.getClass().getName();
+    return failure instanceof TransportException
+        ? type
+            + " ("
+            + UserText.shown(String.valueOf(failure.getMessage()), MOST_FAILURE_CHARS)
+            + ")"
+        : type;
   }
 
   public void closing() {
@@ -300,11 +326,12 @@ public final class HealthMonitor {
     }
     long now = nanos.getAsLong();
     long recent = losses.stream().filter(at -> now - at <= LOSSES_WITHIN).count();
+    Failure latest = lastFailure;
     HealthSnapshot snapshot =
         new HealthSnapshot(
             new HealthSnapshot.Loop(phase, turned, triedToJoin, settledAt, trouble),
             held,
-            new HealthSnapshot.Calls(failures.get(), lastFailure, postponed),
+            new HealthSnapshot.Calls(failures.get(), latest.type, latest.store, postponed),
             gate.state(),
             outside.get(),
             flow,

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 
 /** Derives the health of a consumer from its state. Pure. */
 final class HealthRules {
@@ -140,7 +141,7 @@ final class HealthRules {
               + span(now - failing.since())
               + ", in "
               + failing.calls()
-              + " calls of its handler"
+              + " calls"
               + behind(failing)
               + ". The log has the reason");
     }
@@ -203,7 +204,9 @@ final class HealthRules {
       degraded.add(
           "messages have been held back for "
               + span(now - broken.since())
-              + ", since the handler failed again and again by "
+              + ", since "
+              + Objects.requireNonNullElse(snapshot.calls().store(), "the handler")
+              + " failed again and again by "
               + broken.why()
               + ". One is tried now and then");
     } else if (paused == null && postponed == null && snapshot.held().undelivered() == 0) {
@@ -236,6 +239,7 @@ final class HealthRules {
     }
   }
 
+  /** A few failures of a store degrade nothing, but may explain the other reasons. */
   private static void calls(HealthSnapshot.Calls calls, long now, List<String> degraded) {
     Obstacle postponed = calls.postponed();
     if (postponed != null) {
@@ -246,7 +250,12 @@ final class HealthRules {
               + postponed.why()
               + ". They are kept, and no attempt is spent; the log has the reason");
     }
-    if (calls.failures() >= MANY_FAILURES) {
+    if (calls.store() != null
+        && (calls.failures() >= MANY_FAILURES || (calls.failures() > 0 && !degraded.isEmpty()))) {
+      degraded.add(
+          "%s fails by %s. Messages wait for it, and no attempt is spent; the log has the reason"
+              .formatted(calls.store(), calls.last()));
+    } else if (calls.failures() >= MANY_FAILURES) {
       degraded.add(
           String.format(
               Locale.ROOT,

@@ -96,7 +96,7 @@ public record HealthSnapshot(
    * @param turned when the last iteration was done
    * @param triedToJoin when the subscription or an attempt to join again last failed
    * @param settled when a message was last acknowledged
-   * @param trouble the class of the exception that ended the subscription or the thread; or empty
+   * @param trouble the exception that ended the subscription or the thread; or empty
    */
   record Loop(Phase phase, long turned, long triedToJoin, long settled, String trouble) {}
 
@@ -137,9 +137,10 @@ public record HealthSnapshot(
    *
    * @param failures how many failed since the last success
    * @param last the class of the last failure
+   * @param store the store that threw it; null if the handler did
    * @param postponed why messages are postponed, and since when; null if they are not
    */
-  record Calls(int failures, String last, @Nullable Obstacle postponed) {}
+  record Calls(int failures, String last, @Nullable String store, @Nullable Obstacle postponed) {}
 
   /** A duration as text: {@code 6 min 10 s}. */
   static String span(long nanos) {

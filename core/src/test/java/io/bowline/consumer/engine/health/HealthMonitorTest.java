@@ -2,17 +2,21 @@
 package io.bowline.consumer.engine.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.engine.admission.Gate;
+import io.bowline.consumer.engine.handling.DedupeFailed;
 import io.bowline.consumer.engine.held.Arrivals;
 import io.bowline.consumer.engine.held.Call;
 import io.bowline.consumer.engine.held.HeldMessages;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -153,5 +157,31 @@ class HealthMonitorTest {
     assertEquals(Status.DEGRADED, after(MINUTE / 4));
     held.remove(List.of(0));
     assertEquals(Status.UP, after(MINUTE / 4));
+  }
+
+  @Test
+  void anOutageOfTheDedupeStoreIsNotBlamedOnTheHandler() {
+    InFlightMessage work = arrives();
+    for (int i = 0; i < HealthRules.MANY_FAILURES; i++) {
+      monitor.began(Arrivals.call(work));
+      monitor.ended(Arrivals.call(work), DedupeFailed.toClaim(new IllegalStateException("secret")));
+    }
+    assertEquals(Status.DEGRADED, after(1));
+    assertEquals(
+        "the dedupe store fails by java.lang.IllegalStateException ("
+            + DedupeFailed.class.getName()
+            + "). Messages wait for it, and no"
+            + " attempt is spent; the log has the reason",
+        monitor.health().reason());
+  }
+
+  @Test
+  void aBrokenSubscriptionIsReportedWithTheLatestAnswerOfTheBroker() {
+    monitor.broke(new TransportException(Verdict.UNKNOWN, "the connection was cut"), held);
+    assertTrue(monitor.health().reason().contains("the connection was cut"));
+    monitor.joinFailed(new TransportException(Verdict.REFUSED, "the login was refused"));
+    assertTrue(monitor.health().reason().contains("the login was refused"));
+    monitor.joinFailed(new IllegalStateException("secret"));
+    assertFalse(monitor.health().reason().contains("secret"));
   }
 }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class HealthRulesTest {
   private static final long SECOND = 1_000_000_000;
   private static final long MINUTE = 60 * SECOND;
-  private static final Calls WELL = new Calls(0, "", null);
+  private static final Calls WELL = new Calls(0, "", null, null);
   private static final Gate.State OPEN = new Gate.State(null, null, 0);
   private static final Loop TURNING =
       new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 60 * MINUTE, "");
@@ -72,7 +72,7 @@ class HealthRulesTest {
   @Test
   void aBusyOneIsUp() {
     Health health =
-        at60Min(TURNING, held(place(58, 0), place(60, 2)), new Calls(9, "E", null), OPEN);
+        at60Min(TURNING, held(place(58, 0), place(60, 2)), new Calls(9, "E", null, null), OPEN);
     assertEquals(Status.UP, health.status());
   }
 
@@ -124,7 +124,7 @@ class HealthRulesTest {
         at60Min(
             none,
             new Held(12, 0, null, null, 0, 0, 0),
-            new Calls(40, "java.sql.SQLException", null),
+            new Calls(40, "java.sql.SQLException", null, null),
             OPEN);
     assertEquals(Status.STUCK, health.status());
     assertEquals(
@@ -187,7 +187,7 @@ class HealthRulesTest {
   @Test
   void everyCallFailingDegrades() {
     Health health =
-        at60Min(TURNING, held(place(60, 0), place(60, 2)), new Calls(10, "E", null), OPEN);
+        at60Min(TURNING, held(place(60, 0), place(60, 2)), new Calls(10, "E", null, null), OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals("the last 10 calls of the handler all failed, at last by E", health.reason());
   }
@@ -197,7 +197,11 @@ class HealthRulesTest {
     Loop none = new Loop(Phase.WORKING, 60 * MINUTE, 60 * MINUTE, 0, "");
     Obstacle since = new Obstacle("java.sql.SQLException", 50 * MINUTE);
     Health health =
-        at60Min(none, new Held(12, 0, null, null, 0, 0, 0), new Calls(1, "Postponed", since), OPEN);
+        at60Min(
+            none,
+            new Held(12, 0, null, null, 0, 0, 0),
+            new Calls(1, "Postponed", null, since),
+            OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertEquals(
         "its handler has been postponing messages for 10 min by java.sql.SQLException. They are"
