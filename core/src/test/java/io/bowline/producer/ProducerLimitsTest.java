@@ -98,7 +98,7 @@ class ProducerLimitsTest {
     AtomicInteger asked = new AtomicInteger();
     broker.lookup(
         topic -> {
-          if (asked.getAndIncrement() < 2) {
+          if (asked.getAndIncrement() < 6) {
             throw new TransportException(Verdict.UNKNOWN, "no answer");
           }
           return 4;
@@ -106,7 +106,7 @@ class ProducerLimitsTest {
     rejectedUnsent(producer.send(MESSAGE));
     rejectedUnsent(producer.send(MESSAGE));
     worksAgain();
-    assertEquals(3, asked.get());
+    assertEquals(7, asked.get(), "three for each rejected send");
   }
 
   @Test
@@ -207,5 +207,24 @@ class ProducerLimitsTest {
       assertNotNull(send.join());
       assertCounts(1, 0, 0, patient.close(ages));
     }
+  }
+
+  @Test
+  void aSendOutlastsALookupWithoutAnAnswer() {
+    AtomicInteger lookups = new AtomicInteger();
+    broker.lookup(
+        topic -> {
+          if (lookups.incrementAndGet() == 1) {
+            throw new TransportException(Verdict.UNKNOWN, "no answer");
+          }
+          return 1;
+        });
+    broker.sending(
+        sent -> CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message())));
+    try (ReliableProducer patient =
+        new ProducerBuilder(broker.connected(), "patient").maxBlock(Await.limit()).open()) {
+      patient.send(Message.to("orders")).join();
+    }
+    assertEquals(2, lookups.get());
   }
 }

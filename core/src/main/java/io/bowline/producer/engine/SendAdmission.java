@@ -107,7 +107,8 @@ final class SendAdmission {
 
   /** What is left of {@code maxBlock} since the start. */
   Duration left(long start) {
-    return settings.maxBlock().minusNanos(clock.nanos() - start);
+    Duration left = settings.maxBlock().minusNanos(clock.nanos() - start);
+    return left.isNegative() ? Duration.ZERO : left;
   }
 
   /**

@@ -8,6 +8,7 @@ import io.bowline.producer.engine.lane.TopicLanes;
 import io.bowline.producer.engine.send.SendOutcomes;
 import io.bowline.sequence.KeySequences;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class SendEntrance {
   /** The most messages of a batch that pass together; also bounds how long a lane stays locked. */
   private static final int LONGEST_RUN = KeySequences.MOST_AT_ONCE;
+
+  private static final int MOST_LOOKUPS = 3;
 
   private static final Refusal EARLIER =
       new Refusal("an earlier message of its batch could not be taken", false);
@@ -225,7 +228,7 @@ final class SendEntrance {
     try {
       refusal = admission.awaitLookup(start);
       if (refusal == null) {
-        topics.route(send, admission.left(start));
+        lookUp(send, start);
         return true;
       }
     } catch (InterruptedException interrupted) {
@@ -234,6 +237,25 @@ final class SendEntrance {
     }
     refuse(send, refusal);
     return false;
+  }
+
+  /** Repeats a lookup that got no answer, as on a connection that was just cut. */
+  private void lookUp(LaneSend send, long start) throws InterruptedException {
+    TransportException unanswered = null;
+    for (int tries = 1; ; tries++) {
+      try {
+        topics.route(send, admission.left(start));
+        return;
+      } catch (TransportException failure) {
+        if (admission.left(start).isZero()) {
+          throw unanswered == null ? failure : unanswered; // which says more than a timeout
+        }
+        if (failure.verdict() != Verdict.UNKNOWN || tries == MOST_LOOKUPS) {
+          throw failure;
+        }
+        unanswered = failure;
+      }
+    }
   }
 
   /** Takes a place in the window and returns null, or rejects the message and returns why. */

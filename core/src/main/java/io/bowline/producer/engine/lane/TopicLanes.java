@@ -107,7 +107,7 @@ public final class TopicLanes {
     } catch (TimeoutException late) {
       throw new TransportException(
           Verdict.NOT_STORED,
-          "how many lanes topic " + name + " has was not known within " + longest,
+          "how many lanes topic " + name + " has was not known within the producer's maxBlock",
           late);
     }
   }
