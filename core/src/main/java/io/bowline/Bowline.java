@@ -9,6 +9,7 @@ import io.bowline.audit.TopicAudit;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.ReceiveEngine;
+import io.bowline.engine.AtOnce;
 import io.bowline.engine.SilentLog;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ProducerBuilder;
@@ -63,6 +64,7 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class Bowline implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Bowline.class);
+  private static final int MOST_CLOSING_THREADS = 64;
 
   private final Connected broker;
   private final Optional<BrokerMeters> meters;
@@ -236,9 +238,9 @@ public final class Bowline implements AutoCloseable {
   }
 
   /**
-   * Closes all consumers at the same time, then the outbox relays that were started on its
-   * producers, then the other producers, each with the timeout of its own {@code close()}, and
-   * disconnects. Closing twice does nothing.
+   * Closes the consumers, then the outbox relays that were started on its producers, then the other
+   * producers, and disconnects. Those of one kind close at the same time, each with the timeout of
+   * its own {@code close()}. Closing twice does nothing.
    */
   @Override
   public void close() {
@@ -260,10 +262,14 @@ public final class Bowline implements AutoCloseable {
             .map(ReliableProducer.class::cast)
             .toList();
     // The sends of a relay have no deadline, so closing its producer first could wait for ever.
-    producers.forEach(producer -> OutboxRelay.sendingBy(producer).ifPresent(this::end));
-    producers.forEach(this::end);
+    endAll(producers.stream().flatMap(one -> OutboxRelay.sendingBy(one).stream()).toList());
+    endAll(producers);
     broker.transport().close();
     meters.ifPresent(BrokerMeters::close);
+  }
+
+  private void endAll(List<? extends AutoCloseable> all) {
+    AtOnce.each("bowline-closing", MOST_CLOSING_THREADS, all, this::end);
   }
 
   private void end(AutoCloseable one) {

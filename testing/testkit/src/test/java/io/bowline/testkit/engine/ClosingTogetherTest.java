@@ -7,7 +7,9 @@ import io.bowline.Bowline;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.List;
@@ -58,5 +60,35 @@ final class ClosingTogetherTest {
     assertEquals(
         List.of(1L, 1L, 1L),
         consumers.stream().map(one -> one.close(Duration.ZERO).settled()).toList());
+  }
+
+  @Test
+  void allProducersOfAConnectionWaitForTheirConfirmsAtTheSameTime() {
+    InMemoryBroker broker = InMemoryBroker.named(UUID.randomUUID().toString());
+    Bowline bowline = Bowline.connect(broker.address());
+    bowline.admin().ensure(TopicSpec.of("orders"));
+    Message message = Message.to("orders");
+    List<ReliableProducer> producers =
+        List.of(bowline.producer("shop").open(), bowline.producer("mail").open());
+    producers.forEach(one -> one.send(message).join());
+    broker.pause();
+    var sends = producers.stream().map(one -> one.send(message)).toList();
+
+    CompletableFuture<Void> closed = CompletableFuture.runAsync(bowline::close);
+    Patience.until("all are closing", () -> producers.stream().allMatch(one -> isClosing(one)));
+    broker.resume();
+    closed.join();
+
+    // Closed one after another, the first would have given up on its message.
+    assertEquals(0, sends.stream().filter(CompletableFuture::isCompletedExceptionally).count());
+  }
+
+  /** Sends to a missing topic, which takes no room in the window. */
+  private static boolean isClosing(ReliableProducer producer) {
+    return producer
+        .send(Message.to("missing"))
+        .handle((receipt, failure) -> String.valueOf(failure))
+        .getNow("")
+        .contains("the producer is closed");
   }
 }

@@ -7,6 +7,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultSaslConfig;
 import com.rabbitmq.client.ListAddressResolver;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.AtOnce;
 import io.bowline.engine.Threads;
 import io.bowline.rabbitmq.engine.connect.ConnectFailures.TlsPortException;
 import io.bowline.transport.BrokerEvents;

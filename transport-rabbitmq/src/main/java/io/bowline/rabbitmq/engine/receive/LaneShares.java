@@ -3,7 +3,7 @@ package io.bowline.rabbitmq.engine.receive;
 
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
-import io.bowline.rabbitmq.engine.connect.AtOnce;
+import io.bowline.engine.AtOnce;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
 import io.bowline.rabbitmq.engine.connect.Signal;
 import io.bowline.rabbitmq.engine.connect.SupervisedConnection;

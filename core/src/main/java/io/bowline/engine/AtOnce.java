@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.rabbitmq.engine.connect;
+package io.bowline.engine;
 
-import io.bowline.engine.Threads;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -13,15 +12,20 @@ import java.util.stream.Stream;
  * Runs steps that mostly wait for the broker at the same time, so that round trips do not add up.
  */
 public final class AtOnce {
-  private static final int MOST_THREADS = 8;
+  private static final int MOST_REQUESTS = 8;
 
   private AtOnce() {}
+
+  /** For requests, of which eight run at a time. */
+  public static <T> void each(List<T> all, Consumer<T> request) {
+    each("bowline-request", MOST_REQUESTS, all, request);
+  }
 
   /**
    * Returns when no step runs any more. After a failure no further step begins, and the first
    * failure is thrown. An interrupt is passed on to the steps.
    */
-  public static <T> void each(List<T> all, Consumer<T> step) {
+  public static <T> void each(String threadName, int mostThreads, List<T> all, Consumer<T> step) {
     if (all.size() <= 1) {
       all.forEach(step);
       return;
@@ -40,8 +44,8 @@ public final class AtOnce {
           }
         };
     join(
-        Stream.generate(() -> Threads.start("bowline-rabbitmq-request", work))
-            .limit(Math.min(MOST_THREADS, all.size()))
+        Stream.generate(() -> Threads.start(threadName, work))
+            .limit(Math.min(mostThreads, all.size()))
             .toList());
     if (failure.get() instanceof RuntimeException thrown) {
       throw thrown;
