@@ -64,6 +64,8 @@ final class BrokenSelections {
 
   @CaughtBy({
     "aLongRunOfOtherTagsIsPassedAndAcknowledged",
+    "aReplayPassesTheNewFilterOfItsGroupAndReachesEachGroupOnce",
+    "aReplayPassesAFilterThatIsChangedAfterIt",
     "aReplayToTheGroupKeepsItsTagAndPassesAChangedFilter"
   })
   static final class ComparesOnlyWholeTags extends Filtering {
