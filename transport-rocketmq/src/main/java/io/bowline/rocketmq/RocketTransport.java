@@ -50,6 +50,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -157,9 +158,8 @@ final class RocketTransport implements Transport, GroupStarting {
     String topic = RocketNames.topic(spec.topic());
     String group = RocketNames.group(spec.group());
     SubscribedTopic subscribed = new SubscribedTopic(spec.topic(), lanes(spec.topic()));
-    // Before the group is prepared, so that a master which appears in between counts as new.
     Route route = routes.lookUp(topic).route();
-    admin.prepare(topic, group);
+    Predicate<String> prepared = admin.prepare(topic, group);
     ProxyConsumer consumer = new ProxyConsumer(client, topic, group, spec.tags());
     RocketMember member =
         new RocketMember(
@@ -172,7 +172,7 @@ final class RocketTransport implements Transport, GroupStarting {
             new Preparation(topic, group));
     int receives = Math.min(settings.receivers(), spec.maxUnsettled());
     int batch = Math.min(RocketSettings.MAX_BATCH, spec.maxUnsettled() / receives);
-    Receivers.Plan plan = new Receivers.Plan(receives, batch, route.readable().keySet());
+    Receivers.Plan plan = new Receivers.Plan(receives, batch, prepared);
     Receivers receivers =
         new Receivers(member, routes.of(topic), plan, connection, client.workers());
     GroupNews news = new GroupNews(receivers::wake);
@@ -191,10 +191,11 @@ final class RocketTransport implements Transport, GroupStarting {
   }
 
   /** Prepares the group of a member again, in the background and once at a time. */
-  private final class Preparation implements Supplier<CompletableFuture<Void>> {
+  private final class Preparation implements Supplier<CompletableFuture<Predicate<String>>> {
     private final String topic;
     private final String group;
-    private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Predicate<String>> last =
+        CompletableFuture.completedFuture(master -> false);
     private boolean waiting;
 
     Preparation(String topic, String group) {
@@ -204,21 +205,22 @@ final class RocketTransport implements Transport, GroupStarting {
 
     /** A run that has begun may have missed a new master, so another follows it. */
     @Override
-    public synchronized CompletableFuture<Void> get() {
+    public synchronized CompletableFuture<Predicate<String>> get() {
       if (!waiting) {
         waiting = true;
         last =
-            last.handle((done, failure) -> true).thenRunAsync(this::run, client.workers().blocking);
+            last.handle((done, failure) -> true)
+                .thenApplyAsync(ended -> run(), client.workers().blocking);
       }
       return last;
     }
 
-    private void run() {
+    private Predicate<String> run() {
       synchronized (this) {
         waiting = false;
       }
       try {
-        admin.prepare(topic, group);
+        return admin.prepare(topic, group);
       } catch (TransportException e) {
         if (warnings.allows("prepare " + group)) {
           log.warn("Whether group {} exists and keeps order cannot be verified", group, e);

@@ -130,6 +130,31 @@ final class RocketExistingIT {
     assertTrue(lines.get(1).contains("After 17 deliveries"), lines.get(1));
   }
 
+  /** A proxy would start the group at the end of that master's queues when it is back. */
+  @Test
+  void aMasterThatOnlyTheProxyStillReportsIsNotReadBeforeTheGroupHasItsStartThere()
+      throws Exception {
+    try (FakeProxy stale = new FakeProxy();
+        Transport transport =
+            new RocketTransportProvider()
+                .open(
+                    Patience.config(
+                        "rocketmq://127.0.0.1:"
+                            + stale.port()
+                            + "?namesrv="
+                            + operator.tools.getNamesrvAddr()))) {
+      stale.hasMasters("just-stopped");
+      stale.holdsReceivesOf("just-stopped");
+      try (Subscription member =
+          transport.subscribe(new SubscriptionSpec(topic, group, 100), Reading.ANY_LANE)) {
+        Patience.until(
+            "it reads or waits",
+            () -> stale.heldReceives() > 0 || member.readFailure().isPresent());
+        assertEquals(0, stale.heldReceives());
+      }
+    }
+  }
+
   @Test
   void numbersFromANormalTopicAreNotCheckedForGaps() throws Exception {
     classic.group(group, true, GroupSetup.NEVER_TO_DLQ);

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +47,7 @@ final class NoAdmin implements TopicAdmin {
   }
 
   @Override
-  public void prepare(String topic, String group) {
+  public Predicate<String> prepare(String topic, String group) {
     if (warned.add(topic + "@" + group)) {
       log.warn(
           "Whether group {} exists, is in order and starts with the oldest message of topic {}"
@@ -57,6 +58,7 @@ final class NoAdmin implements TopicAdmin {
           group,
           topic);
     }
+    return master -> true;
   }
 
   @Override

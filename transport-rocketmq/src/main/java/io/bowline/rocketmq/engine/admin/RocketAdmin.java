@@ -45,6 +45,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.MQClientException;
@@ -299,12 +300,12 @@ final class RocketAdmin implements TopicAdmin {
   }
 
   @Override
-  public void prepare(String topic, String group) {
-    change(
+  public Predicate<String> prepare(String topic, String group) {
+    return this.<Predicate<String>>change(
         "Preparing group " + group + " for topic " + topic,
         admin -> {
           try {
-            prepare(admin, topic, group);
+            return prepare(admin, topic, group)::contains;
           } catch (MQBrokerException e) {
             Brokers.rethrowUnlessForbidden(e);
             log.warn(
@@ -314,15 +315,17 @@ final class RocketAdmin implements TopicAdmin {
                 group,
                 topic,
                 e.getErrorMessage());
+            return master -> true;
           }
-          return true;
         });
   }
 
-  private void prepare(DefaultMQAdminExt admin, String topic, String group) throws Exception {
+  /** Returns the names of the masters at which the group has its start. */
+  private List<String> prepare(DefaultMQAdminExt admin, String topic, String group)
+      throws Exception {
     Collection<BrokerData> brokers = Brokers.of(admin, topic);
     if (brokers.isEmpty()) {
-      return;
+      return List.of();
     }
     Map<String, SubscriptionGroupConfig> differing =
         new GroupSetup(admin, group).ensure(Brokers.mastersBeside(admin, brokers));
@@ -344,6 +347,10 @@ final class RocketAdmin implements TopicAdmin {
           topic,
           group);
     }
+    return brokers.stream()
+        .map(BrokerData::getBrokerName)
+        .filter(name -> !headless.contains(name))
+        .toList();
   }
 
   @Override

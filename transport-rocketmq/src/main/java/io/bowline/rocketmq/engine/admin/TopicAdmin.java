@@ -15,6 +15,7 @@ import io.bowline.transport.Verdict;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Predicate;
 
 /** Requests that proxies do not support. Uses RocketMQ's own names. Thread-safe. */
 public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
@@ -35,8 +36,13 @@ public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
     return Optional.empty();
   }
 
-  /** Ensures that a group exists, is ordered, and starts with the oldest message. */
-  void prepare(String topic, String group);
+  /**
+   * Ensures that a group exists, is ordered, and starts with the oldest message.
+   *
+   * @return whether a master may be read now: not one that the name server lacks, although a proxy
+   *     still reports it. True for all if this admin cannot prepare groups
+   */
+  Predicate<String> prepare(String topic, String group);
 
   /** Implements {@link io.bowline.transport.Transport#startGroup}. */
   boolean start(String topic, String group, Optional<Instant> time);

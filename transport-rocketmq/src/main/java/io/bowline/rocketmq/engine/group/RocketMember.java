@@ -6,6 +6,7 @@ import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.rocketmq.engine.message.RocketMessages.SubscribedTopic;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,7 +20,8 @@ import org.slf4j.LoggerFactory;
  * @param filtered whether the broker leaves out unwanted tags
  * @param settings the options
  * @param warnings limits the warnings of all members of the transport
- * @param prepareGroup creates or corrects the group at all masters, in the background
+ * @param prepareGroup creates or corrects the group at all masters, in the background, and says
+ *     which of them may be read
  */
 public record RocketMember(
     ProxyConsumer consumer,
@@ -28,7 +30,7 @@ public record RocketMember(
     boolean filtered,
     RocketSettings settings,
     OncePerMinute warnings,
-    Supplier<CompletableFuture<Void>> prepareGroup) {
+    Supplier<CompletableFuture<Predicate<String>>> prepareGroup) {
   private static final Logger log = LoggerFactory.getLogger(RocketMember.class);
 
   /** Topic and group, for messages. */

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +51,7 @@ public final class Receivers {
    * @param batch the most messages of one receive
    * @param prepared the masters at which the group was prepared before the member joined
    */
-  public record Plan(int receives, int batch, Set<String> prepared) {}
+  public record Plan(int receives, int batch, Predicate<String> prepared) {}
 
   private static final class Master {
     /** How many receives it may have open: one while it is idle. */
@@ -99,7 +100,6 @@ public final class Receivers {
     this.plan = plan;
     this.connection = connection;
     this.workers = workers;
-    prepared.addAll(plan.prepared);
   }
 
   /** The next batch; null if none arrives in this time. */
@@ -213,9 +213,22 @@ public final class Receivers {
 
   /** At a master that is new to the group, a proxy would skip the messages that are stored. */
   private CompletableFuture<Void> prepare(String master) {
-    return prepared.contains(master)
-        ? CompletableFuture.completedFuture(null)
-        : member.prepareGroup().get().thenRun(() -> prepared.add(master));
+    if (plan.prepared.test(master) || prepared.contains(master)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return member
+        .prepareGroup()
+        .get()
+        .thenAccept(
+            readable -> {
+              if (!readable.test(master)) {
+                throw new TransportException(
+                    Verdict.UNKNOWN,
+                    "the name server (namesrv) does not report this master of the topic, so the"
+                        + " group's start there cannot be verified");
+              }
+              prepared.add(master);
+            });
   }
 
   private void answered(Master master, List<MessageView> views) {

@@ -439,15 +439,18 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     } catch (InterruptedException e) {
       interrupted = true;
     }
-    for (Receivers.Batch batch = receivers.next(); batch != null; batch = receivers.next()) {
-      takeIn(batch);
-    }
-    reportLosses();
-    int handedBack = settlements.handBack();
-    member.consumer().close();
-    log.info("Left {}, returned {} messages", member.who(), handedBack);
-    if (interrupted) {
-      Thread.currentThread().interrupt();
+    try {
+      for (Receivers.Batch batch = receivers.next(); batch != null; batch = receivers.next()) {
+        takeIn(batch);
+      }
+      reportLosses();
+      int handedBack = settlements.handBack();
+      log.info("Left {}, returned {} messages", member.who(), handedBack);
+    } finally {
+      member.consumer().close(); // or its heartbeats would keep it in the group
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 }
