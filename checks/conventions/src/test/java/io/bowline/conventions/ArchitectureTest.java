@@ -52,46 +52,46 @@ final class ArchitectureTest {
 
   /** The packages that may use the engine of another package. */
   private static final Map<String, List<String>> ENGINE_USERS =
-      Map.of(
-          "io.bowline.message",
-          List.of(
-              "io.bowline.cli..",
-              "io.bowline.replay..",
-              "io.bowline.gap..",
-              "io.bowline.report..",
-              "io.bowline.producer..",
-              "io.bowline.consumer..",
-              "io.bowline.jdbc..",
-              "io.bowline.redis..",
-              "io.bowline.testkit.."),
-          "io.bowline.telemetry",
-          List.of(
-              "io.bowline.transport..",
-              "io.bowline.producer..",
-              "io.bowline.consumer..",
-              "io.bowline.outbox..",
-              "io.bowline.jdbc.."),
-          "io.bowline.move",
-          List.of(
-              "io.bowline.consumer..",
-              "io.bowline.outbox..",
-              "io.bowline.jdbc..",
-              "io.bowline.redis..",
-              "io.bowline.cli.."),
-          "io.bowline.producer",
-          List.of("io.bowline.outbox.."),
-          "io.bowline.consumer",
-          List.of(ROOT),
-          "io.bowline.gap",
-          List.of("io.bowline.consumer.."),
-          "io.bowline.backlog",
-          List.of("io.bowline.consumer.."),
-          "io.bowline.retrystore",
-          List.of("io.bowline.consumer..", "io.bowline.spring.."),
-          "io.bowline.transport",
-          List.of(ROOT, "io.bowline.producer..", "io.bowline.consumer.."),
-          "io.bowline.testkit",
-          List.of("io.bowline.testkit.."));
+      Map.ofEntries(
+          Map.entry("io.bowline.replay", List.of("io.bowline.cli..")),
+          Map.entry(
+              "io.bowline.message",
+              List.of(
+                  "io.bowline.cli..",
+                  "io.bowline.replay..",
+                  "io.bowline.gap..",
+                  "io.bowline.report..",
+                  "io.bowline.producer..",
+                  "io.bowline.consumer..",
+                  "io.bowline.jdbc..",
+                  "io.bowline.redis..",
+                  "io.bowline.testkit..")),
+          Map.entry(
+              "io.bowline.telemetry",
+              List.of(
+                  "io.bowline.transport..",
+                  "io.bowline.producer..",
+                  "io.bowline.consumer..",
+                  "io.bowline.outbox..",
+                  "io.bowline.jdbc..")),
+          Map.entry(
+              "io.bowline.move",
+              List.of(
+                  "io.bowline.consumer..",
+                  "io.bowline.outbox..",
+                  "io.bowline.jdbc..",
+                  "io.bowline.redis..",
+                  "io.bowline.cli..")),
+          Map.entry("io.bowline.producer", List.of("io.bowline.outbox..")),
+          Map.entry("io.bowline.consumer", List.of(ROOT)),
+          Map.entry("io.bowline.gap", List.of("io.bowline.consumer..")),
+          Map.entry("io.bowline.backlog", List.of("io.bowline.consumer..")),
+          Map.entry(
+              "io.bowline.retrystore", List.of("io.bowline.consumer..", "io.bowline.spring..")),
+          Map.entry(
+              "io.bowline.transport",
+              List.of(ROOT, "io.bowline.producer..", "io.bowline.consumer..")),
+          Map.entry("io.bowline.testkit", List.of("io.bowline.testkit..")));
 
   /** Each package of core with its engine, and the packages of core on which both may depend. */
   private static final Map<String, List<String>> LAYERS =
