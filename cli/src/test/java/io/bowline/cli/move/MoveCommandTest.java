@@ -39,6 +39,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.h2.jdbcx.JdbcConnectionPool;
+import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -273,6 +274,18 @@ final class MoveCommandTest {
 
     assertEquals(before, outbox.placements().orElseThrow().all());
     assertEquals(List.of(), fresh.admin().topics());
+  }
+
+  @Test
+  void aConsumerDoesNotJoinBeforeItsStoreHasAnswered() {
+    JdbcDataSource away = new JdbcDataSource();
+    away.setURL(store + "-absent;IFEXISTS=TRUE");
+    ReliableConsumer billing =
+        old.consumer(ORDERS, "billing").gapStore(JdbcGapStore.in(away)).start(this::bill);
+    assertTrue(billing.health().reason().contains("until its store answers"));
+    send(old, "anna", "1");
+    away.setURL(store);
+    awaitHandled("1");
   }
 
   @Test

@@ -5,27 +5,23 @@ import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Decides whether a consumer may be a member of its group. It may not while its topic is on another
  * broker. During a move it leaves once it has nothing to do, because RabbitMQ counts all messages
  * of a group only while that has no member.
  *
- * <p>The store is asked on a thread of its own. If it fails, the last answer stays valid. Confined
- * to the polling thread, except {@link #reason}.
+ * <p>After the start, the store is asked on a thread of its own. If it fails, the last answer stays
+ * valid. Confined to the polling thread, except {@link #reason}.
  */
 public final class ConsumerHold {
   private static final Logger log = LoggerFactory.getLogger(ConsumerHold.class);
-
-  /** How long a start waits for the first answer. */
-  private static final Duration FIRST_ANSWER = Duration.ofSeconds(10);
 
   /** A drained member returns after so many counts above 0; the move removes watermarks sooner. */
   private static final int COUNTS_TO_RETURN = 3;
@@ -39,13 +35,17 @@ public final class ConsumerHold {
   private record Answer(Action action, Optional<String> reason) {}
 
   private static final Answer FREE = new Answer(Action.WORK, Optional.empty());
+  private static final Answer UNKNOWN =
+      new Answer(
+          Action.LEAVE,
+          Optional.of("it waits until its store answers on which broker its topic is"));
 
   private final @Nullable PlacementCheck check;
   private final Connected broker;
   private final SubscriptionSpec spec;
   private final SteadyClock clock;
   private final boolean hasLaneState;
-  private CountDownLatch answered = new CountDownLatch(0);
+  private volatile boolean asking;
   private int countsAboveZero = COUNTS_TO_RETURN;
   private volatile long checkAt;
   private volatile Answer answer = FREE;
@@ -68,15 +68,15 @@ public final class ConsumerHold {
     this.hasLaneState = ofLanes.isPresent();
   }
 
-  /** Whether the consumer must not join yet; waits for the store. */
+  /**
+   * Whether the consumer must not join yet; waits for the broker and the store.
+   *
+   * @throws TransportException if the broker cannot be reached
+   */
   public boolean holdsAtStart() {
     if (check != null) {
-      ask(check);
-      try {
-        var unused = broker.machine().await(answered, FIRST_ANSWER);
-      } catch (InterruptedException interrupted) {
-        Thread.currentThread().interrupt();
-      }
+      check.identify();
+      update(check);
     }
     return holds(true);
   }
@@ -87,8 +87,10 @@ public final class ConsumerHold {
    * @param idle whether it has no message in memory
    */
   public boolean holds(boolean idle) {
-    if (check != null && answered.getCount() == 0 && clock.nanos() - checkAt >= 0) {
-      ask(check);
+    PlacementCheck by = check;
+    if (by != null && !asking && clock.nanos() - checkAt >= 0) {
+      asking = true;
+      broker.machine().start(() -> update(by), "bowline-placement-" + spec.group());
     }
     Action action = answer.action;
     return action == Action.LEAVE || (idle && action == Action.LEAVE_WHEN_IDLE);
@@ -99,13 +101,7 @@ public final class ConsumerHold {
     return answer.reason;
   }
 
-  private void ask(PlacementCheck by) {
-    CountDownLatch done = new CountDownLatch(1);
-    answered = done;
-    broker.machine().start(() -> update(by, done), "bowline-placement-" + spec.group());
-  }
-
-  private void update(PlacementCheck by, CountDownLatch done) {
+  private void update(PlacementCheck by) {
     boolean usual = false;
     try {
       Answer next = by.place(spec.topic()).map(placed -> decide(by, placed)).orElse(FREE);
@@ -114,12 +110,25 @@ public final class ConsumerHold {
       }
       answer = next;
       usual = next.reason.isEmpty();
-    } catch (RuntimeException failure) { // the other users of the store or the broker report it
-      log.debug(
-          "The broker of group {} of {} was not checked", spec.group(), spec.topic(), failure);
+    } catch (RuntimeException failure) {
+      failed(by, failure);
     } finally {
       checkAt = clock.nanos() + PlacementCheck.pauseNanos(usual);
-      done.countDown();
+      asking = false;
+    }
+  }
+
+  /** Once the consumer works, the other users of the store or the broker report such failures. */
+  private void failed(PlacementCheck by, RuntimeException failure) {
+    boolean unknown = hasLaneState && !by.hasRead();
+    log.atLevel(unknown && !answer.equals(UNKNOWN) ? Level.WARN : Level.DEBUG)
+        .setCause(failure)
+        .log(
+            "The broker of group {} of {} cannot be checked; it is retried",
+            spec.group(),
+            spec.topic());
+    if (unknown || answer.equals(UNKNOWN)) {
+      answer = unknown ? UNKNOWN : FREE;
     }
   }
 

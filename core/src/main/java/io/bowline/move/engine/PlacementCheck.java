@@ -35,6 +35,7 @@ final class PlacementCheck {
   private final Set<String> recorded = ConcurrentHashMap.newKeySet();
   private volatile @Nullable BrokerIdentity identity;
   private volatile boolean off;
+  private volatile boolean hasRead;
 
   private PlacementCheck(
       Connected broker, PlacementStore store, Owner owner, Set<String> letterTopics) {
@@ -58,10 +59,25 @@ final class PlacementCheck {
 
   List<Placement> read() {
     try {
-      return off ? List.of() : store.read(owner);
+      List<Placement> found = off ? List.of() : store.read(owner);
+      hasRead = true;
+      return found;
     } catch (UnreadableTable unreadable) {
       turnOff(unreadable);
       return List.of();
+    }
+  }
+
+  /** Whether the store has ever answered. */
+  boolean hasRead() {
+    return hasRead;
+  }
+
+  /** Asks the broker, unless that is done. */
+  void identify() {
+    if (identity == null && !off) {
+      identity = BrokerIdentity.of(broker).orElse(null);
+      off |= identity == null;
     }
   }
 
@@ -76,10 +92,7 @@ final class PlacementCheck {
 
   /** The placement of a topic, after recording this broker if that is right; empty if unchecked. */
   Optional<Placement> place(String topic) {
-    if (identity == null && !off) {
-      identity = BrokerIdentity.of(broker).orElse(null);
-      off |= identity == null;
-    }
+    identify();
     for (BrokerIdentity here = identity; here != null && !off; ) {
       Placement found =
           read().stream().filter(one -> one.topic().equals(topic)).findAny().orElse(null);
