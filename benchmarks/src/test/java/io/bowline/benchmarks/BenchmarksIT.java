@@ -129,7 +129,12 @@ final class BenchmarksIT {
             "with scheduled messages",
             "single messages",
             "%,d at once".formatted(1_250)),
-        ways.subList(17, ways.size()),
+        ways.subList(17, 21),
+        printed);
+    assertEquals(List.of("naive poller, 1 key", "Bowline, 1 key"), ways.subList(21, 23), printed);
+    assertEquals(
+        List.of("Bowline, 1 instance", "Bowline, 3 instances", "forced to disk", "not forced"),
+        ways.subList(33, ways.size()),
         printed);
   }
 

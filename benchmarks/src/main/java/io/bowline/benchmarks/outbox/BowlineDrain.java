@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.outbox;
 
+import io.bowline.Bowline;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -19,11 +21,20 @@ final class BowlineDrain implements Drain {
 
   private final OutboxFixture fixture;
   private final String topic;
+  private final int keys;
+  private final Bowline bowline;
   private final JdbcOutbox outbox;
   private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   private @Nullable OutboxRelay relay;
 
   private BowlineDrain(OutboxFixture fixture, String topic, JdbcOutbox outbox) throws Exception {
+    this(fixture, topic, outbox, Load.KEYS, fixture.kafka.bowline);
+  }
+
+  BowlineDrain(OutboxFixture fixture, String topic, JdbcOutbox outbox, int keys, Bowline bowline)
+      throws Exception {
+    this.keys = keys;
+    this.bowline = bowline;
     this.fixture = fixture;
     this.topic = topic;
     this.outbox = outbox;
@@ -43,18 +54,22 @@ final class BowlineDrain implements Drain {
 
   @Override
   public void fill(int messages) throws Exception {
+    JdbcOutbox near = JdbcOutbox.in(fixture.database.source(), outbox.name());
+    near.beat("earlier", Duration.ofSeconds(1)); // only the very first relay creates the lanes
+    near.leave("earlier");
+    JdbcOutbox writer = outbox.numbered() ? outbox : near;
     for (int from = 0; from < messages; from += AT_ONCE) {
       List<Message> some = new ArrayList<>();
       for (int number = from; number < Math.min(messages, from + AT_ONCE); number++) {
-        some.add(Load.message(topic, number));
+        some.add(Load.message(topic, number).key(Load.key(number, keys)));
       }
-      outbox.inTransaction(connection -> outbox.append(connection, some));
+      writer.inTransaction(connection -> writer.append(connection, some));
     }
   }
 
   @Override
   public void drain(int messages) throws Exception {
-    relay = OutboxRelay.of(outbox, fixture.kafka.bowline.producer(topic)).metrics(metrics).start();
+    relay = OutboxRelay.of(outbox, bowline.producer(topic)).metrics(metrics).start();
     while (metrics.get("bowline.outbox.sent").counter().count() < messages) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }

@@ -53,9 +53,9 @@ final class Delays {
     committed.set(message, System.nanoTime());
   }
 
-  /** Records the arrival of a message; only the first one counts. */
+  /** Records the arrival of a message; only the first one counts. Warm-ups are negative. */
   void arrived(int message) {
-    if (arrived.compareAndSet(message, 0, System.nanoTime())) {
+    if (message >= 0 && arrived.compareAndSet(message, 0, System.nanoTime())) {
       missing.countDown();
     }
   }

@@ -14,7 +14,11 @@ final class Load {
 
   /** The key of a message; consecutive messages have distant keys. */
   static String key(long number) {
-    return "user-" + Math.floorMod(number * 7919, KEYS);
+    return key(number, KEYS);
+  }
+
+  static String key(long number, int keys) {
+    return "user-" + Math.floorMod(number * 7919, keys);
   }
 
   static byte[] body() {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -35,14 +36,23 @@ final class NaivePoller implements Drain {
 
   private final OutboxFixture fixture;
   private final String topic;
+  private final int keys;
+  private final DataSource source;
   private final KafkaProducer<String, byte[]> producer;
 
   NaivePoller(OutboxFixture fixture, String topic) throws SQLException {
+    this(fixture, topic, Load.KEYS, fixture.database.source(), fixture.kafka.hosts);
+  }
+
+  NaivePoller(OutboxFixture fixture, String topic, int keys, DataSource source, String hosts)
+      throws SQLException {
+    this.keys = keys;
+    this.source = source;
     this.fixture = fixture;
     this.topic = topic;
     this.producer =
         new KafkaProducer<>(
-            Map.of("bootstrap.servers", fixture.kafka.hosts, "acks", "all"),
+            Map.of("bootstrap.servers", hosts, "acks", "all"),
             new StringSerializer(),
             new ByteArraySerializer());
     fixture.database.execute(TABLE);
@@ -51,13 +61,13 @@ final class NaivePoller implements Drain {
 
   @Override
   public void fill(int messages) throws SQLException {
-    fixture.database.execute(FILL, Load.KEYS, Load.body(), messages);
+    fixture.database.execute(FILL, keys, Load.body(), messages);
     producer.partitionsFor(topic); // that it knows where to send is no part of draining
   }
 
   @Override
   public void drain(int messages) throws Exception {
-    try (Connection connection = fixture.database.source().getConnection()) {
+    try (Connection connection = source.getConnection()) {
       connection.setAutoCommit(false);
       int sent = BATCH;
       while (sent > 0) {

@@ -15,7 +15,8 @@ public final class OutboxScenarios {
   private OutboxScenarios() {}
 
   /**
-   * Measures the cost of appending, the throughput of one relay, its delay, and scheduled sends.
+   * Measures the cost of appending, the throughput of one relay, its delay, scheduled sends, the
+   * effect of distance, and a durable producer.
    */
   public static void run(Options options, PrintStream out) throws Exception {
     out.printf("%n## The outbox%n");
@@ -27,5 +28,10 @@ public final class OutboxScenarios {
     new ScenarioRunner(options, out, "messages/s")
         .play(() -> new ScheduledDrainScenario(options.time()));
     new DueScenario(options, out).run();
+    ScenarioRunner messages = new ScenarioRunner(options, out, "messages/s");
+    messages.play(() -> new FarDrainScenario(2, DrainScenario.FAST));
+    messages.play(() -> new FarDrainScenario(20, DrainScenario.FAST / 2));
+    new TrickleScenario(options, out).run();
+    messages.play(DurableScenario::new);
   }
 }

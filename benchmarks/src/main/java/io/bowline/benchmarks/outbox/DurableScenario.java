@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.outbox;
+
+import io.bowline.benchmarks.harness.Messages;
+import io.bowline.benchmarks.harness.Scenario;
+import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.measure.Meter;
+import io.bowline.benchmarks.measure.Turn;
+import io.bowline.benchmarks.servers.Kafka;
+import io.bowline.jdbc.DurableProducer;
+import io.bowline.message.Message;
+import io.bowline.testkit.Patience;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** One thread gives single messages to a durable producer, which forwards them to Kafka. */
+final class DurableScenario implements Scenario {
+  private static final String FORCED = "forced to disk";
+  private static final String UNFORCED = "not forced";
+  private static final byte[] BODY = Messages.body(200);
+
+  private final Kafka kafka = new Kafka();
+  private final Map<String, Long> growth = new TreeMap<>();
+
+  @Override
+  public String title() {
+    return "A durable producer, 200 B, one thread";
+  }
+
+  @Override
+  public List<Entry<Scenario.Turner>> entries() {
+    return List.of(
+        Entry.yardstick(FORCED, time -> turn(true, time)),
+        new Entry<>(UNFORCED, FORCED, time -> turn(false, time)));
+  }
+
+  private Turn turn(boolean forced, Duration time) throws Exception {
+    String topic = kafka.freshTopic(OutboxFixture.LANES);
+    Path folder = Files.createTempDirectory("durable");
+    Path file = folder.resolve("outbox.mv.db");
+    try (DurableProducer producer =
+        DurableProducer.at(folder.resolve("outbox"), topic)
+            .forced(forced)
+            .open(() -> Patience.connect(kafka.address))) {
+      Patience.until(
+          "it has its lanes",
+          () -> producer.relay().filter(relay -> relay.lanes() > 0).isPresent());
+      long size = Files.size(file);
+      long end = System.nanoTime() + time.toNanos();
+      Meter meter = new Meter();
+      int sent = 0;
+      do {
+        producer.send(Message.to(topic).key(Load.key(sent++)).body(BODY));
+      } while (System.nanoTime() - end < 0);
+      Patience.until("all are forwarded", () -> producer.pending().rows() == 0);
+      Turn turn = new Turn(sent, meter.read());
+      growth.put(forced ? FORCED : UNFORCED, (Files.size(file) - size) / sent);
+      return turn;
+    } finally {
+      Files.deleteIfExists(file);
+      Files.delete(folder);
+    }
+  }
+
+  @Override
+  public String remark() {
+    return "%nBytes of file for each message: %s%n".formatted(growth);
+  }
+
+  @Override
+  public void close() {
+    kafka.close();
+  }
+}

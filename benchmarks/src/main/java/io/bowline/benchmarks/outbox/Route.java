@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.outbox;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.Bowline;
+import io.bowline.benchmarks.servers.Distance;
+import io.bowline.testkit.Patience;
+import io.bowline.transport.BrokerAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+
+/** Connections to the database and the broker of a fixture, each with an added round trip. */
+final class Route implements AutoCloseable {
+  private final Distance toDatabase;
+  private final Distance toBroker;
+  final HikariDataSource pool = new HikariDataSource();
+  final Bowline bowline;
+  final String hosts;
+
+  Route(OutboxFixture fixture, Duration roundTrip) throws IOException {
+    toDatabase = new Distance(fixture.database.address(), roundTrip);
+    toBroker = new Distance(fixture.kafka.address, roundTrip);
+    pool.setJdbcUrl(toDatabase.address());
+    bowline = Patience.connect(toBroker.address());
+    hosts = String.join(",", BrokerAddress.parse(toBroker.address()).hosts(9092));
+  }
+
+  long databaseRoundTrips() {
+    return toDatabase.roundTrips();
+  }
+
+  @Override
+  public void close() {
+    try (toDatabase;
+        toBroker;
+        pool) {
+      bowline.close();
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.outbox;
+
+import io.bowline.benchmarks.measure.Options;
+import io.bowline.benchmarks.measure.Waits;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.testkit.Patience;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The delay and the database's load at one message a second and at rest, with one and three
+ * instances.
+ */
+record TrickleScenario(Options options, PrintStream out) {
+  private static final String TITLE = "A trickle of one message a second, 2 ms from the servers";
+  private static final String HEAD =
+      """
+      | who | p50 ms | p95 ms | p99 ms | most ms | database round trips/s | at rest |
+      |---|--:|--:|--:|--:|--:|--:|
+      """;
+
+  void run() throws Exception {
+    if (options.wants(TITLE, "Bowline")) {
+      out.printf("%n### %s%n%n%s", TITLE, HEAD);
+      try (OutboxFixture fixture = new OutboxFixture()) {
+        for (int instances : List.of(1, 3)) {
+          try (Route route = new Route(fixture, Duration.ofMillis(2))) {
+            measure(fixture, route, instances);
+          }
+        }
+      }
+    }
+  }
+
+  private void measure(OutboxFixture fixture, Route route, int instances) throws Exception {
+    String topic = fixture.kafka.freshTopic(OutboxFixture.LANES);
+    List<JdbcOutbox> outboxes = new ArrayList<>();
+    List<OutboxRelay> relays = new ArrayList<>(); // the route closes them
+    for (int i = 0; i < instances; i++) {
+      outboxes.add(JdbcOutbox.in(route.pool, topic));
+      relays.add(OutboxRelay.of(outboxes.get(i), route.bowline.producer(topic + i)).start());
+    }
+    int share = outboxes.get(0).lanes() / instances;
+    Patience.until(
+        "the lanes are shared", () -> relays.stream().allMatch(one -> one.lanes() >= share));
+    Delays delays = new Delays((int) Math.max(2, options.time().toSeconds() * options.rounds()));
+    try (Arrivals arrivals = new Arrivals(fixture.kafka.hosts, topic, delays);
+        Schedule schedule = new Schedule(1)) {
+      for (int i = 0; i < 100; i++) {
+        append(outboxes.get(i % instances), topic, -1 - i);
+      }
+      Patience.until("the warm-up is sent", () -> outboxes.get(0).pending().rows() == 0);
+      double busy =
+          roundTripsPerSecond(
+              route,
+              () -> {
+                schedule.run(
+                    delays, number -> append(outboxes.get(number % instances), topic, number));
+                arrivals.awaitAll();
+              });
+      rest();
+      double resting = roundTripsPerSecond(route, this::rest);
+      out.printf(
+          "| Bowline, %s | %s | %.0f | %.0f |%n",
+          instances == 1 ? "1 instance" : instances + " instances",
+          Delays.line(List.of(delays), Delays.Delay.COMMIT),
+          busy,
+          resting);
+    }
+  }
+
+  private void rest() {
+    Waits.until(System.nanoTime() + options.time().toNanos());
+  }
+
+  private static void append(JdbcOutbox outbox, String topic, int number) throws Exception {
+    Message message = Load.message(topic, number).header("number", "" + number);
+    outbox.inTransaction(connection -> outbox.append(connection, message));
+  }
+
+  private interface Phase {
+    void run() throws Exception;
+  }
+
+  private static double roundTripsPerSecond(Route route, Phase phase) throws Exception {
+    long before = route.databaseRoundTrips();
+    long begun = System.nanoTime();
+    phase.run();
+    return (route.databaseRoundTrips() - before) * 1e9 / (System.nanoTime() - begun);
+  }
+}
