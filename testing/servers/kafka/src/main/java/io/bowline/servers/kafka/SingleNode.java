@@ -73,7 +73,7 @@ public final class SingleNode {
         .run();
   }
 
-  /** The same for all nodes of a cluster, and another for each cluster. */
+  /** An id that the nodes of a cluster share, and that differs between clusters. */
   private static String clusterId(Properties properties) {
     return new Uuid(1, properties.getProperty("controller.quorum.voters").hashCode()).toString();
   }
