@@ -321,7 +321,7 @@ class ConsumerRetryStoreFailuresTest {
     slow.deliver("z1");
     Await.until("its handler is busy", () -> fixture.calls("z1") == 1);
     slow.deliver("a1");
-    Await.until("it has loaded", () -> store.calls("entered") == 1);
+    Await.until("it has loaded its lane and the others", () -> store.calls("entered") == 2);
     long leases = store.calls("lease");
     Await.until("that is over", () -> store.calls("lease") > leases);
 

@@ -90,7 +90,15 @@ final class ArchitectureTest {
               "io.bowline.retrystore", List.of("io.bowline.consumer..", "io.bowline.spring..")),
           Map.entry(
               "io.bowline.transport",
-              List.of(ROOT, "io.bowline.producer..", "io.bowline.consumer..")),
+              List.of(
+                  ROOT,
+                  "io.bowline.producer..",
+                  "io.bowline.consumer..",
+                  "io.bowline.cli..",
+                  "io.bowline.kafka..",
+                  "io.bowline.rabbitmq..",
+                  "io.bowline.rocketmq..",
+                  "io.bowline.testkit..")),
           Map.entry("io.bowline.testkit", List.of("io.bowline.testkit..")));
 
   /** Each package of core with its engine, and the packages of core on which both may depend. */
