@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Translates between capabilities and the deprecated methods that they replace. A class that
@@ -31,7 +32,7 @@ final class DeprecatedMethods {
           HeaderCodec.class, Set.of("encodeHeaderValue", "decodeHeaderValue"),
           Growable.class, Set.of("growable"));
 
-  /** The names of the public methods that a class does not inherit from the SPI. */
+  /** The names of the methods of the SPI that a class overrides. */
   private static final ClassValue<Set<String>> OWN_METHODS =
       new ClassValue<>() {
         @Override
@@ -39,12 +40,22 @@ final class DeprecatedMethods {
           return Arrays.stream(type.getMethods())
               .filter(method -> method.getDeclaringClass() != Transport.class)
               .filter(method -> method.getDeclaringClass() != Subscription.class)
+              .filter(DeprecatedMethods::isOfSpi)
               .map(Method::getName)
               .collect(Collectors.toSet());
         }
       };
 
   private DeprecatedMethods() {}
+
+  private static boolean isOfSpi(Method method) {
+    return Stream.of(Transport.class, Subscription.class)
+        .flatMap(spi -> Arrays.stream(spi.getMethods()))
+        .anyMatch(
+            known ->
+                known.getName().equals(method.getName())
+                    && Arrays.equals(known.getParameterTypes(), method.getParameterTypes()));
+  }
 
   private static boolean overrides(Object target, Class<?> capability) {
     return !Collections.disjoint(

@@ -95,6 +95,7 @@ final class ArchitectureTest {
                   "io.bowline.producer..",
                   "io.bowline.consumer..",
                   "io.bowline.cli..",
+                  "io.bowline.replay..",
                   "io.bowline.kafka..",
                   "io.bowline.rabbitmq..",
                   "io.bowline.rocketmq..",
