@@ -161,6 +161,8 @@ final class MoveCommandTest {
     Patience.until("the relay waits", () -> newRelay.health().toString().contains(command));
     assertEquals(Health.Status.DEGRADED, after.health().status());
     assertTrue(after.health().reason().contains(command));
+    // A relay reports its reason just before it withdraws from the store.
+    Patience.until("the relay has withdrawn", () -> !move("--wait=1ms").err().contains("to pause"));
     assertSays(Exit.FINDINGS, "group billing of orders to finish", move("--wait=1ms"));
     assertEquals(1, outbox.pending().rows());
 
