@@ -134,7 +134,7 @@ record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<St
     return groups;
   }
 
-  /** Brokers refuse a missing group as they refuse a missing right; a plan tells them apart. */
+  /** Brokers refuse a missing group as they refuse a missing right; a plan distinguishes them. */
   private static boolean knows(Broker broker, String topic, String group) {
     try {
       return broker.admin().knowsGroup(topic, group);
