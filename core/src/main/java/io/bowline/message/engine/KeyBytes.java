@@ -37,4 +37,9 @@ public final class KeyBytes {
       return Optional.empty();
     }
   }
+
+  /** Whether this text may stand for a binary key, whose bytes choose its lane. */
+  public static boolean mayBeBinary(String key) {
+    return key.startsWith(PREFIX);
+  }
 }

@@ -16,6 +16,7 @@ import io.bowline.message.Watermark;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Loss;
+import io.bowline.transport.LossFacts;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
@@ -92,19 +93,15 @@ public final class GapTracker {
 
   /** Starts as the subscription allows. */
   public void begin(Subscription subscription) {
-    detector =
-        new GapDetector(
-            settings.topic(), settings.group(), Capabilities.lossFacts(subscription).maxLateness());
-    awaited =
-        new LossesAwaitingNumbers(
-            losses, Capabilities.lossFacts(subscription).maxLateness().toMillis());
-    compacts = Capabilities.lossFacts(subscription)::isCompacted;
-    if (Capabilities.lossFacts(subscription).isFiltered()) {
+    LossFacts facts = Capabilities.lossFacts(subscription);
+    detector = new GapDetector(settings.topic(), settings.group(), facts.maxLateness());
+    awaited = new LossesAwaitingNumbers(losses, facts.maxLateness().toMillis());
+    compacts = facts::isCompacted;
+    if (facts.isFiltered()) {
       logFilter();
       return;
     }
-    boolean inTurns =
-        !subscription.holdsLanesAlone() && Capabilities.lossFacts(subscription).deliversInTurns();
+    boolean inTurns = !subscription.holdsLanesAlone() && facts.deliversInTurns();
     if (inTurns && claims != null) {
       turns = new RotatingLanes(subscription, detector, claims, held);
     }

@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.stored;
 
 import io.bowline.message.Lanes;
+import io.bowline.message.engine.KeyBytes;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
@@ -58,7 +59,7 @@ final class InheritedKeys {
               boolean any = count == 0 || descendsFrom(other, count);
               Set<String> moved = ConcurrentHashMap.newKeySet();
               stored.stream()
-                  .filter(key -> any || StrayKeys.mayBeBinary(key) || Lanes.of(key, count) == lane)
+                  .filter(key -> any || KeyBytes.mayBeBinary(key) || Lanes.of(key, count) == lane)
                   .forEach(moved::add);
               if (other != lane && !moved.isEmpty()) {
                 loaded.put(other, moved);

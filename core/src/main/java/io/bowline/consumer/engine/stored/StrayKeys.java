@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.stored;
 
 import io.bowline.message.Lanes;
+import io.bowline.message.engine.KeyBytes;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.transport.TopicSpec;
 import java.util.HashMap;
@@ -45,15 +46,10 @@ final class StrayKeys {
   private void add(int lane, RetryQueues.LaneKeys entered) {
     versions.put(lane, entered.version());
     for (String key : entered.keys()) {
-      if (lanes == 0 || mayBeBinary(key) || Lanes.of(key, lanes) != lane) {
+      if (lanes == 0 || KeyBytes.mayBeBinary(key) || Lanes.of(key, lanes) != lane) {
         keys.computeIfAbsent(lane, first -> new HashSet<>()).add(key);
       }
     }
-  }
-
-  /** A text that begins with 0x may stand for a binary key, whose bytes choose its lane. */
-  static boolean mayBeBinary(String key) {
-    return key.startsWith("0x");
   }
 
   void forget() {
