@@ -40,11 +40,15 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
 
   /** Asks the broker; empty if its transport does not identify clusters. */
   public static Optional<BrokerIdentity> of(Connected broker) {
-    return broker
-        .transport()
-        .admin()
-        .cluster()
-        .map(cluster -> of(broker.config().address(), cluster));
+    try {
+      return broker
+          .transport()
+          .admin()
+          .cluster()
+          .map(cluster -> of(broker.config().address(), cluster));
+    } catch (UnsupportedOperationException noAdmin) {
+      return Optional.empty(); // such a transport can still send and receive
+    }
   }
 
   public static BrokerIdentity of(BrokerAddress address, Cluster cluster) {
