@@ -24,7 +24,6 @@ import io.bowline.testkit.engine.broker.Member;
 import io.bowline.testkit.engine.broker.Traffic;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Connected;
-import io.bowline.transport.Growable;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
@@ -418,9 +417,8 @@ public abstract class LongRetryConformance extends Conformance {
         count.applyAsInt("claim") > 0 && count.applyAsInt("claim") <= assigned.count(),
         calls::toString);
     int polls = alone ? 0 : count.applyAsInt("poll");
-    // With each claim, a lane of a topic that can grow loads the keys of its ancestors.
-    int inherited =
-        env().transport().capability(Growable.class).isPresent() ? count.applyAsInt("claim") : 0;
+    // With each claim, a lane loads its keys that were stored under another number of lanes.
+    int inherited = count.applyAsInt("claim");
     assertTrue(count.applyAsInt("entered") <= polls + inherited, calls::toString);
     // Due keys are searched and counted each second, with or without messages.
     assertTrue(
