@@ -61,7 +61,12 @@ final class OptionalDependenciesTest {
   @Test
   void aServiceSendsAndReceivesWithoutAnyOptionalDependency() throws Exception {
     sendsAndReceivesWithout(
-        String.join("|", JDBC, ACTUATOR, "kotlin-|reactor-core|reactive-streams|jackson-"));
+        String.join(
+            "|",
+            JDBC,
+            ACTUATOR,
+            "kotlin-|reactor-core|reactive-streams|jackson-",
+            "bowline-codec-kafka"));
   }
 
   @Tag("long")

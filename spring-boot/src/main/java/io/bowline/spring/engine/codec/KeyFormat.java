@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.codec;
 
 import io.bowline.codec.kafka.KafkaCodec;
+import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import java.util.Arrays;
@@ -25,8 +26,9 @@ public final class KeyFormat implements AutoCloseable {
   private static final String PLAIN =
       "|org\\.apache\\.kafka\\.common\\.serialization\\.String(S|Des)erializer";
 
-  private final @Nullable KafkaCodec<Object> writer;
-  private final @Nullable KafkaCodec<Object> reader;
+  // Not declared as KafkaCodec, which is optional: Spring loads the types of a bean's members.
+  private final @Nullable Codec<Object> writer;
+  private final @Nullable Codec<Object> reader;
 
   /** The class of keys that the serializer takes. */
   private final Class<?> written;
@@ -50,7 +52,7 @@ public final class KeyFormat implements AutoCloseable {
     this.written = writer == null || serializer.isEmpty() ? Object.class : takenBy(serializer);
   }
 
-  private static @Nullable KafkaCodec<Object> codec(
+  private static @Nullable Codec<Object> codec(
       String kind, String named, Map<String, String> client, KeyProperties own) {
     Map<String, String> settings = new HashMap<>(client);
     settings.putAll(own.properties());
@@ -113,10 +115,12 @@ public final class KeyFormat implements AutoCloseable {
   }
 
   /** So that 42, 42L and "42" are one key for a serializer of numbers. */
-  private @Nullable Object converted(String topic, Object key) {
+  private Object converted(String topic, Object key) {
     try {
       return Number.class.isAssignableFrom(written)
-          ? DefaultConversionService.getSharedInstance().convert(key, written)
+          ? Optional.<Object>ofNullable(
+                  DefaultConversionService.getSharedInstance().convert(key, written))
+              .orElse(key)
           : key;
     } catch (ConversionException quotesTheKey) {
       throw new IllegalArgumentException(
@@ -139,11 +143,11 @@ public final class KeyFormat implements AutoCloseable {
   public void close() {
     try {
       if (writer != null) {
-        writer.close();
+        ((KafkaCodec<?>) writer).close();
       }
     } finally {
       if (reader != null) {
-        reader.close();
+        ((KafkaCodec<?>) reader).close();
       }
     }
   }
