@@ -246,12 +246,12 @@ public interface BrokerAdmin {
   }
 
   /**
-   * Whether the broker may drop a replayed dead letter of the group because of its tag; true if
-   * that cannot be found out. A replay then sends the group {@linkplain
+   * Whether the broker applies a group's filter to messages that are already stored, so that it
+   * could drop a replayed dead letter because of its tag. A replay then sends the group {@linkplain
    * io.bowline.message.DeadLetterHeaders#REPLAY_FOR a copy of its own} of each letter that has a
    * tag. False by default. Changes nothing.
    */
-  default boolean mayFilter(String topic, String group) {
+  default boolean filtersStoredMessages() {
     return false;
   }
 

@@ -287,8 +287,8 @@ final class RocketTransport implements Transport, GroupStarting {
     }
 
     @Override
-    public boolean mayFilter(String topic, String group) {
-      return admin.mayFilter(topic, group);
+    public boolean filtersStoredMessages() {
+      return true;
     }
 
     @Override

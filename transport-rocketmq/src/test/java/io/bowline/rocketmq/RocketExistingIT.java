@@ -115,8 +115,6 @@ final class RocketExistingIT {
                 })) {
       Patience.until("the others are handled", () -> handled.size() >= MESSAGES - 1, () -> handled);
       awaitBacklog(dead, TopicSpec.replayGroup(group), 1);
-      assertFalse(bowline.admin().mayFilter(topic, group), "a replay needs no second copy");
-      assertTrue(bowline.admin().mayFilter(topic, group + "-absent"));
       assertEquals(Health.Status.UP, consumer.health().status(), consumer.health()::reason);
     }
 

@@ -24,7 +24,6 @@ final class LetterRoutes {
   private final Selection selection;
   private final Predicate<Received> lastCopies;
   private final Map<String, Optional<TransportException>> refusals = new BoundedMap<>(MAX_TOPICS);
-  private final Map<String, Boolean> filtered = new BoundedMap<>(MAX_TOPICS);
 
   LetterRoutes(Transport transport, Selection selection) {
     this.queues = transport.capability(LetterQueues.class);
@@ -75,8 +74,8 @@ final class LetterRoutes {
     }
   }
 
-  /** See {@link BrokerAdmin#mayFilter}. */
-  boolean mayFilter(String topic) {
-    return filtered.computeIfAbsent(topic, any -> admin.mayFilter(topic, selection.group()));
+  /** See {@link BrokerAdmin#filtersStoredMessages}. */
+  boolean mayBeFiltered() {
+    return admin.filtersStoredMessages();
   }
 }

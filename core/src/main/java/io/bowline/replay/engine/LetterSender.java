@@ -62,9 +62,7 @@ final class LetterSender implements AutoCloseable {
    */
   CompletableFuture<Receipt> toOrigin(Received letter) {
     Message message = selection.toOrigin(letter);
-    if (selection.change().onlyToGroup()
-        || letter.tag().isEmpty()
-        || !routes.mayFilter(message.topic())) {
+    if (selection.change().onlyToGroup() || letter.tag().isEmpty() || !routes.mayBeFiltered()) {
       return producer.send(message);
     }
     return producer

@@ -159,9 +159,9 @@ abstract class SelectingConformance extends CopyingConformance {
 
   @Test
   @Tag("long")
-  final void aReplayPassesAFilterThatIsChangedAfterIt() {
+  final void aReplayPassesAFilterThatIsSetAfterIt() {
     Place place = env().place(1);
-    deadLetters(place, "order.paid", List.of("order.paid")).run(fixture().patience());
+    deadLetters(place, "#", List.of("order.paid")).run(fixture().patience());
     assertHandled(start(consumer(place).tags("user.new")), "order.paid");
   }
 

@@ -123,12 +123,6 @@ final class NoAdmin implements TopicAdmin {
         new BrokerFindings(topic, brokers).all());
   }
 
-  /** A proxy does not report the filters of groups. */
-  @Override
-  public boolean mayFilter(String topic, String group) {
-    return true;
-  }
-
   @Override
   public void close() {
     // Nothing is open.

@@ -51,7 +51,6 @@ import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.MQClientException;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.remoting.exception.RemotingConnectException;
-import org.apache.rocketmq.remoting.protocol.heartbeat.SubscriptionData;
 import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
@@ -417,32 +416,6 @@ final class RocketAdmin implements TopicAdmin {
           }
           return List.copyOf(groups);
         });
-  }
-
-  @Override
-  public boolean mayFilter(String topic, String group) {
-    try {
-      return !ask(
-          "Asking for the filter of group " + group,
-          admin -> receivesAll(RocketNames.topic(topic), RocketNames.group(group)));
-    } catch (TransportException unanswered) {
-      log.debug("Group {} is assumed to filter topic {}", group, topic, unanswered);
-      return true;
-    }
-  }
-
-  /** A broker remembers the filter of a group's last receive, by default for 10 min. */
-  private boolean receivesAll(String topic, String group) throws Exception {
-    for (String master : Brokers.masters(brokersOf(topic))) {
-      SubscriptionData last =
-          Brokers.api(admin)
-              .querySubscriptionByConsumer(
-                  master, group, topic, settings.connectTimeout().toMillis());
-      if (last == null || !SubscriptionData.SUB_ALL.equals(last.getSubString())) {
-        return false;
-      }
-    }
-    return true;
   }
 
   @Override
