@@ -59,7 +59,7 @@ public record Gap(
   public record KeyNumbers(String key, long from, long to) {
     @Override
     public String toString() {
-      return UserText.escaped(key) + ":" + range(from, to);
+      return (key.isEmpty() ? "" : UserText.escaped(key) + ":") + range(from, to);
     }
   }
 

@@ -2,6 +2,7 @@
 package io.bowline.outbox;
 
 import io.bowline.message.Message;
+import io.bowline.report.SentMark.SentChain;
 import io.bowline.sequence.KeySequences;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -133,6 +134,20 @@ public interface OutboxStore {
     confirmed.forEach((lease, rows) -> ids.put(lease, List.copyOf(rows.keySet())));
     return finishAll(ids);
   }
+
+  /** Whether confirmed messages are kept, so that they can be sent again; false by default. */
+  default boolean keepsSent() {
+    return false;
+  }
+
+  /**
+   * Records under which lane numbers messages were confirmed, so that those of a gap can be found.
+   * If the store {@link #keepsSent}, a relay calls this before it deletes their rows, and may
+   * repeat it. By default nothing is recorded.
+   *
+   * @param confirmed for each sequence the numbers, and the id of the message with that number
+   */
+  default void recordNumbers(Map<SentChain, Map<Long, String>> confirmed) {}
 
   /**
    * Parks a message that was refused for a fault of its own, with all messages of its key,

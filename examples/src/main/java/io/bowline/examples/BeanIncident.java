@@ -117,7 +117,8 @@ public final class BeanIncident {
     System.out.println(
         """
         The mailer's server was down, and is back: replay its dead letters.
-        The bean service has lost orders of user-7, parked user-3, and waits with user-12.
+        The broker has lost 3 orders of user-7: resend the gap from the outbox.
+        The bean service has parked user-3, and waits with user-12.
         An order of user-18 is too large for the broker, and analytics falls behind.
         Ctrl-C ends everything.\
         """);
@@ -193,6 +194,11 @@ public final class BeanIncident {
       throw new IllegalStateException("The partner of " + order.user() + " does not answer");
     }
     deducted.incrementAndGet();
+    if (order.user().equals(TradeService.user(7))
+        && order.number() > 1
+        && order.number() <= 1 + LOST) {
+      System.out.printf("The lost order %d of %s has arrived.%n", order.number(), order.user());
+    }
   }
 
   private void mail(Received message) throws SocketTimeoutException {

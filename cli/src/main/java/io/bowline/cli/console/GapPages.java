@@ -4,12 +4,14 @@ package io.bowline.cli.console;
 import io.bowline.cli.repair.Operator;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.ReportedGaps;
+import io.bowline.engine.UserText;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.Resent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -122,9 +124,9 @@ final class GapPages {
         "keys",
         gap.keys().stream().map(numbers -> Shown.name(numbers.toString())).toList(),
         "unnamed",
-        ReportedGaps.namesAll(gap) ? null : ReportedGaps.UNNAMED,
+        !ReportedGaps.namesAll(gap),
         "resend",
-        ReportedGaps.namesAll(gap) ? link.apply("/gaps/resend") : null,
+        numbered ? link.apply("/gaps/resend") : null,
         "dismiss",
         link.apply("/gaps/dismiss"));
   }
@@ -195,7 +197,7 @@ final class GapPages {
     Supplier<Plan.Result> change =
         () -> {
           if (!current.get().keys().equals(gap.keys())
-              || !planned.resent().containsAll(dryRun.get().resent())) {
+              || !Set.copyOf(planned.resent()).containsAll(dryRun.get().resent())) {
             throw new IllegalStateException("The gap or the outbox has changed since the dry run");
           }
           Resent<Gap.KeyNumbers> done = repair.resend(gap, gap.source(), new Operator(who, false));
@@ -216,7 +218,7 @@ final class GapPages {
       warnings.add("Still in the outbox: " + Shown.count(result.waiting().size(), "message"));
     }
     if (!result.missing().isEmpty()) {
-      warnings.add("The outbox has not kept " + result.missing());
+      warnings.add("The outbox has not kept the numbers " + UserText.listed(result.missing()));
     }
     return warnings;
   }

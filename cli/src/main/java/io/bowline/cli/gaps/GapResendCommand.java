@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
       "All groups of the topic receive them, after newer messages of their keys. The gaps stay"
           + " open:",
       "dismiss them once the messages are processed. Exit status 1 if the outbox has not kept one.",
-      "A gap that does not name the keys of all its messages needs --since. Then all messages of",
+      "If the outbox cannot find the messages of a gap, give --since. Then all messages of",
       "the topic from that time are sent again, except those that the group's inbox in STORE has",
       "processed. Groups without an inbox process the others twice: try --dry-run first.",
       GapCommand.JSON,
@@ -53,10 +53,9 @@ public final class GapResendCommand extends GapCommand {
 
   @Option(
       names = "--key-sequences",
-      required = true,
       paramLabel = "SOURCE",
       description = "The source of its key numbers; gaps of other sources are refused.")
-  private String source = "";
+  private @Nullable String source;
 
   @Option(
       names = "--outbox-store",
@@ -98,7 +97,9 @@ public final class GapResendCommand extends GapCommand {
       throw new WrongUsage("--until needs an earlier --since");
     }
     DataSource database = address == null ? store.database() : store.other(address, passwordFile);
-    var unused = WrongUsage.checked(() -> JdbcOutbox.in(database, name).keySequences(source));
+    var unused =
+        WrongUsage.checked(
+            () -> JdbcOutbox.in(database, name).keySequences(source == null ? name : source));
     OutboxRepair repair = new OutboxRepair(database, name);
     repair.outbox();
     return applyToChosen((gaps, gap) -> resend(repair, gap));
@@ -106,14 +107,12 @@ public final class GapResendCommand extends GapCommand {
 
   private Outcome resend(OutboxRepair repair, Gap gap) {
     try {
-      if (ReportedGaps.namesAll(gap)) {
-        return resendNamed(repair, gap);
-      }
-      return since == null
-          ? new Outcome(false, "nothing was sent: " + ReportedGaps.UNNAMED)
+      return since == null || ReportedGaps.namesAll(gap)
+          ? resendExactly(repair, gap)
           : resendCandidates(repair, gap, since);
     } catch (IllegalArgumentException refused) {
-      return new Outcome(false, String.valueOf(refused.getMessage()));
+      boolean byTime = since == null && !ReportedGaps.namesAll(gap);
+      return new Outcome(false, refused.getMessage() + (byTime ? ". See --since" : ""));
     }
   }
 
@@ -121,7 +120,7 @@ public final class GapResendCommand extends GapCommand {
     Instant end = until == null ? gap.since().plus(MARGIN) : until;
     Resent<String> result =
         repair.resendCandidates(
-            gap, source, from, end, ids -> processed(gap, ids), change.operator());
+            gap, sourceOf(gap), from, end, ids -> processed(gap, ids), change.operator());
     int resent = result.resent().size();
     long lost = gap.cause() == Gap.Cause.UNKNOWN ? gap.to() - gap.from() + 1 : 1;
     return new Outcome(
@@ -148,8 +147,8 @@ public final class GapResendCommand extends GapCommand {
         : List.of();
   }
 
-  private Outcome resendNamed(OutboxRepair repair, Gap gap) {
-    Resent<KeyNumbers> result = repair.resend(gap, source, change.operator());
+  private Outcome resendExactly(OutboxRepair repair, Gap gap) {
+    Resent<KeyNumbers> result = repair.resend(gap, sourceOf(gap), change.operator());
     int resent = result.resent().size();
     String detail =
         "%s %s sent again, and %s in the outbox"
@@ -159,5 +158,9 @@ public final class GapResendCommand extends GapCommand {
                 Plural.of(result.waiting().size(), "still waits", "still wait"));
     boolean complete = result.missing().isEmpty();
     return new Outcome(complete, complete ? detail : detail + "; not kept: " + result.missing());
+  }
+
+  private String sourceOf(Gap gap) {
+    return source == null ? gap.source() : source;
   }
 }

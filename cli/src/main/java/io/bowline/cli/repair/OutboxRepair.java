@@ -154,8 +154,7 @@ public final class OutboxRepair {
   /**
    * Resends the messages of a gap and logs that.
    *
-   * @throws IllegalArgumentException if the gap does not name all its messages, or is of another
-   *     source
+   * @throws IllegalArgumentException if the outbox cannot find its messages
    */
   public Resent<Gap.KeyNumbers> resend(Gap gap, String source, Operator operator) {
     OutboxLedger ledger = outbox.keySequences(source).sent();

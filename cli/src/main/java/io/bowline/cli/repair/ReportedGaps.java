@@ -15,7 +15,8 @@ public final class ReportedGaps {
   /** What an operator must know of a gap that does not {@linkplain #namesAll name all} messages. */
   public static final String UNNAMED =
       "a lost key is known only if one member received an earlier and a later message of it,"
-          + " without a restart. bowline gap resend --since TIME sends again all that may be lost";
+          + " without a restart. An outbox with keepSent finds the messages by their numbers;"
+          + " otherwise bowline gap resend --since TIME sends again all that may be lost";
 
   private ReportedGaps() {}
 

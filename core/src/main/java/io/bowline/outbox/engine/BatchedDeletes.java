@@ -2,7 +2,6 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.outbox.LaneLease;
-import io.bowline.outbox.OutboxStore;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -20,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class BatchedDeletes {
-  private final OutboxStore store;
+  private final ConfirmedNumbers numbers;
   private final Executor threads;
   private final Queue<Part> waiting = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
 
-  BatchedDeletes(OutboxStore store, Executor threads) {
-    this.store = store;
+  BatchedDeletes(ConfirmedNumbers numbers, Executor threads) {
+    this.numbers = numbers;
     this.threads = threads;
   }
 
@@ -74,7 +73,7 @@ final class BatchedDeletes {
     Map<LaneLease, Map<Long, String>> all = new HashMap<>();
     parts.forEach(part -> all.put(part.lease, part.messages));
     try {
-      Set<LaneLease> lost = all.isEmpty() ? Set.of() : store.finishMessages(all);
+      Set<LaneLease> lost = all.isEmpty() ? Set.of() : numbers.recordAndFinish(all);
       parts.forEach(part -> part.listener.ended(!lost.contains(part.lease), null));
     } catch (RuntimeException | Error failure) {
       parts.forEach(part -> part.listener.ended(true, failure));

@@ -10,7 +10,6 @@ import io.bowline.producer.SendException;
 import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.transport.TransportException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
@@ -466,6 +465,7 @@ final class RelayLane {
           destination.stored(Rows.sizeWithHeaders(row));
         }
         destination.confirmed(now);
+        work.confirmed(row, sending);
         report(known -> confirmed(known, row, now));
       } else {
         cancelLater();
@@ -533,7 +533,7 @@ final class RelayLane {
     }
     if (all) {
       List<Long> confirmed = queue.confirmed();
-      if (work.store().finishMessages(Map.of(mine, queue.messageIds(confirmed))).isEmpty()) {
+      if (work.finishNow(mine, queue.messageIds(confirmed))) {
         queue.finished(confirmed, work.queries().begun());
       } else {
         lostTo(mine);

@@ -5,6 +5,7 @@ import io.bowline.engine.BoundedMap;
 import io.bowline.engine.NumberUsedException;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
+import io.bowline.message.LaneNumber;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.RelayHold;
 import io.bowline.outbox.LaneLease;
@@ -18,6 +19,7 @@ import io.bowline.producer.SendException;
 import io.bowline.producer.engine.ImmediateSends;
 import io.bowline.producer.engine.ImmediateSends.Numbered;
 import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.producer.engine.send.SendFuture;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
@@ -57,6 +59,8 @@ final class RelayWork {
   private final OncePerMinute warnings = new OncePerMinute();
   private final QueryCounter queries = new QueryCounter();
   private final LanePolls polls;
+  private final boolean keepsSent;
+  private final ConfirmedNumbers confirmedNumbers;
   private final BatchedDeletes finished;
   private final RelayMemory memory = new RelayMemory();
   private final AtomicLong skipped = new AtomicLong();
@@ -121,7 +125,9 @@ final class RelayWork {
     this.threads = threads;
     this.meters = meters;
     this.observations = new RelayObservations(settings.producer().telemetry());
-    this.finished = new BatchedDeletes(store, this::execute);
+    this.keepsSent = store.keepsSent();
+    this.confirmedNumbers = new ConfirmedNumbers(store, clock::nanos);
+    this.finished = new BatchedDeletes(confirmedNumbers, this::execute);
     this.heldUntil = clock.nanos();
     this.polls = new LanePolls(store, clock::nanos);
     this.searches = new SearchBudget(clock.nanos());
@@ -193,6 +199,24 @@ final class RelayWork {
   /** Deletes confirmed messages together with those of other lanes. */
   void finish(BatchedDeletes.Part part) {
     finished.add(part);
+  }
+
+  /** Deletes confirmed messages on this thread; false if another relay has the lane. */
+  boolean finishNow(LaneLease lease, Map<Long, String> messages) {
+    return confirmedNumbers.recordAndFinish(Map.of(lease, messages)).isEmpty();
+  }
+
+  /** Notes the lane number of a confirmed message, if the store keeps the message. */
+  void confirmed(OutboxRow row, Sending sending) {
+    if (keepsSent
+        && producer instanceof ImmediateSends engine
+        && sending.result() instanceof SendFuture sent) {
+      LaneNumber number = sent.laneNumber();
+      confirmedNumbers.add(
+          engine.chain(row.message().topic(), number.lane()),
+          number.sequence(),
+          Rows.messageId(row));
+    }
   }
 
   long nanos() {

@@ -3,6 +3,7 @@ package io.bowline.producer.engine;
 
 import io.bowline.message.Message;
 import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.report.SentMark.SentChain;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
 import java.util.List;
@@ -26,6 +27,9 @@ public interface ImmediateSends {
 
   /** Whether the messages of a {@linkplain RunPlace run} can be in flight together. */
   boolean sendsRuns();
+
+  /** The sequence in which this producer numbers the messages of a lane. */
+  SentChain chain(String topic, int lane);
 
   /** Sends a message of a run. Unlike the batch path, it waits for room. */
   CompletableFuture<Receipt> send(Message message, RunPlace place);

@@ -21,6 +21,7 @@ import io.bowline.producer.engine.send.RunPlace;
 import io.bowline.producer.engine.send.SendBatch;
 import io.bowline.producer.engine.send.SendOutcomes;
 import io.bowline.producer.engine.send.SendThreads;
+import io.bowline.report.SentMark.SentChain;
 import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.KeySequences;
 import io.bowline.transport.Connected;
@@ -115,6 +116,11 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
   @Override
   public boolean sendsRuns() {
     return broker.transport().keepsOrderAfterRefusal();
+  }
+
+  @Override
+  public SentChain chain(String topic, int lane) {
+    return new SentChain(topic, lane, instance.source(), instance.epoch());
   }
 
   private CompletableFuture<Receipt> enter(LaneSend send) {

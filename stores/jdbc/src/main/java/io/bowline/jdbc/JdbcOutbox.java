@@ -235,7 +235,8 @@ public final class JdbcOutbox extends RelayOperations {
   /**
    * Keeps sent messages in the table {@code bowline_outbox_sent} instead of deleting them, so that
    * they can be {@linkplain OutboxLedger#resend sent again}. Running relays delete older ones. The
-   * default is off. All relays must use the same setting.
+   * default is off. All relays must use the same setting. To find the messages of a gap, they also
+   * write the table of the script {@code bowline/resend-….sql}; without it they log a warning.
    *
    * @param atLeast how long they are kept, by the database's clock
    * @throws IllegalArgumentException unless it is above 0

@@ -22,11 +22,11 @@ import javax.sql.DataSource;
 /**
  * Bowline's tables; their names begin with {@code bowline_}. The statements that create them are in
  * the jar of this module: {@code bowline/schema-postgresql.sql}, {@code schema-mysql.sql} (also for
- * MariaDB) and {@code schema-h2.sql}; {@link JdbcRetryStore} has {@code retry-….sql}, and {@link
- * JdbcOutbox#scheduling} has {@code scheduled-….sql}. They can be run repeatedly and do not change
- * existing tables, so the files can be used as migrations of Flyway. With Liquibase, include {@code
- * bowline/liquibase.xml}. Only the features in use need their tables: see {@link #only}.
- * Thread-safe.
+ * MariaDB) and {@code schema-h2.sql}; {@link JdbcRetryStore} has {@code retry-….sql}, {@link
+ * JdbcOutbox#keepSent} has {@code resend-….sql}, and {@link JdbcOutbox#scheduling} has {@code
+ * scheduled-….sql}. They can be run repeatedly and do not change existing tables, so the files can
+ * be used as migrations of Flyway. With Liquibase, include {@code bowline/liquibase.xml}. Only the
+ * features in use need their tables: see {@link #only}. Thread-safe.
  */
 public final class JdbcSchema {
   static final List<String> FEATURES =
@@ -40,7 +40,8 @@ public final class JdbcSchema {
           "locks",
           "ids",
           "retry",
-          "scheduled");
+          "scheduled",
+          "resend");
 
   private final DataSource database;
 
@@ -62,7 +63,7 @@ public final class JdbcSchema {
    * {@code bowline/outbox-postgresql.sql}. The default is all.
    *
    * @param features of outbox, inbox, version-guard, dedupe, attempts, gaps, locks, ids, retry,
-   *     scheduled
+   *     scheduled, resend
    * @throws IllegalArgumentException if there is none, or one is unknown
    */
   public JdbcSchema only(String... features) {

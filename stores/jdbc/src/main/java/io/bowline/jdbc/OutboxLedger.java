@@ -4,17 +4,21 @@ package io.bowline.jdbc;
 import io.bowline.engine.Names;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.jdbc.engine.outbox.NumberRows;
 import io.bowline.jdbc.engine.outbox.SentRows;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.PurgeThread;
 import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.message.engine.NumberSet;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +40,9 @@ public final class OutboxLedger {
 
   /** How many are resent in one transaction. */
   static final int ROWS_AT_ONCE = 500;
+
+  /** The most messages of a gap, whose ids are held in memory. */
+  private static final int LARGEST_GAP = 100_000;
 
   private final Transactions transactions;
   private final String outbox;
@@ -66,21 +73,57 @@ public final class OutboxLedger {
   }
 
   /**
-   * Resends the messages of a gap, if it names all of them by the numbers of their keys.
+   * Resends exactly the messages of a gap. They are found by the lane numbers that the relays have
+   * recorded, or else by the numbers of their keys, if the gap names all of them.
    *
-   * @return the result; missing ones as ranges
-   * @throws IllegalArgumentException if the gap names no messages, as for a loss that the broker
-   *     revealed; if it names only some; or if it is of another source than {@link
-   *     JdbcOutbox#keySequences}. Nothing is resent then. Otherwise as {@link #resend(String,
-   *     KeyNumbers)}
+   * @return the result; missing ones as ranges, where those of lane numbers have an empty key
+   * @throws IllegalArgumentException if the messages can be found in neither way, as for a loss
+   *     that the broker revealed or a gap of another sender, or if they are more than 100,000.
+   *     Nothing is resent then
    * @throws JdbcStoreException as {@link #resend(String, KeyNumbers)}
    */
   public Resent<KeyNumbers> resend(Gap gap) {
+    SortedMap<Long, String> recorded =
+        transactions.run(
+            "Looking for the messages of a gap in outbox " + outbox,
+            t -> new NumberRows(t, outbox).of(gap, LARGEST_GAP + 1));
+    if (recorded.size() > LARGEST_GAP) {
+      throw notResent(
+          gap,
+          "it has more than %d messages. Resend them by time, in parts".formatted(LARGEST_GAP));
+    }
+    return recorded.isEmpty() ? resendByKeys(gap) : resendRecorded(gap, recorded);
+  }
+
+  private Resent<KeyNumbers> resendRecorded(Gap gap, SortedMap<Long, String> recorded) {
+    List<Resent<String>> parts = new ArrayList<>();
+    for (List<String> some :
+        IdList.parts(recorded.values().stream().distinct().toList(), ROWS_AT_ONCE)) {
+      parts.add(
+          resent(
+              some.size() + " messages",
+              t -> new SentRows(t, outbox, dryRun).resend(gap.topic(), some)));
+    }
+    Resent<String> all = joined(parts);
+    recorded.values().removeIf(Set.copyOf(all.missing())::contains);
+    NumberSet missing = new NumberSet();
+    missing.add(gap.from(), gap.to());
+    recorded.keySet().forEach(number -> missing.remove(number, number));
+    return new Resent<>(
+        all.resent(),
+        all.waiting(),
+        missing.ranges(missing.count()).stream()
+            .map(range -> new KeyNumbers("", range.from(), range.to()))
+            .toList());
+  }
+
+  private Resent<KeyNumbers> resendByKeys(Gap gap) {
     if (gap.keys().isEmpty()) {
       throw notResent(
           gap,
-          "it names no messages, as is usual for a loss that the broker revealed, or during a"
-              + " restart of the consumer. Resend by id what was sent at that time");
+          "it names no keys, and its numbers are not recorded there, as for a loss that the broker"
+              + " revealed, another sender, or a database without the table bowline_outbox_number."
+              + " Resend what was sent at that time");
     }
     if (source != null && !source.equals(gap.source())) {
       throw notResent(gap, "the numbers of this outbox are those of source " + source);
@@ -235,6 +278,7 @@ public final class OutboxLedger {
       throw new IllegalArgumentException(
           "The age of messages to purge must not be negative, but it was " + older);
     }
+    OldRows.deleteAll(PurgeThread.ROWS_AT_ONCE, () -> someNumbers(older));
     return OldRows.deleteAll(PurgeThread.ROWS_AT_ONCE, () -> some(older));
   }
 
@@ -244,12 +288,18 @@ public final class OutboxLedger {
         t -> new SentRows(t, outbox).delete(older, PurgeThread.ROWS_AT_ONCE));
   }
 
+  private int someNumbers(Duration older) {
+    return transactions.run(
+        "Deleting old lane numbers of outbox " + outbox,
+        t -> new NumberRows(t, outbox).delete(older, PurgeThread.ROWS_AT_ONCE));
+  }
+
   /** Deletes older messages in the background. */
   PurgeThread purging(Duration older, Duration every) {
     return new PurgeThread(
         "bowline-outbox-purge-" + outbox,
         "what outbox " + outbox + " has sent",
-        () -> some(older),
+        () -> Math.max(some(older), someNumbers(older)),
         every);
   }
 }

@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import io.bowline.jdbc.engine.durable.H2File;
 import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.outbox.IdleKeys;
+import io.bowline.jdbc.engine.outbox.NumberRows;
 import io.bowline.jdbc.engine.outbox.OutboxLanes;
 import io.bowline.jdbc.engine.outbox.OutboxParking;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
@@ -16,6 +17,7 @@ import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
+import io.bowline.report.SentMark.SentChain;
 import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
 import java.util.List;
@@ -38,6 +40,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   final OutboxSettings settings;
   final Transactions transactions;
   final OutboxSchedule schedule;
+  private final Transactions numbers;
 
   RelayOperations(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
@@ -46,6 +49,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
     this.listeners = listeners;
     this.settings = settings;
     this.transactions = new Transactions(database, settings.tables());
+    this.numbers = new Transactions(database, OutboxTables.NUMBERS);
     this.schedule = new OutboxSchedule(database, name, settings);
   }
 
@@ -233,6 +237,24 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
           OutboxRows rows = new OutboxRows(t, name);
           return rows.finish(rows.unchanged(confirmed), settings.kept() != null);
         });
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public boolean keepsSent() {
+    return settings.kept() != null;
+  }
+
+  /**
+   * @hidden
+   */
+  @Override
+  public void recordNumbers(Map<SentChain, Map<Long, String>> confirmed) {
+    numbers.run(
+        "Recording the lane numbers of outbox " + name,
+        t -> new NumberRows(t, name).add(confirmed));
   }
 
   /**

@@ -222,6 +222,7 @@ final class AllStores {
     LaneLease lane = first.keySet().iterator().next();
     List<OutboxRow> rows = first.getOrDefault(lane, List.of());
     assertEquals(List.of("1", "2", "3"), ids(rows));
+    outbox.recordNumbers(Map.of(new SentChain("beans", 0, "shop", 1), Map.of(1L, "1")));
     assertTrue(outbox.finish(lane, List.of(rows.get(0).id())));
     assertTrue(outbox.park(lane, rows.get(1), "a test"));
     assertEquals(List.of(), outbox.read(lane, 9, 1_000));

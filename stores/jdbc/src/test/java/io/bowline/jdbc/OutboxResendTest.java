@@ -9,8 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
@@ -26,6 +28,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -157,5 +160,51 @@ final class OutboxResendTest {
       assertEquals(List.of("a", "b", "c"), List.copyOf(applied));
       assertTrue(relay.lanes() > 0);
     }
+  }
+
+  @Test
+  void exactlyTheMessagesOfAGapAreResentAlthoughItNamesNoKey() throws Exception {
+    List<Message> all =
+        IntStream.range(0, 3_000)
+            .mapToObj(i -> i % 9 == 0 ? Message.to(TOPIC) : Message.to(TOPIC).key("k" + i % 200))
+            .toList();
+    outbox.inTransaction(connection -> outbox.append(connection, all));
+    try (OutboxRelay relay = relay()) {
+      awaitEmpty();
+      assertTrue(relay.lanes() > 0);
+    }
+    List<Stamp> lost =
+        broker.stored(TOPIC).stream()
+            .filter(message -> message.lane() == 2)
+            .skip(10)
+            .limit(OutboxLedger.ROWS_AT_ONCE + 20)
+            .map(
+                message ->
+                    StampCodec.read(message.headers().getOrDefault(StampCodec.HEADER, ""))
+                        .orElseThrow())
+            .toList();
+    assertTrue(lost.size() > OutboxLedger.ROWS_AT_ONCE);
+    Gap.Chain chain = new Gap.Chain(TOPIC, "beans", "trades", lost.get(0).epoch(), 2);
+
+    var answer =
+        outbox
+            .sent()
+            .resend(new Gap(chain, 11, 10L + lost.size(), List.of(), Instant.EPOCH, Gap.State.GAP));
+
+    assertEquals(
+        lost.stream().map(Stamp::id).sorted().toList(), answer.resent().stream().sorted().toList());
+    assertEquals(List.of(), answer.missing());
+  }
+
+  @Test
+  void messagesAreKeptAndResentByKeyWithoutTheTableOfNumbers() throws Exception {
+    new Transactions(database).run("A test", t -> t.update("drop table bowline_outbox_number"));
+    try (OutboxRelay relay = relay()) {
+      append("a", "b", "c");
+      assertEquals(List.of(), relay.health().reasons());
+    }
+    assertEquals(
+        List.of("a"), outbox.sent().resend(gap("trades", 1, new KeyNumbers("k", 1, 1))).resent());
+    assertEquals(2, outbox.sent().purge(Duration.ZERO));
   }
 }

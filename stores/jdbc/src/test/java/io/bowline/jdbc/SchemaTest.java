@@ -81,7 +81,7 @@ final class SchemaTest {
   void theScriptsOfTheFeaturesAddUpToTheWholeOnes() {
     for (String dialect : List.of("postgresql", "mysql", "h2")) {
       assertEquals(
-          statementsOf(List.of("schema", "retry", "scheduled"), dialect),
+          statementsOf(List.of("schema", "retry", "scheduled", "resend"), dialect),
           statementsOf(JdbcSchema.FEATURES, dialect));
     }
   }

@@ -8,16 +8,20 @@ import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.jdbc.engine.sql.PurgeThread;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.report.SentMark.SentChain;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
@@ -233,5 +237,38 @@ abstract class SentMessages {
     assertThrows(IllegalArgumentException.class, () -> sent.resend(topic, numbers(1, 10_001)));
     assertThrows(IllegalArgumentException.class, () -> sent.purge(Duration.ofSeconds(-1)));
     assertThrows(IllegalArgumentException.class, () -> outbox.keepSent(Duration.ZERO));
+  }
+
+  private Gap gap(long epoch, long from, long to) {
+    return new Gap(
+        new Gap.Chain(topic, "group", "shop", epoch, 5),
+        from,
+        to,
+        List.of(),
+        Instant.EPOCH,
+        Gap.State.GAP);
+  }
+
+  @Test
+  void aGapIsFoundByItsRecordedNumbersUntilTheyArePurged() throws Exception {
+    append("k", "before", "a", "b", "after", "of another run");
+    outbox.inTransaction(c -> outbox.append(c, Message.to("other").id("a").text("a copy")));
+    var numbers =
+        Map.of(
+            new SentChain(topic, 5, "shop", 1),
+            Map.of(1L, "before", 2L, "a", 3L, "purged", 5L, "b", 6L, "after"),
+            new SentChain(topic, 5, "shop", 2),
+            Map.of(4L, "of another run"));
+    outbox.recordNumbers(numbers);
+    outbox.recordNumbers(numbers);
+    send(outbox);
+
+    var expected = new Resent<>(List.of("a", "b"), List.of(), List.of(new KeyNumbers("", 3, 4)));
+    assertEquals(expected, outbox.sent().dryRun().resend(gap(1, 2, 5)));
+    assertEquals(expected, outbox.sent().resend(gap(1, 2, 5)));
+    assertEquals(List.of("a", "b"), ids(waiting()));
+
+    assertEquals(4, outbox.sent().purge(Duration.ZERO));
+    assertThrows(IllegalArgumentException.class, () -> outbox.sent().resend(gap(2, 4, 4)));
   }
 }

@@ -384,6 +384,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       send.queue.begins(send);
     }
     send.laneNumber = chain.begin(send);
+    send.numbered(send.laneNumber);
     send.outgoing = dispatcher.stamping.stamped(send, laneId, stamp);
     handOver(send, now);
   }

@@ -2,6 +2,7 @@
 package io.bowline.producer.engine.send;
 
 import io.bowline.engine.UserText;
+import io.bowline.message.LaneNumber;
 import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.SendException;
@@ -105,6 +106,13 @@ public class PendingSend implements SendWindow.Entrant {
   /** Counts an ended send in its batch, if it needs no {@link #complete}; whether it did. */
   boolean endedInBatch() {
     return batch != null && observation == null && batch.endedBeforeOthers();
+  }
+
+  /** Lets its future return the number that it has in its lane. */
+  public void numbered(LaneNumber number) {
+    if (future != null) {
+      future.laneNumber = number;
+    }
   }
 
   public boolean hasFailed() {

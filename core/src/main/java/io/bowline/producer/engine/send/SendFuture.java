@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.send;
 
+import io.bowline.message.LaneNumber;
 import io.bowline.transport.Receipt;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ForkJoinWorkerThread;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * it through the callback thread would wake one more thread for each message, which costs a caller
  * that waits for each receipt a quarter of its throughput.
  */
-final class SendFuture extends CompletableFuture<Receipt> {
+public final class SendFuture extends CompletableFuture<Receipt> {
   private static final VarHandle WAITER = waiterHandle();
 
   /** How often a waiting thread checks for a completion that it missed, in nanoseconds: 1 s. */
@@ -32,6 +34,9 @@ final class SendFuture extends CompletableFuture<Receipt> {
   /** Whether the send has ended and the waiting thread is to complete this future. */
   private volatile boolean ended;
 
+  /** Written before the first attempt. */
+  @Nullable LaneNumber laneNumber;
+
   SendFuture(PendingSend send) {
     this.send = send;
   }
@@ -42,6 +47,11 @@ final class SendFuture extends CompletableFuture<Receipt> {
     } catch (ReflectiveOperationException e) {
       throw new ExceptionInInitializerError(e);
     }
+  }
+
+  /** The number under which the message was sent. Only valid after its confirm. */
+  public LaneNumber laneNumber() {
+    return Objects.requireNonNull(laneNumber);
   }
 
   void forgetSend() {

@@ -36,6 +36,11 @@ public final class OutboxTables {
           "id, outbox, lane, line_key, key_number, topic, key_name, message_id, message,"
               + " appended_at, sent_at");
 
+  public static final Table NUMBERS =
+      new Table(
+          "bowline_outbox_number",
+          "chain_key, lane_number, outbox, message_id, recorded",
+          Script.RESEND);
   public static final Table SCHEDULED =
       new Table(
           "bowline_outbox_scheduled",

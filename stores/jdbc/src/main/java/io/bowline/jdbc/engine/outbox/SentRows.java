@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /** The sent messages of an outbox, in one transaction. */
 public final class SentRows {
@@ -30,18 +31,18 @@ public final class SentRows {
           + " key_name, message_id, message, appended_at, %s from bowline_outbox where id in (%s)"
           + " order by id";
   static final String OF_KEY =
-      "select id, key_number, message_id from bowline_outbox_sent where outbox = ?"
+      "select id, key_number, message_id, topic from bowline_outbox_sent where outbox = ?"
           + " and line_key = ? and lane in (?, ?) and key_number between ? and ?"
           + " order by key_number, id for update";
   private static final String KEPT_OF_ID =
-      "select id, key_number, message_id from bowline_outbox_sent where outbox = ?"
+      "select id, key_number, message_id, topic from bowline_outbox_sent where outbox = ?"
           + " and message_id in (%s) order by id";
   static final String OF_ID = KEPT_OF_ID + " for update";
   private static final String WAITING_OF_KEY =
-      "select id, abs(key_number), message_id from bowline_outbox where outbox = ?"
+      "select id, abs(key_number), message_id, topic from bowline_outbox where outbox = ?"
           + " and line_key = ? and lane in (?, ?) and abs(key_number) between ? and ? order by id";
   private static final String WAITING_OF_ID =
-      "select id, abs(key_number), message_id from bowline_outbox where outbox = ?"
+      "select id, abs(key_number), message_id, topic from bowline_outbox where outbox = ?"
           + " and message_id in (%s) order by id";
   private static final String AGAIN =
       "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name,"
@@ -70,7 +71,7 @@ public final class SentRows {
     this.outbox = outbox;
   }
 
-  private record Row(long id, long number, String messageId) {}
+  private record Row(long id, long number, String messageId, String topic) {}
 
   /** A query for messages, either among the sent or among the waiting ones. */
   private interface Search {
@@ -102,10 +103,23 @@ public final class SentRows {
   }
 
   public Resent<String> resend(List<String> messageIds) throws SQLException {
+    return resend(messageIds, row -> true);
+  }
+
+  /** Leaves out copies with the same ids that were sent to other topics. */
+  public Resent<String> resend(String topic, List<String> messageIds) throws SQLException {
+    return resend(messageIds, row -> row.topic.equals(RowKey.shown(topic)));
+  }
+
+  private Resent<String> resend(List<String> messageIds, Predicate<Row> wanted)
+      throws SQLException {
     Set<String> left = new LinkedHashSet<>(messageIds);
     List<Row> resent = new ArrayList<>();
     List<Row> waiting = new ArrayList<>();
-    requeue(sent -> ofIds(sent ? OF_ID : WAITING_OF_ID, messageIds), resent, waiting);
+    requeue(
+        sent -> ofIds(sent ? OF_ID : WAITING_OF_ID, messageIds).stream().filter(wanted).toList(),
+        resent,
+        waiting);
     Set<String> found = new LinkedHashSet<>(ids(resent));
     found.addAll(ids(waiting));
     left.removeIf(id -> found.contains(RowKey.shown(id)));
@@ -176,7 +190,7 @@ public final class SentRows {
   }
 
   private static Row row(ResultSet row) throws SQLException {
-    return new Row(row.getLong(1), row.getLong(2), row.getString(3));
+    return new Row(row.getLong(1), row.getLong(2), row.getString(3), row.getString(4));
   }
 
   /** Inserts one by one, so that the new ids follow the order of the list. */

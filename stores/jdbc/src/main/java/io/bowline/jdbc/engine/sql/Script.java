@@ -13,7 +13,10 @@ public enum Script {
   /** The tables of the retry store. */
   RETRY,
   /** The table of scheduled sends. */
-  SCHEDULED;
+  SCHEDULED,
+
+  /** The table of the lane numbers of sent messages. */
+  RESEND;
 
   /** The name of the resource for a database. */
   public String file(Dialect dialect) {
