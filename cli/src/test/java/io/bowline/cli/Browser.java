@@ -160,4 +160,13 @@ final class Browser {
       throw new IllegalStateException("Interrupted while waiting for " + request, e);
     }
   }
+
+  /** Adds these headers to all later requests. */
+  void sendHeaders(Map<String, String> headers) {
+    String devTools = session + "/goog/cdp/execute";
+    post(devTools, Map.of("cmd", "Network.enable", "params", Map.of()));
+    post(
+        devTools,
+        Map.of("cmd", "Network.setExtraHTTPHeaders", "params", Map.of("headers", headers)));
+  }
 }

@@ -1,20 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.cli.terminal.Terminal;
 import io.bowline.testkit.Patience;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
-import java.net.Socket;
 import java.net.URI;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,7 +24,7 @@ public final class ConsoleVisit implements AutoCloseable {
   public final String setCookie;
 
   private final String root;
-  private final Thread command;
+  private final RunningConsole command;
 
   /** A response, with its status line and headers as the head. */
   public record Answer(int status, String head, String body) {
@@ -60,24 +51,8 @@ public final class ConsoleVisit implements AutoCloseable {
   }
 
   public ConsoleVisit(Map<String, String> environment, String... arguments) {
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    Terminal terminal =
-        Terminal.of(
-            new PrintWriter(out),
-            new PrintWriter(err),
-            InputStream.nullInputStream(),
-            false,
-            environment);
-    String[] words =
-        Stream.concat(Stream.of("console", "--every=100ms"), Stream.of(arguments))
-            .toArray(String[]::new);
-    command = new Thread(() -> Main.run(terminal, words), "console");
-    command.start();
-    Patience.until(
-        "the link is printed", () -> out.toString().endsWith("\n") || !command.isAlive());
-    assertTrue(command.isAlive(), err::toString);
-    link = URI.create(out.toString().strip());
+    command = new RunningConsole(environment, arguments);
+    link = command.link;
     origin = "Origin: http://" + link.getAuthority();
     Answer admitted = sendVerbatim("GET /?" + link.getQuery(), "");
     setCookie = admitted.header("Set-Cookie");
@@ -107,22 +82,8 @@ public final class ConsoleVisit implements AutoCloseable {
     return sendVerbatim(request.replaceFirst(" ", " " + root), form, headers);
   }
 
-  /** By a socket, since HTTP clients do not allow another Host header. */
   public Answer sendVerbatim(String request, String form, String... headers) {
-    List<String> lines = new ArrayList<>(List.of(request + " HTTP/1.1", "Connection: close"));
-    lines.addAll(List.of(headers));
-    if (lines.stream().noneMatch(line -> line.startsWith("Host:"))) {
-      lines.add("Host: " + link.getAuthority());
-    }
-    lines.addAll(List.of("Content-Length: " + form.length(), "", form));
-    try (Socket socket = new Socket(link.getHost(), link.getPort())) {
-      socket.getOutputStream().write(String.join("\r\n", lines).getBytes(UTF_8));
-      String[] parts =
-          new String(socket.getInputStream().readAllBytes(), UTF_8).split("\r\n\r\n", 2);
-      return new Answer(Integer.parseInt(parts[0].substring(9, 12)), parts[0], parts[1]);
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    }
+    return RunningConsole.send(link.getPort(), request, form, headers);
   }
 
   /** The page, once it is loaded and has these texts. */
@@ -154,7 +115,6 @@ public final class ConsoleVisit implements AutoCloseable {
 
   @Override
   public void close() {
-    command.interrupt();
-    Patience.until("the console has ended", () -> !command.isAlive());
+    command.close();
   }
 }

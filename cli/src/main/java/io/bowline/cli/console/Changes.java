@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Changes implements AutoCloseable {
   /** Older ones are forgotten, since a plan holds the ids of its messages. */
-  private static final int MAX_KEPT = 8;
+  private static final int MAX_KEPT = 32;
 
   private static final int MAX_RUNNING = 4;
 
@@ -30,7 +30,6 @@ final class Changes implements AutoCloseable {
   /** How long an interrupted change may take to end in order: 1 min. */
   private static final Duration ENDING = Duration.ofMinutes(1);
 
-  private final String who;
   private final Runnable afterChange;
   private final ExecutorService threads =
       Threads.pool("bowline-console-change", MAX_RUNNING, ENDING);
@@ -39,26 +38,30 @@ final class Changes implements AutoCloseable {
 
   /** The result is null until the plan is confirmed. */
   private record Change(
+      String who,
       Link back,
       CompletableFuture<Backend.Answer<Plan>> plan,
       @Nullable CompletableFuture<Backend.Answer<Plan.Result>> result) {}
 
-  Changes(String who, Runnable afterChange) {
-    this.who = who;
+  Changes(Runnable afterChange) {
     this.afterChange = afterChange;
   }
 
   /** Starts the dry run, and returns the page of the change. */
-  synchronized Link propose(Plan.Request request) {
+  synchronized Link propose(Plan.Request request, String who) {
     String id = Guard.secret();
-    kept.put(id, new Change(request.back(), start(() -> request.dryRun().run(who)), null));
+    kept.put(id, new Change(who, request.back(), start(() -> request.dryRun().run(who)), null));
     return link(id);
   }
 
   /** Starts the change unless that was done before, and returns its page. */
-  synchronized Link confirm(Parameters parameters) {
+  synchronized Link confirm(Parameters parameters, String who) {
     String id = parameters.required("change");
     Change change = find(id);
+    if (!change.who.equals(who)) {
+      throw new Refusal(
+          403, "This change would be logged under another user's name. Start your own dry run.");
+    }
     if (change.result == null) {
       Backend.Answer<Plan> answer = change.plan.getNow(null);
       Plan plan = answer == null ? null : answer.value();
@@ -73,7 +76,7 @@ final class Changes implements AutoCloseable {
       CompletableFuture<Backend.Answer<Plan.Result>> result =
           start(action).whenComplete((done, never) -> afterChange.run());
       kept.remove(id); // so that it counts as the newest
-      kept.put(id, new Change(change.back, change.plan, result));
+      kept.put(id, new Change(who, change.back, change.plan, result));
     }
     return link(id);
   }
@@ -103,7 +106,7 @@ final class Changes implements AutoCloseable {
   View view(Page page) {
     String id = page.parameters.required("change");
     Change change = find(id);
-    Map<String, Object> model = View.model("back", change.back, "who", Shown.name(who));
+    Map<String, Object> model = View.model("back", change.back, "who", Shown.name(change.who));
     Backend.Answer<?> answer =
         (change.result == null ? page.await(change.plan) : page.await(change.result)).orElse(null);
     String title;

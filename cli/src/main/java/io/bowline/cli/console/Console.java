@@ -5,16 +5,15 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.bowline.engine.Threads;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The web server of the console, on 127.0.0.1. Thread-safe. */
-public final class Console implements AutoCloseable {
+/** The web server of the console. Thread-safe. */
+final class Console implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Console.class);
   private static final int THREADS = 16;
 
@@ -33,7 +32,7 @@ public final class Console implements AutoCloseable {
 
   private Console(HttpServer server, ConsoleSettings settings) {
     this.server = server;
-    this.guard = new Guard(server.getAddress().getPort());
+    this.guard = settings.guard().apply(server.getAddress().getPort());
     this.site = new Site(settings, guard.root());
   }
 
@@ -42,16 +41,18 @@ public final class Console implements AutoCloseable {
    *
    * @throws IllegalArgumentException if the port cannot be used
    */
-  public static Console start(ConsoleSettings settings) {
+  static Console start(ConsoleSettings settings) {
     LIMITS.forEach(System.getProperties()::putIfAbsent);
     HttpServer server;
     try {
-      InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
-      server = HttpServer.create(new InetSocketAddress(loopback, settings.port()), 0);
+      server = HttpServer.create(settings.listen(), 0);
     } catch (IOException taken) {
       throw new IllegalArgumentException(
-          "Port %d cannot be used: %s. Give another --port, or none"
-              .formatted(settings.port(), taken.getMessage()),
+          "Port %d cannot be used on %s: %s. Give another --port or --listen"
+              .formatted(
+                  settings.listen().getPort(),
+                  settings.listen().getHostString(),
+                  taken.getMessage()),
           taken);
     }
     Console console = new Console(server, settings);
@@ -61,8 +62,8 @@ public final class Console implements AutoCloseable {
     return console;
   }
 
-  /** The address with the token, which admits every browser that has it. */
-  public String link() {
+  /** The address to open. It may contain a token, which admits every browser that has it. */
+  String link() {
     return guard.link();
   }
 
@@ -74,11 +75,13 @@ public final class Console implements AutoCloseable {
 
   private Response answer(HttpExchange exchange) throws IOException {
     try {
-      if (guard.admitLink(exchange)) {
-        return Response.redirect(guard.root(), new Link("/"));
+      Optional<Response> direct = guard.admit(exchange);
+      if (direct.isPresent()) {
+        return direct.get();
       }
+      String page = exchange.getRequestURI().getRawPath().substring(guard.root().length());
       return site.answer(
-          exchange.getRequestMethod(), guard.page(exchange), new Parameters(exchange));
+          exchange.getRequestMethod(), page, new Parameters(exchange), guard.user(exchange));
     } catch (Refusal refusal) {
       return Response.of(refusal.status(), "text/plain", refusal.getMessage() + "\n");
     } catch (RuntimeException unexpected) {

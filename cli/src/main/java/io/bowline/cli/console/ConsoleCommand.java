@@ -11,12 +11,12 @@ import io.bowline.cli.terminal.Stop;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.Unreachable;
 import io.bowline.cli.terminal.WrongUsage;
-import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Names;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -33,14 +33,14 @@ import picocli.CommandLine.Parameters;
     },
     footer = {
       "",
-      "It listens on 127.0.0.1 only. The link has a random token: treat it as a password.",
-      "From another machine, forward the same port: ssh -L 8080:127.0.0.1:8080 HOST.",
+      "By default it listens on 127.0.0.1, and the link has a token: treat it as a password.",
+      "From another machine, forward a port: ssh -L 9000:127.0.0.1:8080 HOST.",
+      "For a team, put it behind an authenticating proxy; /health then needs no login.",
       "JSON: link.",
       "",
       "  bowline console kafka://localhost:9092 --store jdbc:postgresql://db/beans --allow-changes"
     })
 public final class ConsoleCommand extends Subcommand.OnBroker {
-  private static final int MAX_PORT = 65_535;
 
   /** How long running changes may take to end after Ctrl-C: 1 min. */
   private static final Duration ENDING = Duration.ofMinutes(1);
@@ -82,8 +82,7 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       description = "Your name for the log of changes; the user of this process by default.")
   private @Nullable String who;
 
-  @Option(names = "--port", paramLabel = "N", description = "The port; a free one by default.")
-  private int port;
+  @Mixin private final ListenOptions listen = new ListenOptions();
 
   @Option(
       names = "--every",
@@ -123,7 +122,6 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
   }
 
   private ConsoleSettings settings() {
-    WrongUsage.requireWithin("--port", port, 0, MAX_PORT);
     if (every.toMillis() < 100) {
       throw new WrongUsage("--every must be at least 100ms");
     }
@@ -133,17 +131,18 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
     topics.forEach(topic -> Names.required("topic", topic));
     deadLetters.forEach(topic -> Names.required("dead-letter topic", topic));
     groups.forEach(group -> Names.required("group", group));
-    String operator =
-        who == null ? ChangeLog.processUser() : Names.required("name of the operator", who);
+    IntFunction<Guard> guard = listen.guard(who, terminal.secrets());
+    InetSocketAddress local = listen.address();
     List<StoreLogin> logins = stores.logins(terminal, access.timeout());
     return new ConsoleSettings(
         access.address(),
         connection(),
         List.copyOf(logins),
         new ConsoleSettings.Named(topics, groups, deadLetters, keySequences),
-        port,
+        local,
+        guard,
         every,
-        Optional.of(operator).filter(name -> allowChanges),
+        allowChanges,
         terminal.secrets()::hiddenIn);
   }
 

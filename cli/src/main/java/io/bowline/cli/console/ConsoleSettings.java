@@ -2,9 +2,10 @@
 package io.bowline.cli.console;
 
 import io.bowline.Bowline;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -15,19 +16,21 @@ import java.util.function.UnaryOperator;
  * @param connect connects to the broker; called again until it succeeds
  * @param stores the stores, in the order of the arguments
  * @param named what the operator has named
- * @param port the port on 127.0.0.1; 0 for a free one
+ * @param listen where it listens; port 0 for a free one
+ * @param guard creates the guard for the port that it got
  * @param every the pause between two counts of the backlogs
- * @param operator the name for the log of changes; empty if changes are not allowed
+ * @param allowsChanges false for a read-only console
  * @param withoutSecrets hides the secrets in a text
  */
-public record ConsoleSettings(
+record ConsoleSettings(
     String address,
     Supplier<Bowline> connect,
     List<Store> stores,
     Named named,
-    int port,
+    InetSocketAddress listen,
+    IntFunction<Guard> guard,
     Duration every,
-    Optional<String> operator,
+    boolean allowsChanges,
     UnaryOperator<String> withoutSecrets) {
 
   /**
@@ -38,7 +41,7 @@ public record ConsoleSettings(
    * @param deadLetters dead-letter topics to show besides those that are found
    * @param keySequences proposed as the source of an outbox's key numbers; may be empty
    */
-  public record Named(
+  record Named(
       List<String> topics, List<String> groups, List<String> deadLetters, String keySequences) {}
 
   @Override

@@ -3,114 +3,63 @@ package io.bowline.cli.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import java.util.List;
-import java.util.stream.Stream;
+import java.util.Optional;
 
-/**
- * Admits only the browser that opened the printed link, on the console's own pages. Thread-safe.
- */
-final class Guard {
-  private static final int TOKEN_BYTES = 32;
-  private static final int ROOT_CHARS = 24;
-  private static final String COOKIE = "bowline-console=";
+/** Decides which requests reach the pages of the console, and under whose name. Thread-safe. */
+abstract class Guard {
+  private static final int SECRET_BYTES = 32;
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  private final String token = secret();
-  private final int port;
+  /** The address that a user opens. */
+  abstract String link();
 
-  /**
-   * Begins the path of every page. Browsers send a cookie to all ports of a host, but only below
-   * its path, which other servers cannot guess.
-   */
-  private final String root = "/" + secret().substring(0, ROOT_CHARS);
-
-  Guard(int port) {
-    this.port = port;
-  }
-
-  String root() {
-    return root;
-  }
-
-  /**
-   * The path of an admitted request below the {@link #root}.
-   *
-   * @throws Refusal if it is elsewhere
-   */
-  String page(HttpExchange exchange) {
-    String path = exchange.getRequestURI().getRawPath();
-    if (!path.startsWith(root + "/")) {
-      throw unknown();
-    }
-    return path.substring(root.length());
-  }
-
-  private static Refusal unknown() {
-    return new Refusal(
-        403, "Open the link that bowline console printed. Each start has a new one.");
-  }
-
-  /** A value that cannot be guessed. */
-  static String secret() {
-    byte[] bytes = new byte[TOKEN_BYTES];
-    RANDOM.nextBytes(bytes);
-    return HexFormat.of().formatHex(bytes);
-  }
-
-  String link() {
-    return "http://127.0.0.1:" + port + "/?token=" + token;
-  }
+  /** Begins the path of every page; it does not end with a slash. */
+  abstract String root();
 
   /**
    * Checks a request before anything of it is read.
    *
-   * @return true if it is the printed link; its response then sets the cookie
+   * @return the answer, unless the request is for a page below the {@link #root}
    * @throws Refusal if it is not admitted
    */
-  boolean admitLink(HttpExchange exchange) {
-    Headers headers = exchange.getRequestHeaders();
-    String host = String.join(",", headers.getOrDefault("Host", List.of()));
-    // A name of another site that resolves to 127.0.0.1 must not reach the console.
-    if (!host.equals("127.0.0.1:" + port) && !host.equals("localhost:" + port)) {
-      throw new Refusal(
-          403, "The console answers only as 127.0.0.1 or localhost, on its own port.");
-    }
-    boolean reads = exchange.getRequestMethod().equals("GET");
-    String origin = headers.getFirst("Origin");
-    if (origin == null ? !reads : !origin.equals("http://" + host)) {
-      throw foreign();
-    }
-    String query = exchange.getRequestURI().getRawQuery();
-    if (reads && query != null && matches("token=" + token, query)) {
-      exchange
-          .getResponseHeaders()
-          .set("Set-Cookie", COOKIE + token + "; Path=" + root + "/; HttpOnly; SameSite=Strict");
-      return true;
-    }
-    if (headers.getOrDefault("Cookie", List.of()).stream()
-        .flatMap(line -> Stream.of(line.split(";", -1)))
-        .noneMatch(pair -> matches(COOKIE + token, pair.strip()))) {
-      throw unknown();
-    }
-    // A page on another local port counts as the same site, so it would get the cookie sent.
-    String site = headers.getFirst("Sec-Fetch-Site");
-    if (site != null && !site.equals("same-origin") && !site.equals("none")) {
-      throw foreign();
-    }
-    return false;
-  }
+  abstract Optional<Response> admit(HttpExchange exchange);
 
-  private static Refusal foreign() {
-    return new Refusal(403, "The request did not come from a page of the console.");
+  /** The name of an admitted request's user, for the log of changes. */
+  abstract String user(HttpExchange exchange);
+
+  /** A value that cannot be guessed. */
+  static String secret() {
+    byte[] bytes = new byte[SECRET_BYTES];
+    RANDOM.nextBytes(bytes);
+    return HexFormat.of().formatHex(bytes);
   }
 
   /** Takes the same time wherever they differ. */
-  private static boolean matches(String expected, String given) {
+  static boolean matches(String expected, String given) {
     return MessageDigest.isEqual(expected.getBytes(UTF_8), given.getBytes(UTF_8));
+  }
+
+  static boolean reads(HttpExchange exchange) {
+    return exchange.getRequestMethod().equals("GET");
+  }
+
+  /** Whether it has this origin. Browsers may leave the origin out only when they read. */
+  static boolean hasOrigin(HttpExchange exchange, String expected) {
+    String origin = exchange.getRequestHeaders().getFirst("Origin");
+    return origin == null ? reads(exchange) : origin.equals(expected);
+  }
+
+  /** Whether the browser reports that a page of another origin has caused the request. */
+  static boolean isFromOtherPage(HttpExchange exchange) {
+    String site = exchange.getRequestHeaders().getFirst("Sec-Fetch-Site");
+    return site != null && !site.equals("same-origin") && !site.equals("none");
+  }
+
+  static Refusal foreign() {
+    return new Refusal(403, "The request did not come from a page of the console.");
   }
 }

@@ -38,7 +38,7 @@ final class Site implements AutoCloseable {
     broker = new Broker(shown.address(settings.address()), settings.connect());
     stores = new Stores(settings.stores(), shown);
     monitor = new Monitor(broker, settings.named());
-    changes = settings.operator().map(who -> new Changes(who, this::forget)).orElse(null);
+    changes = settings.allowsChanges() ? new Changes(this::forget) : null;
 
     DeadLetters dead =
         new DeadLetters(broker, new GroupSearch(broker, settings.named().deadLetters()));
@@ -96,7 +96,7 @@ final class Site implements AutoCloseable {
   }
 
   /** Answers an admitted request. */
-  Response answer(String method, String path, Parameters parameters) {
+  Response answer(String method, String path, Parameters parameters, String user) {
     Page page = new Page(parameters, shown);
     String state = monitor.report(page);
     int status = 200;
@@ -107,7 +107,7 @@ final class Site implements AutoCloseable {
         throw new Refusal(405, "Pages are read by GET, and changes are made by POST.");
       }
       Optional<Response> direct =
-          changing ? Optional.of(change(path, parameters)) : templates.file(path);
+          changing ? Optional.of(change(path, parameters, user)) : templates.file(path);
       if (direct.isPresent()) {
         return direct.get();
       }
@@ -119,12 +119,14 @@ final class Site implements AutoCloseable {
     return Response.of(status, "text/html", framed(view, page, path, state));
   }
 
-  private Response change(String path, Parameters parameters) {
+  private Response change(String path, Parameters parameters, String user) {
     Changes allowed = allowed();
     Function<Parameters, Plan.Request> action = actions.get(path);
     return Response.redirect(
         root,
-        action == null ? allowed.confirm(parameters) : allowed.propose(action.apply(parameters)));
+        action == null
+            ? allowed.confirm(parameters, user)
+            : allowed.propose(action.apply(parameters), user));
   }
 
   private static View missing(Page page) {

@@ -399,6 +399,25 @@ final class ConsoleTest {
   }
 
   @Test
+  void aForwardedPortWorksAndIsAnOriginOfItsOwn() {
+    try (ConsoleVisit console = console(broker.address(), "--allow-changes")) {
+      String replay = "POST /dead-letters/replay?topic=dead&group=service";
+      String host = "Host: localhost:9";
+      assertEquals(
+          303, console.sendVerbatim("GET /?" + console.link.getQuery(), "", host).status());
+      assertEquals(
+          303,
+          console.send(replay, "", console.cookie, host, "Origin: http://localhost:9").status());
+      assertEquals(
+          403,
+          console.send(replay, "", console.cookie, host, "Origin: http://localhost:8").status());
+      assertEquals(
+          403, console.send("GET /", "", console.cookie, "Host: localhost.example:9").status());
+      assertEquals(403, console.sendVerbatim("GET /health", "").status());
+    }
+  }
+
+  @Test
   void theCookieAndAllLinksStayBelowARandomPath() {
     send(letter("a", "why"));
     try (ConsoleVisit console = changing(broker.address());

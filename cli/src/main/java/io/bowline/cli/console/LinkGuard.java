@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.console;
+
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Admits only the browser that opened the printed link, on the console's own pages. Thread-safe.
+ */
+final class LinkGuard extends Guard {
+  private static final int ROOT_CHARS = 24;
+  private static final String COOKIE = "bowline-console=";
+
+  /** With any port, since a forwarded one need not be the console's own. */
+  private static final Pattern LOOPBACK =
+      Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:[0-9]{1,5})?");
+
+  private final String token = secret();
+  private final int port;
+  private final String operator;
+
+  /**
+   * Browsers send a cookie to all ports of a host, but only below its path, which other servers
+   * cannot guess.
+   */
+  private final String root = "/" + secret().substring(0, ROOT_CHARS);
+
+  LinkGuard(int port, String operator) {
+    this.port = port;
+    this.operator = operator;
+  }
+
+  @Override
+  String link() {
+    return "http://127.0.0.1:" + port + "/?token=" + token;
+  }
+
+  @Override
+  String root() {
+    return root;
+  }
+
+  @Override
+  String user(HttpExchange exchange) {
+    return operator;
+  }
+
+  @Override
+  Optional<Response> admit(HttpExchange exchange) {
+    Headers headers = exchange.getRequestHeaders();
+    String host = String.join(",", headers.getOrDefault("Host", List.of()));
+    // A name of another site that resolves to 127.0.0.1 must not reach the console.
+    if (!LOOPBACK.matcher(host).matches()) {
+      throw new Refusal(
+          403,
+          "The console answers only as 127.0.0.1 or localhost. For a proxy, see --public-url.");
+    }
+    if (!hasOrigin(exchange, "http://" + host)) {
+      throw foreign();
+    }
+    String query = exchange.getRequestURI().getRawQuery();
+    if (reads(exchange) && query != null && matches("token=" + token, query)) {
+      exchange
+          .getResponseHeaders()
+          .set("Set-Cookie", COOKIE + token + "; Path=" + root + "/; HttpOnly; SameSite=Strict");
+      return Optional.of(Response.redirect(root, new Link("/")));
+    }
+    if (!hasCookie(headers) || !exchange.getRequestURI().getRawPath().startsWith(root + "/")) {
+      throw new Refusal(
+          403, "Open the link that bowline console printed. Each start has a new one.");
+    }
+    // A page on another local port counts as the same site, so it would get the cookie sent.
+    if (isFromOtherPage(exchange)) {
+      throw foreign();
+    }
+    return Optional.empty();
+  }
+
+  private boolean hasCookie(Headers headers) {
+    return headers.getOrDefault("Cookie", List.of()).stream()
+        .flatMap(line -> Stream.of(line.split(";", -1)))
+        .anyMatch(pair -> matches(COOKIE + token, pair.strip()));
+  }
+}

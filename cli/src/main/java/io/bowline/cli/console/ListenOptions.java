@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.console;
+
+import io.bowline.cli.terminal.Secrets;
+import io.bowline.cli.terminal.TextFiles;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.ChangeLog;
+import io.bowline.engine.Names;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Where the console listens, and whom it admits. */
+final class ListenOptions {
+  private static final int MAX_PORT = 65_535;
+  private static final String LOOPBACK = "127.0.0.1";
+  private static final String USER_HEADER = "X-Forwarded-User";
+
+  @Option(names = "--port", paramLabel = "N", description = "The port; a free one by default.")
+  private int port;
+
+  @Option(
+      names = "--listen",
+      paramLabel = "ADDRESS",
+      description =
+          "The address to listen on, " + LOOPBACK + " by default. Any other needs a proxy.")
+  private String host = LOOPBACK;
+
+  @Option(
+      names = "--public-url",
+      paramLabel = "URL",
+      description = "The address under which an authenticating proxy serves the console.")
+  private @Nullable URI url;
+
+  @Option(
+      names = "--proxy-secret-file",
+      paramLabel = "FILE",
+      description =
+          "A file with the secret that the proxy sends as " + ProxyGuard.SECRET_HEADER + ".")
+  private @Nullable Path secretFile;
+
+  @Option(
+      names = "--user-header",
+      paramLabel = "NAME",
+      description = "The header in which the proxy names the user, " + USER_HEADER + " by default.")
+  private @Nullable String userHeader;
+
+  InetSocketAddress address() {
+    WrongUsage.requireWithin("--port", port, 0, MAX_PORT);
+    return new InetSocketAddress(host, port);
+  }
+
+  /**
+   * Checks the options, and returns the guard for the port that the server gets.
+   *
+   * @param operator the name given by {@code --by}
+   */
+  IntFunction<Guard> guard(@Nullable String operator, Secrets secrets) {
+    if (url == null && secretFile == null && userHeader == null && host.equals(LOOPBACK)) {
+      String name =
+          operator == null
+              ? ChangeLog.processUser()
+              : Names.required("name of the operator", operator);
+      return bound -> new LinkGuard(bound, name);
+    }
+    if (url == null || secretFile == null || port == 0) {
+      throw new WrongUsage(
+          "Beyond 127.0.0.1 or behind a proxy, the console needs --proxy-secret-file, --public-url"
+              + " and --port, so that only the proxy can use it");
+    }
+    if (operator != null) {
+      throw new WrongUsage(
+          "Behind a proxy, changes are logged under the name of each user: remove --by");
+    }
+    String header = Objects.requireNonNullElse(userHeader, USER_HEADER);
+    if (!header.matches("[\\w-]+")
+        || header.matches("(?i)(proxy-)?authorization|cookie|" + ProxyGuard.SECRET_HEADER)) {
+      throw new WrongUsage(
+          "--user-header must name a header without secrets, such as " + USER_HEADER);
+    }
+    Guard guard = new ProxyGuard(checked(url), secretIn(secretFile, secrets), header);
+    return bound -> guard;
+  }
+
+  private static URI checked(URI url) {
+    if (url.getHost() == null
+        || !url.toString().matches("(?i)https?://[^/@?#]+(/[\\w~-][\\w.~-]*)*/?")) {
+      throw new WrongUsage(
+          "--public-url must be like https://ops.example.com/bowline/, without user or query, and"
+              + " with only letters, digits and -._~ in its path");
+    }
+    return url;
+  }
+
+  private static String secretIn(Path file, Secrets secrets) {
+    String secret;
+    try {
+      secret = TextFiles.read(file).strip();
+    } catch (IOException unreadable) {
+      throw new WrongUsage(
+          "The proxy's secret cannot be read from file " + file + ": " + unreadable);
+    }
+    if (!secret.matches("\\p{Graph}{32,}")) {
+      throw new WrongUsage(
+          "File %s must hold a secret of at least 32 ASCII characters without blanks. Create one with: openssl rand -hex 32"
+              .formatted(file));
+    }
+    secrets.add(secret);
+    return secret;
+  }
+}

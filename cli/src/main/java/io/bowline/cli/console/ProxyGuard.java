@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.console;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.HttpExchange;
+import java.net.URI;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Admits the users that a proxy has authenticated. The proxy is known by a secret. Thread-safe. */
+final class ProxyGuard extends Guard {
+  static final String SECRET_HEADER = "Bowline-Proxy-Secret";
+
+  private static final String HEALTH = "/health";
+  private static final int MAX_NAME_CHARS = 255;
+
+  private final String origin;
+  private final String root;
+  private final String secret;
+  private final String userHeader;
+
+  ProxyGuard(URI url, String secret, String userHeader) {
+    this.origin = origin(url);
+    this.root = url.getRawPath().replaceFirst("/$", "");
+    this.secret = secret;
+    this.userHeader = userHeader;
+  }
+
+  /** As a browser writes it. */
+  private static String origin(URI url) {
+    int usual = url.getScheme().equalsIgnoreCase("https") ? 443 : 80;
+    String port = url.getPort() < 0 || url.getPort() == usual ? "" : ":" + url.getPort();
+    return (url.getScheme() + "://" + url.getHost() + port).toLowerCase(Locale.ROOT);
+  }
+
+  @Override
+  String link() {
+    return origin + root + "/";
+  }
+
+  @Override
+  String root() {
+    return root;
+  }
+
+  @Override
+  Optional<Response> admit(HttpExchange exchange) {
+    String path = exchange.getRequestURI().getRawPath();
+    if (path.equals(HEALTH) || path.equals(root + HEALTH)) {
+      return Optional.of(Response.of(200, "text/plain", "ok\n"));
+    }
+    if (!matches(secret, single(exchange, SECRET_HEADER))) {
+      throw new Refusal(
+          403, "The header " + SECRET_HEADER + " is missing or wrong. Use the proxy's address.");
+    }
+    String user = user(exchange);
+    if (user.isBlank()
+        || user.length() > MAX_NAME_CHARS
+        || user.chars().anyMatch(Character::isISOControl)) {
+      throw new Refusal(
+          403,
+          "The proxy must authenticate the user, and send one name of up to %d characters in the header %s."
+              .formatted(MAX_NAME_CHARS, userHeader));
+    }
+    if (!hasOrigin(exchange, origin)) {
+      throw new Refusal(
+          403, "The request did not come from a page of " + link() + ", the --public-url.");
+    }
+    // A login page redirects to the console, and colleagues share links to it.
+    boolean opensPage = reads(exchange) && single(exchange, "Sec-Fetch-Dest").equals("document");
+    if (isFromOtherPage(exchange) && !opensPage) {
+      throw foreign();
+    }
+    if (path.equals(root)) {
+      return Optional.of(Response.redirect(root, new Link("/")));
+    }
+    if (!path.startsWith(root + "/")) {
+      throw new Refusal(
+          404, "The pages are below " + root + "/. The proxy must pass the path on unchanged.");
+    }
+    return Optional.empty();
+  }
+
+  /** The JDK's server reads each byte of a header as one character. */
+  @Override
+  String user(HttpExchange exchange) {
+    return new String(single(exchange, userHeader).getBytes(ISO_8859_1), UTF_8);
+  }
+
+  /** Empty if there are several, since one of them may be the browser's own. */
+  private static String single(HttpExchange exchange, String header) {
+    List<String> values = exchange.getRequestHeaders().getOrDefault(header, List.of());
+    return values.size() == 1 ? values.get(0) : "";
+  }
+}
