@@ -1,4 +1,4 @@
--- The part of schema-h2.sql for the outbox and its relay.
+-- The parts of schema-h2.sql and resend-h2.sql for the outbox and its relay.
 -- Each statement may be run again.
 
 create table if not exists bowline_key_sequence (
@@ -82,3 +82,14 @@ create table if not exists bowline_gap_chain (
   saved_at timestamp(6) with time zone not null,
   primary key (lane_key, chain_key)
 );
+
+create table if not exists bowline_outbox_number (
+  chain_key binary(16) not null,
+  lane_number bigint not null,
+  outbox varchar(64) not null,
+  message_id varchar(255) not null,
+  recorded bigint not null,
+  primary key (chain_key, lane_number)
+);
+
+create index if not exists bowline_outbox_number_old on bowline_outbox_number (outbox, recorded);

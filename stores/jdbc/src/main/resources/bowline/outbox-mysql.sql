@@ -1,4 +1,4 @@
--- The part of schema-mysql.sql for the outbox and its relay.
+-- The parts of schema-mysql.sql and resend-mysql.sql for the outbox and its relay.
 -- Each statement may be run again.
 
 create table if not exists bowline_key_sequence (
@@ -81,4 +81,14 @@ create table if not exists bowline_gap_chain (
   state mediumblob not null,
   saved_at datetime(6) not null,
   primary key (lane_key, chain_key)
+) character set utf8mb4;
+
+create table if not exists bowline_outbox_number (
+  chain_key binary(16) not null,
+  lane_number bigint not null,
+  outbox varchar(64) character set ascii collate ascii_bin not null,
+  message_id varchar(255) not null,
+  recorded bigint not null,
+  primary key (chain_key, lane_number),
+  index bowline_outbox_number_old (outbox, recorded)
 ) character set utf8mb4;

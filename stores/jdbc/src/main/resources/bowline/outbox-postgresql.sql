@@ -1,4 +1,4 @@
--- The part of schema-postgresql.sql for the outbox and its relay.
+-- The parts of schema-postgresql.sql and resend-postgresql.sql for the outbox and its relay.
 -- Each statement may be run again.
 
 create table if not exists bowline_key_sequence (
@@ -86,3 +86,15 @@ create table if not exists bowline_gap_chain (
   saved_at timestamp with time zone not null,
   primary key (lane_key, chain_key)
 );
+
+create table if not exists bowline_outbox_number (
+  chain_key bytea not null,
+  lane_number bigint not null,
+  outbox varchar(64) not null,
+  message_id varchar(255) not null,
+  recorded bigint not null,
+  primary key (chain_key, lane_number)
+);
+
+do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_outbox_number_old'') is null then
+  set local lock_timeout = 1000; create index if not exists bowline_outbox_number_old on bowline_outbox_number (outbox, recorded); end if; end';

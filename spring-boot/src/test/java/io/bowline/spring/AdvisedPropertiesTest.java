@@ -70,7 +70,7 @@ final class AdvisedPropertiesTest {
                       .queryForList(
                           "select 1 from information_schema.tables where table_name like"
                               + " 'BOWLINE%'"))
-              .hasSize(7);
+              .hasSize(8);
         });
   }
 

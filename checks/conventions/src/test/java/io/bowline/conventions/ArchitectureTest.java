@@ -149,6 +149,7 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.outbox",
               List.of(
+                  "io.bowline.report",
                   "io.bowline.message",
                   "io.bowline.machine",
                   "io.bowline.retry",

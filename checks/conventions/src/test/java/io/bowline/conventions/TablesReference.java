@@ -20,7 +20,7 @@ final class TablesReference {
     scripts =
         files.stream()
             .filter(file -> file.isMain() && file.module().equals("stores/jdbc"))
-            .filter(file -> file.name().matches("(schema|retry|scheduled)-postgresql\\.sql"))
+            .filter(file -> file.name().matches("(schema|retry|scheduled|resend)-postgresql\\.sql"))
             .toList();
   }
 

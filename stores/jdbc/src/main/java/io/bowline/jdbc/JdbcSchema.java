@@ -40,8 +40,7 @@ public final class JdbcSchema {
           "locks",
           "ids",
           "retry",
-          "scheduled",
-          "resend");
+          "scheduled");
 
   private final DataSource database;
 
@@ -63,7 +62,7 @@ public final class JdbcSchema {
    * {@code bowline/outbox-postgresql.sql}. The default is all.
    *
    * @param features of outbox, inbox, version-guard, dedupe, attempts, gaps, locks, ids, retry,
-   *     scheduled, resend
+   *     scheduled
    * @throws IllegalArgumentException if there is none, or one is unknown
    */
   public JdbcSchema only(String... features) {
