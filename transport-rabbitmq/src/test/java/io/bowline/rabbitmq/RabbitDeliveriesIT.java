@@ -97,8 +97,15 @@ class RabbitDeliveriesIT {
     var summary = bowline.replay(dead, "g").summary(Patience.limit());
     assertTrue(summary.complete(), summary::toString);
     assertEquals(count, summary.letters());
+    // Like an earlier release, it returns some letters behind the others.
+    try (CapturedLog log = CapturedLog.begin();
+        Bowline narrow =
+            Patience.connect(
+                env.server().address().replaceFirst("\\?.*|$", "?prefetch.disk.mib=0"))) {
+      narrow.replay(dead, "g").limit(3).read(Patience.limit(), letter -> {});
+      assertTrue(log.with(dead).toString().contains("may be read out of order"));
+    }
     for (int limit : List.of(3, count)) {
-
       List<String> listed = new ArrayList<>();
       bowline
           .replay(dead, "g")

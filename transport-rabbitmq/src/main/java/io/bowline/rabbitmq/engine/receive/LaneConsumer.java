@@ -150,13 +150,21 @@ final class LaneConsumer {
     // A queue that answers late is reported as empty and without consumers.
     boolean empty = queue.getMessageCount() == 0 && queue.getConsumerCount() > 0;
     announce(queue.getMessageCount());
+    boolean continues = !empty && extendToCollect();
+    if (!continues && queue.getMessageCount() > 0) {
+      limit.collectedOnly(window.collected(), source.queue);
+    }
+    return continues;
+  }
+
+  private boolean extendToCollect() throws IOException {
     int letters = limit.collectingStep();
     if (letters > 0) {
-      return !empty && extend(letters, Integer.MAX_VALUE);
+      return extend(letters, Integer.MAX_VALUE);
     }
     int most = limit.mostCollected();
     int step = Math.min(Math.max(least, window.collected() / 2), Math.max(limit.most(), most / 2));
-    return !empty && extend(step, most);
+    return extend(step, most);
   }
 
   /** The queue has this many messages ready for this consumer. */

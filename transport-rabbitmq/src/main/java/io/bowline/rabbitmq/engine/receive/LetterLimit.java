@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.receive;
 
+import io.bowline.engine.OncePerMinute;
 import java.util.Arrays;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The limits for the queues of a replay's group, which exceed a {@link PrefetchLimit}. A look at
@@ -10,6 +13,8 @@ import java.util.Arrays;
  * takes no more than that reader's memory and files can hold. Thread-safe.
  */
 final class LetterLimit {
+  private static final Logger log = LoggerFactory.getLogger(LetterLimit.class);
+
   /** The most letters of one look. Each costs the next reader a few hundred bytes of memory. */
   private static final int MAX_LETTERS = 250_000;
 
@@ -19,6 +24,7 @@ final class LetterLimit {
   private final SpillFiles files;
   private final int[] letters;
   private final long[] bytes;
+  private final OncePerMinute warnings = new OncePerMinute();
   private volatile boolean looks;
 
   LetterLimit(int lanes, SpillFiles files) {
@@ -38,6 +44,17 @@ final class LetterLimit {
 
   boolean collectsAll() {
     return files.hasRoom();
+  }
+
+  void warnOfOrder(int collected, String queue) {
+    if (warnings.allows("order")) {
+      log.warn(
+          "Dead letters of queue {} may be read out of order: only {} of those that an earlier look"
+              + " has returned can be sorted. Use the prefetch.disk.mib of that look, and run one"
+              + " reader at a time",
+          queue,
+          collected);
+    }
   }
 
   synchronized void arrived(int lane, int size) {

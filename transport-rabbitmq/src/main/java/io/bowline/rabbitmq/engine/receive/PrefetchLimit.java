@@ -96,6 +96,13 @@ final class PrefetchLimit {
       return letters != null && letters.collectsAll() ? letters.step(number, true) : 0;
     }
 
+    /** No more redeliveries can be collected, although the queue has further messages. */
+    void collectedOnly(int count, String queue) {
+      if (letters != null) {
+        letters.warnOfOrder(count, queue);
+      }
+    }
+
     /** The most unsettled messages. */
     int most() {
       return mostOf(largest);
