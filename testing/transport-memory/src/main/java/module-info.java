@@ -2,6 +2,7 @@
 /** A broker and stores within one process, for tests. */
 module io.bowline.testkit.memory {
   requires transitive io.bowline.core;
+  requires org.slf4j;
 
   exports io.bowline.testkit.memory;
 

@@ -5,9 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.bowline.Bowline;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Outgoing;
@@ -16,6 +20,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -26,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Small programs fail in memory, under the limits of a broker, if and only if they fail on it. */
 final class SameProgramIT {
@@ -67,8 +73,30 @@ final class SameProgramIT {
   }
 
   @Test
-  void noBrokersLimitsApplyByDefault() {
-    assertEquals(Set.of("body of 5 MiB"), failingAt("memory://same"));
+  void limitsOnlyCauseWarningsByDefault() {
+    Logger logger = (Logger) LoggerFactory.getLogger(InMemoryBroker.class);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    try {
+      assertEquals(Set.of("body of 5 MiB"), failingAt("memory://same"));
+    } finally {
+      logger.detachAppender(log);
+    }
+    for (String warning :
+        List.of(
+            "Kafka .*:x'.*",
+            "Kafka .* 1 MiB .*",
+            "RocketMQ .* 16 KiB .*",
+            "RabbitMQ .*\\.lanes'.*")) {
+      assertEquals(
+          1,
+          log.list.stream()
+              .map(ILoggingEvent::getFormattedMessage)
+              .filter(line -> line.contains(topic) && line.matches(warning))
+              .count(),
+          warning);
+    }
   }
 
   @Test

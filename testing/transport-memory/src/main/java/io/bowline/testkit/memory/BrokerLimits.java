@@ -8,6 +8,7 @@ import io.bowline.transport.Verdict;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -121,11 +122,30 @@ enum BrokerLimits {
     String rule = ruleForNames(topic, group);
     if (rule != null) {
       throw new TransportException(
-          Verdict.REFUSED,
-          "%s would refuse topic '%s'%s: %s"
-              .formatted(
-                  broker, topic, group.isEmpty() ? "" : " with group '" + group + "'", rule));
+          Verdict.REFUSED, "%s would refuse %s: %s".formatted(broker, names(topic, group), rule));
     }
+  }
+
+  static String names(String topic, String group) {
+    return "topic '" + topic + "'" + (group.isEmpty() ? "" : " with group '" + group + "'");
+  }
+
+  /** Spares the usual message the encoding of its headers: a char takes at most 3 bytes. */
+  static boolean isFarWithinAll(Outgoing message) {
+    String key = message.key();
+    long chars = key == null ? 0 : key.length();
+    for (Map.Entry<String, String> header : message.headers().entrySet()) {
+      chars += header.getKey().length() + header.getValue().length();
+    }
+    return message.tag() == null
+        && message.body().length < MIB / 2
+        && message.headers().size() < 128
+        && 3 * chars < 16 * KIB;
+  }
+
+  @Override
+  public String toString() {
+    return broker;
   }
 
   Optional<String> refusal(Outgoing message) {

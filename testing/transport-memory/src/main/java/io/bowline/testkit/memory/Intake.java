@@ -128,6 +128,9 @@ final class Intake {
       return () -> sending.fail(Verdict.REFUSED, "it has " + topic.lanes.size() + " lanes");
     }
     Set<BrokerLimits> brokers = sending.from().limits();
+    if (brokers.isEmpty()) {
+      sending.from().warnings().check(message);
+    }
     for (BrokerLimits real : brokers) {
       Optional<String> refusal = real.refusal(message);
       if (refusal.isPresent()) {

@@ -48,6 +48,7 @@ final class MemoryTransport implements Transport, GroupStarting {
   private final TransportConfig config;
   private final Duration lease;
   private final Set<BrokerLimits> limits;
+  private final LimitWarnings warnings = new LimitWarnings();
   private final EnsuredGroups ensured = new EnsuredGroups();
   private final Map<Long, CompletableFuture<Receipt>> inFlight = new ConcurrentHashMap<>();
   private final AtomicLong sends = new AtomicLong();
@@ -270,6 +271,13 @@ final class MemoryTransport implements Transport, GroupStarting {
 
   private void checkNames(String topic, String group) {
     limits.forEach(real -> real.checkNames(topic, group));
+    if (limits.isEmpty()) {
+      warnings.checkNames(topic, group);
+    }
+  }
+
+  LimitWarnings warnings() {
+    return warnings;
   }
 
   /** Returns a group, creating it if necessary. The caller holds the broker's lock. */

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.memory;
+
+import io.bowline.transport.Outgoing;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * For a connection without {@link BrokerLimits}: warns once of each that it exceeds. Thread-safe.
+ */
+final class LimitWarnings {
+  private static final Logger log = LoggerFactory.getLogger(InMemoryBroker.class);
+  private static final BrokerLimits[] BROKERS = BrokerLimits.values();
+
+  private final Set<String> logged = ConcurrentHashMap.newKeySet();
+
+  void checkNames(String topic, String group) {
+    for (BrokerLimits real : BROKERS) {
+      warn(real, BrokerLimits.names(topic, group), real.ruleForNames(topic, group));
+    }
+  }
+
+  void check(Outgoing message) {
+    if (!BrokerLimits.isFarWithinAll(message)) {
+      for (BrokerLimits real : BROKERS) {
+        warn(real, "a message to topic '" + message.topic() + "'", real.ruleFor(message));
+      }
+    }
+  }
+
+  private void warn(BrokerLimits real, String what, @Nullable String rule) {
+    if (rule != null && logged.add(rule)) {
+      log.warn(
+          "{} would refuse {}: {}. To apply only the limits of your broker, add limits=kafka,"
+              + " rabbitmq or rocketmq to the address",
+          real,
+          what,
+          rule);
+    }
+  }
+}
