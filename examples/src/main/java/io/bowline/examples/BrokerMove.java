@@ -36,6 +36,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -236,14 +237,25 @@ public final class BrokerMove {
   private void repair(Bowline broker) {
     StoredKeys parked = JdbcRetryStore.in(database).keys(topic, BILLING);
     long all = 2L * orders.get();
-    Patience.until(
-        "the rest is applied",
-        () -> count("") + parked.summary().messages() >= all - FAILING,
-        () -> count(""));
+    awaitApplied(() -> all - FAILING - parked.summary().messages());
     repaired = true;
     IntStream.range(0, FAILING).forEach(customer -> parked.retry("customer-" + customer));
     broker.replay(dead, SHIPPING).all().onlyToGroup().run(Patience.limit());
-    var unused = Patience.holdsWithin(Patience.limit(), () -> count("") >= all);
+    awaitApplied(() -> all);
+  }
+
+  /** Gives up only without progress: the slower the machine, the more the outbox has collected. */
+  private void awaitApplied(LongSupplier goal) {
+    for (long applied = count(""); applied < goal.getAsLong(); applied = count("")) {
+      System.out.printf("  %d of %d are applied%n", applied, 2 * orders.get());
+      long next = applied + 5 * BACKLOG;
+      boolean reached =
+          Patience.holdsWithin(
+              Patience.limit(), () -> count("") >= Math.min(next, goal.getAsLong()));
+      if (!reached && count("") == applied) {
+        return; // the result counts the rest as lost
+      }
+    }
   }
 
   /** A dead letter lets later orders pass, so its replay is not counted as out of order. */
