@@ -105,7 +105,7 @@ final class LetterTransfer {
             .discard(NO_LIMIT);
     if (!report.complete()) {
       throw new IllegalStateException(
-          "Some %s are still on %s: %s"
+          "Some dead letters of %s are still on %s: %s"
               .formatted(this, from, Objects.toString(report.trouble(), report.end().name())));
     }
     return report.discarded();
@@ -153,6 +153,6 @@ final class LetterTransfer {
 
   @Override
   public String toString() {
-    return "dead letters of group " + group + " in " + topic;
+    return "group " + group + " in " + topic;
   }
 }

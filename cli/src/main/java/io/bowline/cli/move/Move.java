@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.move;
 
+import io.bowline.engine.Plural;
 import io.bowline.move.engine.Placement;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.DeadLetterSummary;
@@ -38,9 +39,13 @@ final class Move {
     List<Placement> recorded = services.all();
     for (TopicSpec topic : plan.topics()) {
       progress.accept(
-          "Topic %s: %s lanes on %s, %s on %s"
+          "Topic %s: %s on %s, %s on %s"
               .formatted(
-                  topic.topic(), from.transport().lanes(topic.topic()), from, topic.lanes(), to));
+                  topic.topic(),
+                  Plural.of(from.transport().lanes(topic.topic()), "lane"),
+                  from,
+                  topic.lanes(),
+                  to));
       long limit = limit(topic.topic());
       if (limit < from.admin().maxMessageBytes(topic.topic()).orElse(0)) {
         progress.accept(
@@ -76,7 +81,11 @@ final class Move {
                       "replay or discard it");
                 }
               });
-      progress.accept((found.complete() ? "" : "At least ") + found.letters() + " " + transfer);
+      progress.accept(
+          (found.complete() ? "" : "At least ")
+              + Plural.of(found.letters(), "dead letter")
+              + " of "
+              + transfer);
       letters += found.letters();
     }
     progress.accept(
@@ -141,8 +150,8 @@ final class Move {
         drain.unfinished(false).stream().mapToLong(DrainProof.Obstacle::messages).max().orElse(0);
     if (left > 0) {
       throw new IllegalStateException(
-          "Up to %s messages have arrived on %s since the move. Find their sender with bowline tail. To have them processed, move back, and then move again"
-              .formatted(left, from));
+          "Up to %s arrived on %s since the move. Find their sender with bowline tail. To have them processed, move back, and then move again"
+              .formatted(Plural.of(left, "message has", "messages have"), from));
     }
   }
 }

@@ -13,6 +13,7 @@ import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.ChangeLog;
+import io.bowline.engine.Plural;
 import io.bowline.engine.TypedText;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.move.engine.BrokerIdentity;
@@ -188,7 +189,7 @@ public final class MoveCommand extends Subcommand {
   }
 
   private Services services(List<PlacementStore> records, BrokerIdentity from, BrokerIdentity to) {
-    if (from.match(to).isSame()) {
+    if (!keepBoth && from.match(to).isSame()) {
       throw new WrongUsage(
           "%s and %s are the same broker, by their hosts or their cluster's id. A new host name needs no move"
               .formatted(from, to));
@@ -253,8 +254,8 @@ public final class MoveCommand extends Subcommand {
             return;
           }
           output.print(
-              "Moved %s to %s, with %s dead letters"
-                  .formatted(String.join(", ", topics), to, letters));
+              "Moved %s to %s, with %s"
+                  .formatted(String.join(", ", topics), to, Plural.of(letters, "dead letter")));
           output.print("Deploy with the new address now, in any order:");
           deploy.forEach(service -> output.print("  " + service));
           output.print("  any other sender");
@@ -267,7 +268,9 @@ public final class MoveCommand extends Subcommand {
   private void abandon(List<PlacementStore> records) {
     try (Bowline fresh = brokers.to().connect()) {
       Broker to = Broker.of(fresh);
-      Services services = services(records, unreached(brokers.from(), records), to.identity());
+      Stream<BrokerIdentity> others =
+          recorded(records).filter(known -> !known.match(to.identity()).isSame());
+      Services services = services(records, unreached(brokers.from(), others), to.identity());
       MovePlan plan = MovePlan.ofStores(request(), to, services);
       if (!change.isDryRun()) {
         plan.create(to);
@@ -282,10 +285,19 @@ public final class MoveCommand extends Subcommand {
 
   /** Needs neither broker, since a move is often cancelled because one of them fails. */
   private void stay(List<PlacementStore> records) {
+    // First, since the address of the new broker may once have led to the old one.
+    Stream<BrokerIdentity> targets =
+        placements(records)
+            .filter(one -> one.state() == State.MOVING)
+            .flatMap(one -> Stream.ofNullable(one.other()));
     Services services =
-        services(records, unreached(brokers.from(), records), unreached(brokers.to(), records));
+        services(
+            records,
+            unreached(brokers.from(), recorded(records)),
+            unreached(brokers.to(), Stream.concat(targets, recorded(records))));
     if (keepBoth) {
-      apply(services, one -> one.with(State.ANYWHERE, null), "on any broker");
+      List<Placement> changed = services.allowAnywhere(groups, change.isDryRun());
+      reportChanged(services, changed, "on any broker");
     } else if (services.anyHasMoved()) {
       throw new IllegalStateException(
           "Services may work on the new broker already. Finish the move, and then move back with"
@@ -298,30 +310,37 @@ public final class MoveCommand extends Subcommand {
     }
   }
 
+  private static Stream<Placement> placements(List<PlacementStore> records) {
+    return records.stream().flatMap(store -> store.all().stream());
+  }
+
+  private static Stream<BrokerIdentity> recorded(List<PlacementStore> records) {
+    return placements(records).map(Placement::broker);
+  }
+
   /** A broker that is not asked: as the stores know its address, or else by that alone. */
-  private static BrokerIdentity unreached(Access access, List<PlacementStore> records) {
+  private static BrokerIdentity unreached(Access access, Stream<BrokerIdentity> recorded) {
     BrokerAddress address =
         WrongUsage.checked(() -> BrokerAddress.parse(TypedText.address(access.address())));
     String namespace =
         address.query().getOrDefault("namespace", address.path().equals("/") ? "" : address.path());
     BrokerIdentity named = BrokerIdentity.of(address, new Cluster(namespace, Set.of(), Set.of()));
-    return records.stream()
-        .flatMap(store -> store.all().stream())
-        .map(Placement::broker)
-        .filter(known -> known.match(named).isSame())
-        .findFirst()
-        .orElse(named);
+    return recorded.filter(known -> known.match(named).isSame()).findFirst().orElse(named);
   }
 
   private void apply(Services services, UnaryOperator<Placement> next, String where) {
-    if (services.all().isEmpty()) {
+    reportChanged(
+        services, change.isDryRun() ? services.changedBy(next) : services.change(next), where);
+  }
+
+  private void reportChanged(Services services, List<Placement> changed, String where) {
+    if (changed.isEmpty() && services.all().isEmpty()) {
       throw new IllegalStateException(
           "No --store has a record of %s on these brokers: check the names and addresses"
               .formatted(topics));
     }
     List<String> owners =
-        (change.isDryRun() ? services.changedBy(next) : services.change(next))
-            .stream().map(one -> one.owner().toString()).distinct().sorted().toList();
+        changed.stream().map(one -> one.owner().toString()).distinct().sorted().toList();
     if (!change.isDryRun() && !owners.isEmpty()) {
       log("lets %s use %s %s".formatted(owners, topics, where));
     }

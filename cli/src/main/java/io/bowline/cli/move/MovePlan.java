@@ -2,6 +2,7 @@
 package io.bowline.cli.move;
 
 import io.bowline.cli.topics.TailCommand;
+import io.bowline.engine.Plural;
 import io.bowline.move.engine.Placement;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.TopicSpec;
@@ -107,8 +108,8 @@ record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<St
     int lanes = to.lanes(topic).orElse(request.lanes.orElse(before));
     if (lanes != request.lanes.orElse(lanes)) {
       throw new IllegalStateException(
-          "Topic %s exists on %s with %s lanes: leave out --lanes, or delete it there"
-              .formatted(topic, to, lanes));
+          "Topic %s exists on %s with %s: leave out --lanes, or delete it there"
+              .formatted(topic, to, Plural.of(lanes, "lane")));
     }
     return lanes;
   }

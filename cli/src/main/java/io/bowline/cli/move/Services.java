@@ -6,6 +6,7 @@ import io.bowline.move.engine.Placement;
 import io.bowline.move.engine.Placement.Owner;
 import io.bowline.move.engine.Placement.State;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.transport.TopicSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -127,6 +128,31 @@ final class Services {
         }
       }
     }
+  }
+
+  /**
+   * Turns the check of the broker off, and returns for whom.
+   *
+   * @param groups also for these, which need not have a record yet
+   */
+  List<Placement> allowAnywhere(Set<String> groups, boolean dryRun) {
+    List<Placement> changed = new ArrayList<>();
+    for (PlacementStore store : stores) {
+      for (String topic : topics) {
+        for (String group : groups) {
+          Owner owner = Owner.group(group, topic);
+          Placement first =
+              new Placement(
+                  owner, topic, State.ANYWHERE, from, TopicSpec.DEFAULT_LANES, null, Set.of());
+          if (dryRun ? store.read(owner).isEmpty() : store.replace(null, first)) {
+            changed.add(first);
+          }
+        }
+      }
+    }
+    UnaryOperator<Placement> free = one -> one.with(State.ANYWHERE, null);
+    changed.addAll(dryRun ? changedBy(free) : change(free));
+    return changed;
   }
 
   /** Asks the relays to pause. */

@@ -14,9 +14,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /** Opens {@code identified://HOST?cluster=NAME}: a broker in memory that has an id and any host. */
 public final class IdentifiedMemory implements TransportProvider {
+  /** The clusters whose connections now get the id of another. */
+  static final Map<String, String> REPLACED = new ConcurrentHashMap<>();
+
   /** For {@link java.util.ServiceLoader}. */
   public IdentifiedMemory() {}
 
@@ -29,26 +34,34 @@ public final class IdentifiedMemory implements TransportProvider {
   public Transport open(TransportConfig config) {
     Map<String, String> query = config.address().query();
     String name = query.getOrDefault("cluster", "");
-    Set<String> id = query.containsKey("unreadable") ? Set.of() : Set.of(name);
+    Supplier<Object> cluster =
+        () -> {
+          Set<String> id =
+              query.containsKey("unreadable")
+                  ? Set.of()
+                  : Set.of(REPLACED.getOrDefault(name, name));
+          return Optional.of(new Cluster("", id, id));
+        };
     Transport memory = Transports.open(TransportConfig.of(BrokerAddress.parse("memory://" + name)));
-    BrokerAdmin admin =
-        answering(
-            BrokerAdmin.class, memory.admin(), "cluster", Optional.of(new Cluster("", id, id)));
+    BrokerAdmin admin = answering(BrokerAdmin.class, memory.admin(), "cluster", cluster);
     return answering(
         Transport.class,
         memory,
         "admin",
-        answering(BrokerAdmin.class, admin, "maxMessageBytes", OptionalLong.of(50_000)));
+        () ->
+            answering(BrokerAdmin.class, admin, "maxMessageBytes", () -> OptionalLong.of(50_000)));
   }
 
-  private static <T> T answering(Class<T> type, T target, String name, Object answer) {
+  private static <T> T answering(Class<T> type, T target, String name, Supplier<Object> answer) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
             (proxy, method, arguments) -> {
               try {
-                return method.getName().equals(name) ? answer : method.invoke(target, arguments);
+                return method.getName().equals(name)
+                    ? answer.get()
+                    : method.invoke(target, arguments);
               } catch (InvocationTargetException failed) {
                 throw failed.getTargetException();
               }

@@ -8,7 +8,6 @@ import io.bowline.Bowline;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.terminal.Exit;
-import io.bowline.consumer.Handler;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
@@ -223,7 +222,7 @@ final class MoveCommandTest {
 
     send(old, "anna", "2");
 
-    assertSays(Exit.FINDINGS, "have arrived on identified://old since the move", move());
+    assertSays(Exit.FINDINGS, "arrived on identified://old since the move", move());
     assertSays(
         Exit.FINE, "Moved", Shell.run("move", to, from, "orders", "--store", store, "--quiet=1ms"));
     billing(old);
@@ -301,12 +300,11 @@ final class MoveCommandTest {
   }
 
   @Test
-  void aNewHostNameARecreatedBrokerAnUnreadableIdAndMemoryStopNothing() {
+  void aNewHostNameAnUnreadableIdAndMemoryStopNothing() {
     for (String address :
         List.of(
             from,
             address("alias", "old"),
-            address("alias", "recreated"),
             address("other", "recreated") + "&unreadable=true",
             "memory://" + run)) {
       try (ReliableConsumer billing = billing(withTopic(address))) {
@@ -331,11 +329,94 @@ final class MoveCommandTest {
   }
 
   @Test
-  void anInboxMayServeTwoBrokers() {
-    try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
-      Handler handler = inbox.handler((order, connection) -> bill(order));
-      old.consumer(ORDERS, "billing").start(handler);
-      ReliableConsumer second = withTopic(to).consumer(ORDERS, "billing").start(handler);
+  void aLocalBrokerMayBeCreatedAgainOnItsPort() {
+    billing(connect(address("localhost", "old"))).close();
+    assertEquals(
+        Health.Status.UP, billing(withTopic(address("localhost", "new"))).health().status());
+  }
+
+  @Test
+  void anotherClusterAtTheSameAddressIsAnotherBroker() {
+    billing(old).close();
+    String switched = address("old", "new");
+    String reason = billing(withTopic(switched)).health().reason();
+    assertTrue(reason.contains("now leads to another cluster"), reason);
+    assertSays(
+        Exit.FINE,
+        "group billing of orders continues",
+        Shell.run("move", switched, switched, "orders", "--store", store, "--old-is-gone"));
+    send(fresh, "anna", "1");
+    awaitHandled("1");
+  }
+
+  @Test
+  void runningInstancesWaitOnceTheyReconnectToAnotherCluster() throws Exception {
+    ReliableConsumer billing = billing(old);
+    OutboxRelay relay = relay(old);
+    order("orders", "1");
+    awaitHandled("1");
+
+    IdentifiedMemory.REPLACED.put("old" + run, "new" + run);
+    old.producer("any").broker().config().events().restored("consuming");
+
+    Patience.until(
+        "the consumer waits",
+        () -> billing.health().reason().matches("it waits.*another cluster.*restart.*"),
+        billing::health);
+    PlacementStore records = outbox.placements().orElseThrow();
+    Patience.until("the relay has left", () -> records.relays().equals(Map.of("shop", 0L)));
+    assertTrue(relay.health().toString().contains("another cluster"));
+  }
+
+  /** With a data source of its own, as another process has. */
+  private JdbcInbox separateInbox() {
+    JdbcDataSource own = new JdbcDataSource();
+    own.setURL(store);
+    return JdbcInbox.in(own, "billing").open();
+  }
+
+  private ReliableConsumer billingThrough(JdbcInbox inbox, Bowline on) {
+    return on.consumer(ORDERS, "billing").start(inbox.handler((order, connection) -> bill(order)));
+  }
+
+  @Test
+  void aConsumerWithOnlyAnInboxWaitsForTheMove() {
+    try (JdbcInbox first = separateInbox();
+        JdbcInbox second = separateInbox()) {
+      billingThrough(second, old).close();
+      ReliableConsumer before = billingThrough(first, old);
+      before.pause();
+      send(old, "anna", "1");
+      send(withTopic(to), "anna", "2");
+
+      String reason = billingThrough(second, fresh).health().reason();
+
+      assertTrue(reason.startsWith("it waits"), reason);
+      before.resume();
+      assertSays(Exit.FINE, "Moved", move());
+      awaitHandled("1", "2");
+    }
+  }
+
+  @Test
+  void bothBrokersCanBeAllowedBeforeAGroupHasARecord() {
+    assertSays(Exit.FINE, "would continue", move("--keep-both", "--group=billing", "--dry-run"));
+    assertEquals(List.of(), outbox.placements().orElseThrow().all());
+    assertSays(Exit.FINE, "on any broker", move("--keep-both", "--group=billing"));
+    try (JdbcInbox first = separateInbox();
+        JdbcInbox second = separateInbox()) {
+      assertEquals(Health.Status.UP, billingThrough(first, old).health().status());
+      assertEquals(Health.Status.UP, billingThrough(second, withTopic(to)).health().status());
+    }
+    assertSays(Exit.FINE, "0 dead letters of group billing in dead", move("--dry-run"));
+  }
+
+  @Test
+  void oneProcessMayReadBothBrokersIntoAnInbox() {
+    try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open();
+        JdbcInbox another = JdbcInbox.in(database, "billing").open()) {
+      billingThrough(inbox, old);
+      ReliableConsumer second = billingThrough(another, withTopic(to));
       send(fresh, "anna", "1");
       awaitHandled("1");
       assertTrue(second.health().reason().contains("--keep-both"));

@@ -21,10 +21,13 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisGapStore;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.testkit.servers.LocalRabbit;
+import io.bowline.testkit.servers.LocalRabbitSetup;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -102,7 +105,7 @@ final class MoveServersIT {
                               + order.headers().get("city")));
       Patience.until("it waits", () -> early.health().status() == Health.Status.DEGRADED);
 
-      assertSays(Exit.FINE, "with 1 dead letters", move(from, to, topic, "--store", store));
+      assertSays(Exit.FINE, "with 1 dead letter\n", move(from, to, topic, "--store", store));
 
       fresh.replay(dead, "billing").all().run(Patience.limit());
       Patience.until("the letter is replayed", () -> !handled.isEmpty(), early::health);
@@ -147,7 +150,11 @@ final class MoveServersIT {
 
   @Test
   void anotherHostNameIsTheSameBroker() {
-    for (String address : List.of(Servers.kafka().address(), Servers.rabbitmq().address())) {
+    for (String address :
+        List.of(
+            Servers.kafka().address(),
+            Servers.rabbitmq().address(),
+            Servers.rocketmq().address())) {
       assertSays(
           Exit.USAGE,
           "the same broker",
@@ -174,6 +181,70 @@ final class MoveServersIT {
           "Dead letter large",
           move(from, to, topic, "--dead-letters", dead, "--dry-run"));
       assertEquals(1, old.replay(dead, "billing").summary(Patience.limit()).letters());
+    }
+  }
+
+  @Test
+  void aGroupOrALetterThatRocketMqRefusesIsNamed() {
+    String from = Servers.kafka().address();
+    String to = Servers.rocketmq().address();
+    try (Bowline old = Patience.connect(from)) {
+      old.admin().ensure(spec);
+      for (String group : List.of("billing", "billing@eu")) {
+        old.consumer(topic, group).fromNewest().start(order -> {}).close();
+      }
+      assertSays(Exit.FINDINGS, "billing@eu", move(from, to, topic, "--dry-run"));
+
+      deadLetter(old, Message.to(dead).id("wordy").header("claims", "x".repeat(20_000)).text("1"));
+      Result refused = move(from, to, topic, "--skip-group=billing@eu", "--dead-letters", dead);
+      assertSays(Exit.FINDINGS, "Dead letter wordy", refused);
+      assertSays(Exit.FINDINGS, "Everything is still on the old broker.", refused);
+      assertEquals(1, old.replay(dead, "billing").summary(Patience.limit()).letters());
+    }
+  }
+
+  @Test
+  void aRunningConsumerNoticesAnotherKafkaBehindItsAddress() {
+    try (LocalKafka first = LocalKafka.startNew()) {
+      aSwitchIsNoticed(first, Servers.kafka());
+    }
+  }
+
+  @Test
+  void aRunningConsumerNoticesAnotherRabbitMqBehindItsAddress() {
+    try (LocalRabbit first =
+            LocalRabbit.startNewest(LocalRabbitSetup.plain().setting("cluster_name = blue"));
+        LocalRabbit second =
+            LocalRabbit.startNewest(LocalRabbitSetup.plain().setting("cluster_name = green"))) {
+      aSwitchIsNoticed(first, second);
+    }
+  }
+
+  private void aSwitchIsNoticed(BrokerServer first, BrokerServer second) {
+    String store = Servers.redis().address();
+    var name = first.proxied().orElseThrow();
+    try (RedisAccess redis = RedisAccess.connect(store);
+        Bowline service = Patience.connect(name.address());
+        Bowline fresh = Patience.connect(second.address())) {
+      service.admin().ensure(spec);
+      fresh.admin().ensure(spec);
+      ReliableConsumer billing =
+          service.consumer(spec, "billing").gapStore(RedisGapStore.in(redis)).start(order -> {});
+
+      URI target = URI.create(second.address());
+      name.proxy().leadTo(target.getHost(), target.getPort());
+      name.proxy().cutAll();
+
+      Patience.until(
+          "it waits",
+          () -> billing.health().reason().contains("now leads to another cluster"),
+          billing::health);
+      assertSays(
+          Exit.FINE, "Moved", move(first.address(), name.address(), topic, "--store", store));
+      Patience.until(
+          "it asks for a restart",
+          () -> billing.health().reason().contains("restart it"),
+          billing::health);
     }
   }
 }

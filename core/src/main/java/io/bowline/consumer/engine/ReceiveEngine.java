@@ -280,6 +280,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       shared.threads().stop();
       shared.copies().forEach(DeadLetterSender::close);
       shared.early().close();
+      hold.close();
       log.info("Consumer {} of {} closed: {}", settings.group(), settings.topic(), report);
       shared.monitor().closed();
       shared.meters().close();

@@ -22,14 +22,13 @@ import java.util.stream.Collectors;
  * @param hosts of the address, each with a port, which is 0 for the default
  */
 public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) {
-  private static final Pattern LOOPBACK =
-      Pattern.compile("(localhost|127\\.0\\.0\\.1):([1-9]\\d*)");
+  private static final Pattern LOOPBACK = Pattern.compile("(localhost|127\\.0\\.0\\.1):(\\d+)");
 
   /** How sure it is that two identities mean one broker, in rising order. */
   public enum Match {
     DIFFERENT,
     UNKNOWN,
-    /** Also a broker that was created again: its predecessor is out of reach. */
+    /** The broker does not say whether it is still the same cluster. */
     SAME_ADDRESS,
     SAME_CLUSTER;
 
@@ -62,29 +61,39 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
     if (!Collections.disjoint(cluster.ids(), other.cluster.ids())) {
       return Match.SAME_CLUSTER;
     }
-    if (!Collections.disjoint(hosts, other.hosts)) {
-      return Match.SAME_ADDRESS;
-    }
     boolean named = !cluster.names().isEmpty() && !other.cluster.names().isEmpty();
-    return named && Collections.disjoint(cluster.names(), other.cluster.names())
-        ? Match.DIFFERENT
-        : Match.UNKNOWN;
+    if (named && Collections.disjoint(cluster.names(), other.cluster.names())) {
+      return Match.DIFFERENT;
+    }
+    return sharesAddress(other) ? Match.SAME_ADDRESS : Match.UNKNOWN;
+  }
+
+  private boolean sharesAddress(BrokerIdentity other) {
+    return system.equals(other.system)
+        && cluster.namespace().equals(other.cluster.namespace())
+        && !Collections.disjoint(hosts, other.hosts);
+  }
+
+  /** Whether one address has led to two clusters. */
+  boolean sharesOnlyTheAddress(BrokerIdentity other) {
+    return sharesAddress(other) && match(other) == Match.DIFFERENT;
   }
 
   /**
    * Whether both are of one kind and on this machine, and the other has stopped: a container for
-   * development gets a new port and a new id at each start.
+   * development gets a new id at each start, and often a new port.
    */
   boolean replacesLocal(BrokerIdentity earlier) {
     return system.equals(earlier.system)
         && hosts.stream().allMatch(LOOPBACK.asMatchPredicate())
-        && earlier.hosts.stream().allMatch(BrokerIdentity::isFreeLocalPort);
+        && (sharesAddress(earlier)
+            || earlier.hosts.stream().allMatch(BrokerIdentity::isFreeLocalPort));
   }
 
   /** Binds instead of connecting, which would disturb whatever has the port by now. */
   private static boolean isFreeLocalPort(String host) {
     Matcher local = LOOPBACK.matcher(host);
-    if (!local.matches()) {
+    if (!local.matches() || local.group(2).equals("0")) {
       return false;
     }
     int port = Integer.parseInt(local.group(2));

@@ -7,6 +7,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +26,9 @@ public final class ConsumerHold {
 
   /** A drained member returns after so many counts above 0; the move removes watermarks sooner. */
   private static final int COUNTS_TO_RETURN = 3;
+
+  /** Those of this process that run with an inbox or version guard as their only store. */
+  private static final Set<PlacementCheck> INBOXES = ConcurrentHashMap.newKeySet();
 
   private enum Action {
     WORK,
@@ -46,6 +50,7 @@ public final class ConsumerHold {
   private final SteadyClock clock;
   private final boolean hasLaneState;
   private volatile boolean asking;
+  private boolean sawChange;
   private int countsAboveZero = COUNTS_TO_RETURN;
   private volatile long checkAt;
   private volatile Answer answer = FREE;
@@ -76,6 +81,9 @@ public final class ConsumerHold {
   public boolean holdsAtStart() {
     if (check != null) {
       check.identify();
+      if (!hasLaneState) {
+        INBOXES.add(check);
+      }
       update(check);
     }
     return holds(true);
@@ -88,12 +96,27 @@ public final class ConsumerHold {
    */
   public boolean holds(boolean idle) {
     PlacementCheck by = check;
-    if (by != null && !asking && clock.nanos() - checkAt >= 0) {
+    if (by != null && !asking && isDue(by)) {
       asking = true;
       broker.machine().start(() -> update(by), "bowline-placement-" + spec.group());
     }
     Action action = answer.action;
     return action == Action.LEAVE || (idle && action == Action.LEAVE_WHEN_IDLE);
+  }
+
+  private boolean isDue(PlacementCheck by) {
+    if (!sawChange && by.clusterHasChanged()) {
+      sawChange = true;
+      return true;
+    }
+    return clock.nanos() - checkAt >= 0;
+  }
+
+  /** The consumer has ended, or has failed to start. */
+  public void close() {
+    if (check != null) {
+      INBOXES.remove(check);
+    }
   }
 
   /** For the consumer's health. */
@@ -120,7 +143,7 @@ public final class ConsumerHold {
 
   /** Once the consumer works, the other users of the store or the broker report such failures. */
   private void failed(PlacementCheck by, RuntimeException failure) {
-    boolean unknown = hasLaneState && !by.hasRead();
+    boolean unknown = !by.hasRead();
     log.atLevel(unknown && !answer.equals(UNKNOWN) ? Level.WARN : Level.DEBUG)
         .setCause(failure)
         .log(
@@ -134,16 +157,25 @@ public final class ConsumerHold {
 
   private Answer decide(PlacementCheck by, Placement placed) {
     if (by.isElsewhere(placed)) {
-      return hasLaneState || placed.other() != null
-          ? new Answer(Action.LEAVE, Optional.of("it waits, because " + by.explain(placed)))
-          : new Answer(
-              Action.WORK,
-              Optional.of(by.explain(placed) + ". If the group is to read both, add --keep-both"));
+      return elsewhere(by, placed);
     }
     return placed.state() == Placement.State.MOVING
         ? new Answer(
             isDrained() ? Action.LEAVE_WHEN_IDLE : Action.WORK, Optional.of(by.explain(placed)))
         : FREE;
+  }
+
+  /** A process that also reads the recorded broker strands nothing, and reads both on purpose. */
+  private Answer elsewhere(PlacementCheck by, Placement placed) {
+    boolean mayReadBoth = !hasLaneState && placed.other() == null;
+    String why =
+        by.explain(placed) + (mayReadBoth ? ". If the group is to read both, add --keep-both" : "");
+    return mayReadBoth
+            && !by.clusterHasChanged()
+            && INBOXES.stream().anyMatch(one -> one.serves(by, placed))
+        ? new Answer(
+            Action.WORK, Optional.of("this process reads two brokers, in no common order: " + why))
+        : new Answer(Action.LEAVE, Optional.of("it waits, because " + why));
   }
 
   private boolean isDrained() {

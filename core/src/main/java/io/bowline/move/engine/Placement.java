@@ -64,4 +64,8 @@ public record Placement(
   public Placement movedTo(BrokerIdentity target, int lanesThere) {
     return new Placement(owner, topic, State.SETTLED, target, lanesThere, broker, letterTopics);
   }
+
+  Placement withLetterTopics(Set<String> topics) {
+    return new Placement(owner, topic, state, broker, lanes, other, topics);
+  }
 }

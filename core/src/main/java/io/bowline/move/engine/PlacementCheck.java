@@ -34,6 +34,7 @@ final class PlacementCheck {
   private final Set<String> letterTopics;
   private final Set<String> recorded = ConcurrentHashMap.newKeySet();
   private volatile @Nullable BrokerIdentity identity;
+  private volatile @Nullable ClusterWatch watch;
   private volatile boolean off;
   private volatile boolean hasRead;
 
@@ -76,9 +77,28 @@ final class PlacementCheck {
   /** Asks the broker, unless that is done. */
   void identify() {
     if (identity == null && !off) {
-      identity = BrokerIdentity.of(broker).orElse(null);
-      off |= identity == null;
+      BrokerIdentity found = BrokerIdentity.of(broker).orElse(null);
+      if (found == null) {
+        off = true;
+      } else {
+        watch = new ClusterWatch(broker, found);
+        identity = found;
+      }
     }
+  }
+
+  /** Whether the address has led to another cluster since {@link #identify}. Does not wait. */
+  boolean clusterHasChanged() {
+    ClusterWatch by = watch;
+    return by != null && !off && by.hasChanged();
+  }
+
+  /** Whether this check is of the same record as another, and on the broker that it names. */
+  boolean serves(PlacementCheck other, Placement placement) {
+    return owner.equals(other.owner)
+        && store.equals(other.store)
+        && identity != null
+        && !isElsewhere(placement);
   }
 
   private void turnOff(UnreadableTable why) {
@@ -96,6 +116,12 @@ final class PlacementCheck {
     for (BrokerIdentity here = identity; here != null && !off; ) {
       Placement found =
           read().stream().filter(one -> one.topic().equals(topic)).findAny().orElse(null);
+      if (found != null
+          && found.state() == State.ANYWHERE
+          && !found.letterTopics().containsAll(letterTopics)
+          && recorded.add(topic)) {
+        store.replace(found, found.withLetterTopics(letterTopics)); // a later move needs them
+      }
       if (off || (found != null && !isToUpdate(found, here))) {
         return Optional.ofNullable(found);
       }
@@ -123,9 +149,14 @@ final class PlacementCheck {
     if (match.isSame()) {
       return found.isOn(here);
     }
-    if (found.other() == null && here.replacesLocal(found.broker())) {
-      log.info(
-          "The local broker {} has stopped, so {} continues on {}", found.broker(), owner, here);
+    BrokerIdentity left = found.other();
+    if ((left == null || !here.match(left).isSame()) && here.replacesLocal(found.broker())) {
+      log.warn(
+          "The local broker {} was replaced, so {} continues on {}, without what the earlier one"
+              + " held",
+          found.broker(),
+          owner,
+          here);
       return true;
     }
     if (found.isOn(here) && recorded.add(found.topic())) {
@@ -143,7 +174,9 @@ final class PlacementCheck {
   /** Whether the topic is on another broker than this one; false before {@link #place}. */
   boolean isElsewhere(Placement placement) {
     BrokerIdentity here = identity;
-    return here != null && placement.state() != State.ANYWHERE && !placement.isOn(here);
+    return here != null
+        && placement.state() != State.ANYWHERE
+        && (clusterHasChanged() || !placement.isOn(here));
   }
 
   /** What is the matter with a placement that is moving or elsewhere, and what to do. */
@@ -151,6 +184,14 @@ final class PlacementCheck {
     String topic = placement.topic();
     BrokerIdentity here = identity;
     BrokerIdentity other = placement.other();
+    boolean changed = clusterHasChanged();
+    if (changed && here != null && !placement.isOn(here)) {
+      return "%s has led to another cluster since this instance started: restart it"
+          .formatted(here);
+    }
+    if (changed) {
+      return otherCluster(placement) + ". Then restart this instance";
+    }
     if (placement.state() == State.MOVING) {
       return "topic %s is being moved from %s to %s. If bowline move was interrupted, repeat it, or run it with --cancel"
           .formatted(topic, placement.broker(), other);
@@ -159,9 +200,20 @@ final class PlacementCheck {
       return "bowline move has moved topic %s to %s. Deploy this service with that address"
           .formatted(topic, placement.broker());
     }
+    if (here != null && here.sharesOnlyTheAddress(placement.broker())) {
+      return otherCluster(placement);
+    }
     return ("topic %1$s is on %2$s, which may still have messages. Keep the consumers there"
             + " running, and run: bowline move %2$s %3$s %1$s --store STORE. If that broker is"
             + " lost, add --old-is-gone")
         .formatted(topic, placement.broker(), here);
+  }
+
+  private String otherCluster(Placement placement) {
+    return ("%1$s now leads to another cluster, and the earlier one may still have messages of"
+            + " topic %2$s. Run the consumers with an address OLD of that one, and: bowline move"
+            + " OLD %1$s %2$s --store STORE. If it is lost, run: bowline move %1$s %1$s %2$s"
+            + " --store STORE --old-is-gone")
+        .formatted(identity, placement.topic());
   }
 }

@@ -52,12 +52,15 @@ public final class RelayHold {
   }
 
   /**
-   * Whether the relay must wait. Asks the store at intervals, and never the broker.
+   * Whether the relay must wait. Asks the store at intervals, and never waits for the broker.
    *
    * @param fresh whether the store must be asked now
    */
   public boolean holds(boolean fresh) {
-    if (check != null && (fresh || clock.nanos() - checkAt >= 0)) {
+    if (check != null
+        && ((check.clusterHasChanged() && reason.isEmpty())
+            || fresh
+            || clock.nanos() - checkAt >= 0)) {
       Optional<String> now = firstReason(check, check.read().stream());
       if (!now.equals(reason)) {
         now.ifPresentOrElse(

@@ -49,9 +49,11 @@ public final class PlacementRows implements PlacementStore {
       "select message_id from bowline_outbox where outbox = ? and lane >= 0 and topic = ? and"
           + " octet_length(message) > ?";
 
+  private final DataSource database;
   private final Transactions transactions;
 
   public PlacementRows(DataSource database) {
+    this.database = database;
     this.transactions = new Transactions(database, TABLE);
   }
 
@@ -138,5 +140,16 @@ public final class PlacementRows implements PlacementStore {
 
   private static Placement placement(ResultSet row) throws SQLException {
     return PlacementCodec.read(row.getBytes(1));
+  }
+
+  /** Those of one data source are equal. */
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof PlacementRows rows && database.equals(rows.database);
+  }
+
+  @Override
+  public int hashCode() {
+    return database.hashCode();
   }
 }
