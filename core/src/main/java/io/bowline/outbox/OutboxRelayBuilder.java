@@ -134,6 +134,11 @@ public final class OutboxRelayBuilder {
           "The relay of outbox %s is not started: its producer has an interceptor, but a relay sends messages as they were stored. Call intercept on the outbox instead"
               .formatted(store.name()));
     }
+    if (producer.ordersLanes()) {
+      throw new IllegalStateException(
+          "The relay of outbox %s is not started: its producer has orderPerLane, but an outbox keeps only the order of each key. Remove it, and give messages that depend on each other the same key"
+              .formatted(store.name()));
+    }
     return new OutboxRelay(
         RelayEngine.start(
             new RelaySettings(

@@ -181,9 +181,9 @@ public final class ProducerBuilder {
 
   /**
    * Sends the messages of each lane in the order of the calls, with or without keys, as a broker's
-   * plain client does. The default is off. A message that waits for its key, or for a retry, then
-   * holds up its lane. Messages of other keys that were already in flight when it failed can still
-   * be stored before it. This does not order the keys of an outbox.
+   * plain client does. The default is off. What {@link Order} says of a key then holds for the
+   * lane: a retry holds it up, and with strict order only Kafka has several of its messages in
+   * flight. An outbox relay refuses such a producer.
    */
   public ProducerBuilder orderPerLane() {
     this.orderPerLane = true;
@@ -251,6 +251,16 @@ public final class ProducerBuilder {
   @SuppressWarnings("InvalidBlockTag")
   public boolean intercepts() {
     return !interceptors.all().isEmpty();
+  }
+
+  /**
+   * Whether {@link #orderPerLane} was called.
+   *
+   * @hidden for the outbox relay
+   */
+  @SuppressWarnings("InvalidBlockTag")
+  public boolean ordersLanes() {
+    return orderPerLane;
   }
 
   private static Duration checkedInterval(String what, Duration every) {

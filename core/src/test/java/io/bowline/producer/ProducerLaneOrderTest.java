@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.message.Message;
+import io.bowline.retry.Retry;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.ScriptedTransport.Sent;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** With order per lane, no key passes another one. */
 class ProducerLaneOrderTest {
   private final ScriptedTransport broker = new ScriptedTransport().topic("orders", 1);
-  private final ReliableProducer producer =
+  private ReliableProducer producer =
       new ProducerBuilder(broker.connected(), "shop").orderPerLane().open();
 
   @AfterEach
@@ -48,6 +49,7 @@ class ProducerLaneOrderTest {
 
   @Test
   void aMessageThatWaitsForItsKeyHoldsUpTheLaneAndTheRestIsPipelined() throws InterruptedException {
+    pipeline();
     send("a1", "a2", "b1", "-");
     next("a1").confirm();
     next("a2");
@@ -70,7 +72,7 @@ class ProducerLaneOrderTest {
   void aRefusedMessageFreesTheLane() throws InterruptedException {
     send("a1", "a2", "b1");
     next("a1").fail(Verdict.REFUSED);
-    next("a2");
+    next("a2").confirm();
     next("b1");
   }
 
@@ -93,5 +95,71 @@ class ProducerLaneOrderTest {
     producer.close(Duration.ZERO);
     Throwable failure = assertThrows(CompletionException.class, last::join).getCause();
     assertEquals(Outcome.REJECTED, assertInstanceOf(SendException.class, failure).outcome());
+  }
+
+  @Test
+  void withStrictOrderNoKeyPassesAMessageThatTheBrokerTurnsAway() throws InterruptedException {
+    send("a1", "b1", "-");
+    next("a1").fail(Verdict.NOT_STORED);
+    next("a1").confirm();
+    next("b1").fail(Verdict.UNKNOWN);
+    next("b1").confirm();
+    next("-");
+  }
+
+  @Test
+  void sendsThatFailTogetherAreRetriedInTheirOrder() throws InterruptedException {
+    pipeline();
+    send("a0", "b0", "c0");
+    for (String text : List.of("a0", "b0", "c0")) {
+      next(text).confirm();
+    }
+    String[] texts =
+        IntStream.range(0, 8)
+            .mapToObj(i -> "a-bc".substring(i % 4, i % 4 + 1) + i)
+            .toArray(String[]::new);
+    send(texts);
+    List<Sent> inFlight = new ArrayList<>();
+    for (String text : texts) {
+      inFlight.add(0, next(text));
+    }
+    inFlight.forEach(sent -> sent.fail(Verdict.UNKNOWN));
+    send("d1");
+    for (String text : texts) {
+      next(text).confirm();
+    }
+    next("d1");
+  }
+
+  /** The broker stores a prefix of what is in flight, as after a cut connection. */
+  @Test
+  void theOrderHoldsThroughRepeatedCuts() throws InterruptedException {
+    pipeline();
+    List<String> texts =
+        IntStream.range(0, 2_000).mapToObj(i -> "-abcdef".charAt(i * i % 11 % 7) + "" + i).toList();
+    List<CompletableFuture<Receipt>> sends = send(texts.toArray(String[]::new));
+    for (int i = 0; i < texts.size(); i++) {
+      if (i % 400 == 37) {
+        Sent cut = next(texts.get(i));
+        do {
+          cut.fail(Verdict.UNKNOWN);
+          cut = broker.nextSend();
+        } while (!cut.text().equals(texts.get(i)));
+        cut.confirm();
+      } else {
+        next(texts.get(i)).confirm();
+      }
+    }
+    sends.forEach(CompletableFuture::join);
+  }
+
+  private void pipeline() {
+    producer.close();
+    producer =
+        new ProducerBuilder(broker.pipelines().connected(), "shop")
+            .retry(Retry.forever().backoff(Duration.ofMillis(1), Duration.ofMillis(5)))
+            .order(Order.PIPELINED)
+            .orderPerLane()
+            .open();
   }
 }

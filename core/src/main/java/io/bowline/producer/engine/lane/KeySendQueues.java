@@ -98,4 +98,8 @@ final class KeySendQueues {
   private static KeySendQueue further(KeySendQueue one, KeySendQueue other) {
     return one.last() > other.last() ? one : other;
   }
+
+  boolean arePipelined() {
+    return rules.maxInFlight() > 1;
+  }
 }

@@ -3,44 +3,99 @@ package io.bowline.producer.engine.lane;
 
 import io.bowline.producer.engine.lane.LaneSend.State;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashSet;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the messages of a lane in the order of their arrival, whatever their keys. The next one may
- * go when the last one was handed over and no earlier one is being retried. Bounded by the window,
- * and guarded by the lock of its lane.
+ * Keeps the messages of a lane in the order of their arrival, whatever their keys: only the oldest
+ * one that is not in flight may be handed over. After a failure, all in flight must be answered
+ * first. Bounded by the window, and guarded by the lock of its lane.
  */
 final class LaneOrder {
+  /** Failures that a client's thread has reported and the lane has yet to handle. Needs no lock. */
+  final AtomicInteger unhandledFailures = new AtomicInteger();
+
+  private final boolean pipelined;
+
+  /** Those that their keys and the line of the lane do not know yet. */
   private final Deque<LaneSend> waiting = new ArrayDeque<>();
-  private final Deque<LaneSend> retried = new ArrayDeque<>();
-  private @Nullable LaneSend last;
+
+  /** Those that wait for a retry, and at most one before its first attempt. */
+  private final NavigableSet<LaneSend> admitted =
+      new TreeSet<>(Comparator.comparingLong(send -> send.arrival));
+
+  /** Those of the admitted that were ready before their turn. */
+  private final Set<LaneSend> early = new HashSet<>();
+
+  private int inFlight;
+  private boolean draining;
+
+  LaneOrder(boolean pipelined) {
+    this.pipelined = pipelined;
+  }
 
   void add(LaneSend send) {
     waiting.add(send);
   }
 
-  /** Holds back all waiting messages until this one has ended. */
-  void retries(LaneSend send) {
-    if (send.attempts.count() == 1) {
-      retried.add(send);
+  /** Removes the first waiting message if it is next; otherwise null. */
+  @Nullable LaneSend admit() {
+    if (waiting.isEmpty() || first() != null || !isOpen()) {
+      return null;
     }
+    admitted.add(waiting.element());
+    return waiting.remove();
   }
 
-  /** Removes the first message if it may go, or if it is too late for it; otherwise null. */
-  @Nullable LaneSend next(Predicate<LaneSend> late) {
-    while (!retried.isEmpty() && hasEnded(retried.element())) {
-      retried.remove();
-    }
-    if (retried.isEmpty() && (last == null || last.state != State.WAITING)) {
-      last = waiting.poll();
-      return last;
-    }
+  /** Removes the first waiting message if it is too late for it; otherwise null. */
+  @Nullable LaneSend removeLate(Predicate<LaneSend> late) {
     return !waiting.isEmpty() && late.test(waiting.element()) ? waiting.remove() : null;
   }
 
-  private static boolean hasEnded(LaneSend send) {
-    return send.state == State.OVER || !send.unresolved;
+  /** Whether it may be handed over. If not, {@link #resumed} returns it in its turn. */
+  boolean claim(LaneSend send) {
+    boolean turn = isOpen() && send == first();
+    if (!turn) {
+      early.add(send);
+    }
+    return turn;
+  }
+
+  @Nullable LaneSend resumed() {
+    LaneSend first = first();
+    return first != null && isOpen() && early.remove(first) ? first : null;
+  }
+
+  void handedOver(LaneSend send) {
+    admitted.remove(send);
+    early.remove(send);
+    draining = false;
+    inFlight++;
+  }
+
+  void answered(LaneSend send, boolean retried) {
+    inFlight--;
+    if (retried) {
+      admitted.add(send);
+      draining = true;
+    }
+  }
+
+  private boolean isOpen() {
+    return unhandledFailures.get() == 0 && (inFlight == 0 || (pipelined && !draining));
+  }
+
+  private @Nullable LaneSend first() {
+    while (!admitted.isEmpty() && admitted.first().state == State.OVER) {
+      early.remove(admitted.pollFirst());
+    }
+    return admitted.isEmpty() ? null : admitted.first();
   }
 }

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,7 +75,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     this.laneId = laneId;
     this.dispatcher = dispatcher;
     this.queues = queues;
-    this.order = dispatcher.ordersLanes ? new LaneOrder() : null;
+    this.order = dispatcher.ordersLanes ? new LaneOrder(queues.arePipelined()) : null;
     this.chain = new LaneChain(laneId.lane(), dispatcher.stamping.instance.previous());
     this.digests = new Digest(laneId.topic());
     this.watermarks = new LaneWatermarks(laneId, this, chain, dispatcher);
@@ -220,18 +219,38 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   private void admitInOrder() {
-    if (order == null) {
-      return;
+    boolean moved = true;
+    while (order != null && moved) {
+      moved = takeTurn(order, dispatcher.clock.nanos());
     }
-    long now = dispatcher.clock.nanos();
-    Predicate<LaneSend> late = send -> isLate(send, now);
-    for (LaneSend next = order.next(late); next != null; next = order.next(late)) {
-      if (late.test(next)) {
-        drop(next);
+  }
+
+  /** Ends, resumes or admits one message; false if all have to wait. */
+  private boolean takeTurn(LaneOrder turns, long now) {
+    LaneSend late = turns.removeLate(send -> isLate(send, now));
+    if (late != null) {
+      drop(late);
+      return true;
+    }
+    LaneSend resumed = turns.resumed();
+    if (resumed != null) {
+      if (resumed.queue == null) {
+        lineUp(resumed);
       } else {
-        admit(next, now);
+        sendNext(resumed.queue, now);
       }
+      drain();
+      return true;
     }
+    LaneSend next = turns.admit();
+    if (next != null) {
+      admit(next, now);
+    }
+    return next != null;
+  }
+
+  private boolean claimTurn(@Nullable LaneSend send) {
+    return order == null || (send != null && send.state != State.OVER && order.claim(send));
   }
 
   private void admit(LaneSend send, long now) {
@@ -291,9 +310,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       LaneSend entry = pause.isOn() ? line.removeLeastTried() : line.removeOldest();
       long now = dispatcher.clock.nanos();
       KeySendQueue queue = entry.queue;
-      LaneSend next = queue == null ? entry : queue.next();
-      if (next != null && next.state != State.OVER) {
-        start(next, now);
+      if (claimTurn(queue == null ? entry : queue.peek())) {
+        LaneSend next = queue == null ? entry : queue.next();
+        if (next != null && next.state != State.OVER) {
+          start(next, now);
+        }
       }
       if (queue != null) {
         sendNext(queue, now);
@@ -311,6 +332,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
         if (queue.next() != null) {
           drop(next);
         }
+      } else if (!claimTurn(next)) {
+        return;
       } else if (!isOpen()) {
         lineUp(next);
       } else if (queue.next() != null) {
@@ -402,6 +425,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     flow.handedOver(send.size);
     send.startCounting(attempt);
     pause.handedOver(send, attempt);
+    if (order != null) {
+      order.handedOver(send);
+    }
     dispatcher.give(
         Objects.requireNonNull(send.outgoing, "not stamped"),
         attempt == 1 ? send : new LaterAttempt(send, attempt));
@@ -471,7 +497,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * except from within a hand-over: a transport that answers immediately would recurse.
    */
   private boolean confirmedAtOnce(LaneSend send, int attempt, Receipt receipt) {
-    if (attempt == 1 && !pause.awaitsConfirm() && chain.confirmedInOrder(send)) {
+    if (order == null && attempt == 1 && !pause.awaitsConfirm() && chain.confirmedInOrder(send)) {
       dispatcher.outcomes.confirmed(send, receipt);
       if (seenAwaiting > 0 && !lock.isHeldByCurrentThread()) {
         settleSoon();
@@ -550,6 +576,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     stopCounting(send); // a retry may have begun while the confirm was on its way
     pause.inconclusive(send);
     send.attempts.stored();
+    if (order != null && send.state == State.IN_FLIGHT) {
+      order.answered(send, false);
+    }
     if (queue != null && send.state != State.OVER) {
       if (send.state == State.IN_FLIGHT) {
         queue.answered();
@@ -564,23 +593,30 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /**
-   * Called by a client's thread; the progress thread handles the failure. A pipelined key is
-   * stopped at once, and the caller waits briefly for a hand-over that began before the stop.
+   * Called by a client's thread; the progress thread handles the failure. A pipelined key or an
+   * ordered lane is stopped at once, and the caller waits briefly for a hand-over that began before
+   * the stop.
    */
   @Override
   public void attemptFailed(LaneSend send, int attempt, TransportException failure) {
     KeySendQueue stopped = send.queue != null && send.queue.pipelined() ? send.queue : null;
     if (stopped != null) {
       stopped.failureReported();
-      if (lock.tryLockBriefly()) {
-        leave();
-      }
+    }
+    if (order != null) {
+      order.unhandledFailures.incrementAndGet();
+    }
+    if ((stopped != null || order != null) && lock.tryLockBriefly()) {
+      leave();
     }
     dispatcher.threads.soon(
         () -> {
           locked(() -> failed(send, attempt, failure));
           if (stopped != null) {
             locked(() -> endStop(stopped));
+          }
+          if (order != null) {
+            locked(order.unhandledFailures::decrementAndGet);
           }
         });
     if (failure.verdict() != Verdict.UNKNOWN && !failure.isOfMessage()) {
@@ -602,15 +638,16 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     KeySendQueue queue = send.queue;
     Next next = send.attempts.failed(failure.verdict(), now, dispatcher.random);
     laneFailed(send, failure, next instanceof Next.TryAgain);
+    if (order != null) {
+      order.answered(send, next instanceof Next.TryAgain);
+    }
     if (queue != null) {
       queue.answered();
     }
     if (next instanceof Next.TryAgain later) {
       send.state = State.FAILED;
       chain.failed(send);
-      if (order != null) {
-        order.retries(send);
-      }
+
       dispatcher.retrying(send, failure);
       if (queue == null) {
         dispatcher.threads.again(later.delay(), () -> resend(send));
