@@ -230,8 +230,8 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * Without a dead-letter topic, leaves a message that has failed for good with such a failure to
-   * the broker's own dead-lettering, if its queue has that.
+   * Without a dead-letter topic, copies a message that has failed for good with such a failure to
+   * the dead-letter route of its queue, if that has one.
    *
    * @hidden for ported Spring services
    */

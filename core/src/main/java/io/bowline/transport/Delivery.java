@@ -6,6 +6,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,11 +64,21 @@ public interface Delivery {
   int attempt();
 
   /**
-   * Whether its queue is known to have a dead-letter route of the broker's own, which {@link
-   * Subscription#reject} uses. False by default.
+   * Whether its queue is known to have a dead-letter route of the broker's own. False by default.
    */
-  default boolean isRejectable() {
+  default boolean hasDeadLetterRoute() {
     return false;
+  }
+
+  /**
+   * Sends a copy along its {@linkplain #hasDeadLetterRoute dead-letter route}, and leaves this
+   * delivery unsettled. Any thread may call it; it never waits or throws.
+   *
+   * @return completes when the copy is stored, and fails if that is not certain
+   */
+  default CompletableFuture<Void> copyToDeadLetterRoute() {
+    return CompletableFuture.failedFuture(
+        new TransportException(Verdict.REFUSED, "Topic " + topic() + " has no dead-letter route"));
   }
 
   /** The broker's name for the position: an offset, a delivery tag, a message id. For people. */

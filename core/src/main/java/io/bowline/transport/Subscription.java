@@ -82,17 +82,6 @@ public interface Subscription extends AutoCloseable {
   boolean accept(Delivery delivery);
 
   /**
-   * Settles a message by leaving it to the broker's own dead-lettering. It is called only for a
-   * delivery that {@linkplain Delivery#isRejectable is rejectable}.
-   *
-   * @return false as for {@link #accept}
-   */
-  default boolean reject(Delivery delivery) {
-    throw new UnsupportedOperationException(
-        "A transport with rejectable deliveries must implement reject");
-  }
-
-  /**
    * Whether all messages of a lane are delivered to this member only, from {@link
    * LaneListener#assigned} until {@link LaneListener#revoking} or {@link LaneListener#lost}. Never
    * changes. If a broker shares lanes among members, messages that another member received would

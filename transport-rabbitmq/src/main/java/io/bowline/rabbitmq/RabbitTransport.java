@@ -11,6 +11,7 @@ import io.bowline.rabbitmq.engine.connect.RequestChannels;
 import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
+import io.bowline.rabbitmq.engine.receive.DeadLetterExchanges;
 import io.bowline.rabbitmq.engine.receive.RabbitSubscription;
 import io.bowline.rabbitmq.engine.receive.SpillFiles;
 import io.bowline.rabbitmq.engine.send.RabbitLetters;
@@ -59,6 +60,7 @@ final class RabbitTransport implements Transport, GroupStarting, HeaderCodec {
   private final RabbitAudit audit;
   private final RabbitAdmin admin;
   private final RabbitPublisher publisher;
+  private final DeadLetterExchanges deadLetters;
   private final SpillFiles spillFiles;
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -72,6 +74,8 @@ final class RabbitTransport implements Transport, GroupStarting, HeaderCodec {
             settings);
     this.groups = new GroupQueues(topics, settings.queuesExpire(), settings.mapping());
     this.letters = new RabbitLetters(topics, groups, settings.mapping());
+    this.deadLetters =
+        new DeadLetterExchanges(connections.deadLetters(), settings.confirmTimeout());
     this.spillFiles = new SpillFiles(settings.prefetchDiskBytes());
     this.audit = new RabbitAudit(topics, settings);
     this.admin = new RabbitAdmin(topics, groups, audit, settings.mapping());
@@ -171,7 +175,7 @@ final class RabbitTransport implements Transport, GroupStarting, HeaderCodec {
       SubscriptionSpec spec, List<QueueKind> queues, Optional<String> named) {
     int usual = Math.min(settings.usualPrefetch(), spec.maxUnsettled());
     int most = Math.min(settings.prefetch(), spec.maxUnsettled());
-    return new ConsumeTarget(spec.topic(), spec.group(), queues, usual, most, named);
+    return new ConsumeTarget(spec.topic(), spec.group(), queues, usual, most, named, deadLetters);
   }
 
   private RabbitSubscription open(

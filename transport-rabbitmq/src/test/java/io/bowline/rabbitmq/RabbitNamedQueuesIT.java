@@ -4,15 +4,18 @@ package io.bowline.rabbitmq;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.rabbitmq.client.AMQP;
 import io.bowline.Bowline;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.rabbitmq.RabbitManagement.Rights;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
@@ -20,6 +23,7 @@ import io.bowline.rabbitmq.engine.connect.RabbitEnvironment.Diary;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
@@ -30,6 +34,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -279,5 +285,67 @@ final class RabbitNamedQueuesIT {
       Patience.connect(env.server().address() + "?queue.a/b=c").close();
       assertEquals(1, log.with("second ? is a part of the value of management").size());
     }
+  }
+
+  private ReliableConsumer rejecting(Bowline bowline, Consumer<Received> seen) {
+    bowline.admin().useQueue(queue, "g", queue);
+    return bowline
+        .consumer(queue, "g")
+        .rejectOn(failure -> true)
+        .start(
+            message -> {
+              seen.accept(message);
+              throw new Unprocessable("never");
+            });
+  }
+
+  @Test
+  void aRejectedMessageStaysUntilItsDeadLetterExchangeHasStoredIt() throws IOException {
+    String dead = topic + "-dead";
+    env.plain().exchangeDeclare(dead, "direct", true);
+    env.plain().queueDeclare(dead, true, false, false, Map.of());
+    env.plain().queueDeclare(queue, true, false, false, Map.of("x-dead-letter-exchange", dead));
+    var properties = new AMQP.BasicProperties.Builder().type("order").expiration("3600000").build();
+    env.plain().basicPublish("", queue, properties, "bad".getBytes(UTF_8));
+    try (CapturedLog log = CapturedLog.begin();
+        Bowline bowline = Patience.connect(Servers.rabbitmq().address())) {
+      ReliableConsumer first = rejecting(bowline, message -> {});
+      Patience.until(
+          "it has failed",
+          () ->
+              !log.with("dead letter was not confirmed").isEmpty()
+                  || !log.with("was dead-lettered").isEmpty());
+      assertEquals(List.of(), log.with("was dead-lettered"));
+      first.close();
+      env.plain().queueBind(dead, dead, queue);
+      ReliableConsumer second = rejecting(bowline, message -> {});
+      Patience.until("it is dead", () -> !log.with("was dead-lettered").isEmpty());
+      second.close();
+    }
+    var letter = env.plain().basicGet(dead, true);
+    assertEquals("bad", new String(letter.getBody(), UTF_8));
+    assertEquals("order", letter.getProps().getType());
+    assertNull(letter.getProps().getExpiration());
+    assertEquals(0, count(queue));
+  }
+
+  @Test
+  void rejectionsAreCountedOnTheWayThroughAWaitingQueue() throws IOException {
+    String waiting = topic + "-waiting";
+    String exchange = "x-dead-letter-exchange";
+    String key = "x-dead-letter-routing-key";
+    env.plain().queueDeclare(queue, true, false, false, Map.of(exchange, "", key, waiting));
+    env.plain()
+        .queueDeclare(
+            waiting, true, false, false, Map.of(exchange, "", key, queue, "x-message-ttl", 10));
+    env.plain().basicPublish("", queue, null, new byte[0]);
+    List<String> deaths = new CopyOnWriteArrayList<>();
+    try (Bowline bowline = Patience.connect(Servers.rabbitmq().address())) {
+      rejecting(bowline, message -> deaths.add(message.headers().getOrDefault("x-death", "")));
+      Patience.until("it came back three times", () -> deaths.size() > 3);
+    }
+    assertTrue(
+        deaths.get(3).matches("..count=3[^}]*expired[^}]*}, .count=3[^}]*rejected[^}]*}]"),
+        deaths::toString);
   }
 }

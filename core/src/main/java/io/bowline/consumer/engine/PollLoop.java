@@ -353,12 +353,7 @@ final class PollLoop implements LaneAssignments.Settler {
    * gap store are gone by then, and a number that is acknowledged unsaved becomes a false gap.
    */
   private boolean acknowledge(InFlightMessage inFlight) {
-    if (abandoned && gaps.saves()) {
-      return false;
-    }
-    return inFlight.ending() == Ending.REJECTED
-        ? subscription.reject(inFlight.delivery)
-        : subscription.accept(inFlight.delivery);
+    return !(abandoned && gaps.saves()) && subscription.accept(inFlight.delivery);
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.bowline.message.RawMessage;
 import io.bowline.transport.Delivery;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A delivery of a transport, handed out with a higher attempt number. */
@@ -45,8 +46,13 @@ record Redelivery(Delivery original, int attempt) implements Delivery {
   }
 
   @Override
-  public boolean isRejectable() {
-    return original.isRejectable();
+  public boolean hasDeadLetterRoute() {
+    return original.hasDeadLetterRoute();
+  }
+
+  @Override
+  public CompletableFuture<Void> copyToDeadLetterRoute() {
+    return original.copyToDeadLetterRoute();
   }
 
   @Override

@@ -168,11 +168,6 @@ public final class ReleasingSubscription implements Subscription {
     return forget(delivery) && member.accept(original(delivery));
   }
 
-  @Override
-  public boolean reject(Delivery delivery) {
-    return forget(delivery) && member.reject(original(delivery));
-  }
-
   /** Drops what is kept of a delivery that is being settled; false if its release settled it. */
   private boolean forget(Delivery delivery) {
     if (isUnused()) {

@@ -124,11 +124,6 @@ public final class DeadLetterSender {
     return copying.kind;
   }
 
-  /** Whether to log an unconfirmed copy now: once a minute. */
-  boolean mayWarnUnconfirmed() {
-    return warnings.allows("unconfirmed");
-  }
-
   /** Gives up copies in flight: their originals were not acknowledged, and are redelivered. */
   public void close() {
     producer.close(Duration.ZERO);

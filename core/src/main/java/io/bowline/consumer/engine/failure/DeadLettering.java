@@ -13,8 +13,8 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.engine.OncePerMinute;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,11 +54,6 @@ public final class DeadLettering {
     }
   }
 
-  /** Takes over a queue whose front is left to the broker's own dead-lettering. */
-  void reject(KeyQueue queue, InFlightMessage front, Throwable failure) {
-    endAsDeadLetter(queue, front, failure, Ending.REJECTED);
-  }
-
   /** Takes over a queue whose front becomes a dead letter without a call of the handler. */
   public void sendUncalled(KeyQueue queue, InFlightMessage front, Throwable reason) {
     if (front.begin()) {
@@ -95,10 +90,10 @@ public final class DeadLettering {
   }
 
   private void deadLetter(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
-    steps.whenSent(
-        queue,
-        Objects.requireNonNull(rules.deadLetters()).send(inFlight, failure),
-        refused -> deadLettered(queue, inFlight, failure, refused));
+    DeadLetterSender sender = rules.deadLetters();
+    CompletableFuture<?> copy =
+        sender == null ? inFlight.delivery.copyToDeadLetterRoute() : sender.send(inFlight, failure);
+    steps.whenSent(queue, copy, refused -> deadLettered(queue, inFlight, failure, refused));
   }
 
   private void deadLettered(
@@ -115,7 +110,7 @@ public final class DeadLettering {
     Duration delay = rules.policy().deadLetterDelay(inFlight.deadLetterSends, rules.random());
     steps.pause(queue, inFlight, delay, () -> deadLetterAgain(queue, inFlight, failure));
     DeadLetterSender deadLetters = rules.deadLetters();
-    if (deadLetters != null && deadLetters.mayWarnUnconfirmed()) {
+    if (warnings.allows("unconfirmed")) {
       SafeLogging.run(
           () ->
               log.warn(
@@ -123,7 +118,7 @@ public final class DeadLettering {
                       + " letter was not confirmed by {}; retried in {}. Logged at most once a"
                       + " minute",
                   inFlight.about(),
-                  deadLetters.topic(),
+                  deadLetters == null ? "the dead-letter route of its queue" : deadLetters.topic(),
                   words(delay),
                   refused));
     }

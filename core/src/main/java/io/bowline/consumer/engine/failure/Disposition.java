@@ -25,9 +25,6 @@ sealed interface Disposition {
   /** It has failed for good, and waits for an operator. */
   record Park() implements Disposition {}
 
-  /** It has failed for good, and is left to the broker's own dead-lettering. */
-  record Reject() implements Disposition {}
-
   /** It has failed for good, and is acknowledged once its dead letter is confirmed. */
   record DeadLetter() implements Disposition {}
 }

@@ -85,8 +85,7 @@ public final class FailureHandler {
     } else if (next instanceof Disposition.Park) {
       rules.forgetAttempts(message); // an operator's retry has all attempts again
       Objects.requireNonNull(longWaits).park(queue, message, rules.policy().heldFor(), failure);
-    } else if (next instanceof Disposition.Reject) {
-      deadLetters.reject(queue, message, failure);
+
     } else {
       deadLetters.send(queue, message, failure);
     }

@@ -46,9 +46,9 @@ public final class FailurePolicy {
     }
     Disposition next = failed(message.countedCalls(), failure, random);
     if (next instanceof Disposition.Hold
-        && message.delivery.isRejectable()
+        && message.delivery.hasDeadLetterRoute()
         && failures.isRejected(failure)) {
-      return new Disposition.Reject();
+      return new Disposition.DeadLetter();
     }
     return next instanceof Disposition.DeadLetter && parks ? new Disposition.Park() : next;
   }

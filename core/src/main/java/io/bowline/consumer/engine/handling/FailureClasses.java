@@ -58,7 +58,7 @@ public final class FailureClasses {
     return false;
   }
 
-  /** A copy in which these failures may end in the broker's own dead-lettering. */
+  /** A copy in which these failures may end in the dead-letter route of a queue. */
   public FailureClasses rejecting(Predicate<Throwable> failures) {
     return new FailureClasses(fatal, failures);
   }

@@ -184,7 +184,7 @@ public final class ConsumerMeters implements AutoCloseable {
   public void acknowledged(InFlightMessage inFlight) {
     switch (Objects.requireNonNull(inFlight.ending())) {
       case HANDLED -> acknowledged.increment();
-      case DEAD_LETTERED, REJECTED -> deadLettered.increment();
+      case DEAD_LETTERED -> deadLettered.increment();
       case KEY_PARKED -> {
         deadLettered.increment();
         parked.increment();

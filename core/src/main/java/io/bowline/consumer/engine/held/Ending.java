@@ -7,8 +7,6 @@ public enum Ending {
   HANDLED,
   /** It has failed for good, and its dead letter is confirmed. */
   DEAD_LETTERED,
-  /** It has failed for good, and is left to the broker's own dead-lettering. */
-  REJECTED,
   /** It has followed an earlier message of its key to the dead letters, without a call. */
   KEY_PARKED,
   /** Its copy on the parking topic is confirmed. */

@@ -231,10 +231,7 @@ public final class InFlightMessage {
 
   /** Whether it has ended as a copy on the dead-letter topic or the parking topic. */
   public boolean isSetAside() {
-    return ending == Ending.DEAD_LETTERED
-        || ending == Ending.REJECTED
-        || ending == Ending.KEY_PARKED
-        || ending == Ending.SHED;
+    return ending == Ending.DEAD_LETTERED || ending == Ending.KEY_PARKED || ending == Ending.SHED;
   }
 
   /** Whether it is a watermark, a seal or a fence, which no handler sees. */

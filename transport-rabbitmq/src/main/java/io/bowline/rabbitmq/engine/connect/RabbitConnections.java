@@ -55,6 +55,7 @@ public final class RabbitConnections {
   private final RabbitSettings settings;
   private final ConnectionFactory factory;
   private final SupervisedConnection publishing;
+  private final SupervisedConnection deadLetters;
   private final ConsumingConnections consuming;
   private final ChannelBudget budget;
   private final RabbitTls tls;
@@ -65,11 +66,17 @@ public final class RabbitConnections {
     this.tls = RabbitTls.forAmqp(settings);
     this.budget = new ChannelBudget(settings.consumingChannels(), settings.publishingChannels());
     this.publishing = new SupervisedConnection(this, PUBLISHING);
+    this.deadLetters = new SupervisedConnection(this, "dead letters");
     this.consuming = new ConsumingConnections(this, budget);
   }
 
   public SupervisedConnection publishing() {
     return publishing;
+  }
+
+  /** Apart from {@link #publishing}, to which only one thread may write. */
+  public SupervisedConnection deadLetters() {
+    return deadLetters;
   }
 
   public ChannelBudget budget() {
@@ -180,6 +187,7 @@ public final class RabbitConnections {
   public void close() {
     List<SupervisedConnection> all = new ArrayList<>(consuming.end());
     all.add(publishing);
+    all.add(deadLetters);
     AtOnce.each(all, SupervisedConnection::close);
   }
 

@@ -16,6 +16,7 @@ import io.bowline.rabbitmq.engine.receive.DeliveryLimits.Returned;
 import io.bowline.rabbitmq.engine.receive.LaneConsumer.Source;
 import io.bowline.rabbitmq.engine.receive.RabbitDelivery.Content;
 import io.bowline.rabbitmq.engine.receive.SpillFiles.Spilled;
+import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
 import io.bowline.rabbitmq.engine.topology.QueueKind;
 import io.bowline.rabbitmq.engine.topology.QueueKind.Replacement;
 import io.bowline.rabbitmq.engine.topology.RabbitMessages;
@@ -87,7 +88,8 @@ public final class ConsumeChannel {
       List<QueueKind> queues,
       int usualPrefetch,
       int mostPrefetch,
-      Optional<String> named) {
+      Optional<String> named,
+      DeadLetterExchanges deadLetters) {
     public int lanes() {
       return queues.size();
     }
@@ -196,7 +198,9 @@ public final class ConsumeChannel {
     }
   }
 
-  private RabbitDelivery delivery(int lane, Delivery message) {
+  private RabbitDelivery delivery(int lane, Delivery arrived) {
+    DeadLetterRoute route = target.queues.get(lane).deadLetters().orElse(null);
+    Delivery message = route == null ? arrived : DeadLetterRoute.withAllDeaths(arrived);
     String counter = target.queues.get(lane).counts() ? QueueKind.countHeader(server) : null;
     AMQP.BasicProperties properties = message.getProperties();
     String namedFor = target.named.isPresent() ? target.group : null;
@@ -208,7 +212,9 @@ public final class ConsumeChannel {
             RabbitMessages.headers(properties),
             message.getBody(),
             RabbitMessages.id(properties),
-            target.queues.get(lane).deadLetters(),
+            route == null
+                ? null
+                : () -> target.deadLetters.copy(message, target.queue(lane), route),
             () -> RabbitMessages.raw(target.topic, namedFor, lane, message));
     int returns = RabbitMessages.returns(properties, message.getEnvelope().isRedeliver(), counter);
     return new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
@@ -459,30 +465,13 @@ public final class ConsumeChannel {
     return true;
   }
 
-  /** Settles a delivery so that the next flush sends it to its queue's dead-letter exchange. */
-  boolean reject(RabbitDelivery delivery) {
-    boolean settled = accept(delivery);
-    if (settled) {
-      tags.rejectInstead(delivery.tag());
-    }
-    return settled;
-  }
-
-  private void sendSettlements() throws IOException {
-    // First, since an acknowledgement of several tags would cover them.
-    for (long tag : tags.takeRejected()) {
-      channel.basicReject(tag, false);
-    }
-    tags.flush(channel::basicAck);
-  }
-
   /** Acknowledges all accepted messages. */
   private void flush() {
     if (ended() != null) {
       return;
     }
     try {
-      sendSettlements();
+      tags.flush(channel::basicAck);
       long now = System.nanoTime();
       consumers.values().forEach(consumer -> consumer.acknowledged(now));
     } catch (IOException | AlreadyClosedException e) {
@@ -558,7 +547,7 @@ public final class ConsumeChannel {
     consumers.values().forEach(consumer -> consumer.window().discard());
     try {
       if (channel.isOpen()) {
-        sendSettlements();
+        tags.flush(channel::basicAck);
       }
     } catch (IOException | AlreadyClosedException e) {
       // Then accepted messages are redelivered, as after every cut.

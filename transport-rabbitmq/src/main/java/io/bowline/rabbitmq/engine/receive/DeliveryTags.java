@@ -17,7 +17,6 @@ final class DeliveryTags {
   private final Set<Long> unsettled = new LinkedHashSet<>();
 
   private final List<Long> accepted = new ArrayList<>();
-  private final List<Long> rejected = new ArrayList<>();
 
   /** Sends acknowledgements. */
   interface Acks {
@@ -38,30 +37,14 @@ final class DeliveryTags {
     return ours;
   }
 
-  /** Marks a tag that was just accepted as rejected. */
-  void rejectInstead(long tag) {
-    accepted.remove(accepted.lastIndexOf(tag));
-    rejected.add(tag);
-  }
-
-  /** Removes and returns the rejected tags. */
-  List<Long> takeRejected() {
-    if (rejected.isEmpty()) {
-      return List.of();
-    }
-    List<Long> all = List.copyOf(rejected);
-    rejected.clear();
-    return all;
-  }
-
   /** Whether every tag was accepted. */
   boolean areSettled() {
     return unsettled.isEmpty();
   }
 
-  /** Whether accepted tags wait for their acknowledgement, or for their rejection. */
+  /** Whether accepted tags wait for their acknowledgement. */
   boolean hasAccepted() {
-    return !accepted.isEmpty() || !rejected.isEmpty();
+    return !accepted.isEmpty();
   }
 
   /** Acknowledges all accepted tags. */

@@ -4,6 +4,7 @@ package io.bowline.rabbitmq.engine.receive;
 import io.bowline.message.RawMessage;
 import io.bowline.transport.Delivery;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,7 @@ final class RabbitDelivery implements Delivery {
       Map<String, String> headers,
       byte[] body,
       @Nullable String messageId,
-      boolean rejectable,
+      @Nullable Supplier<CompletableFuture<Void>> deadLetter,
       Supplier<RawMessage> raw) {
 
     /** Key and headers count twice: they are kept as text, and as they arrived. */
@@ -60,7 +61,7 @@ final class RabbitDelivery implements Delivery {
     return new RabbitDelivery(
         channel,
         tag,
-        new Content(content.topic, content.lane, null, Map.of(), SPILLED, null, false, none),
+        new Content(content.topic, content.lane, null, Map.of(), SPILLED, null, null, none),
         returns);
   }
 
@@ -128,8 +129,15 @@ final class RabbitDelivery implements Delivery {
   }
 
   @Override
-  public boolean isRejectable() {
-    return content.rejectable;
+  public boolean hasDeadLetterRoute() {
+    return content.deadLetter != null;
+  }
+
+  @Override
+  public CompletableFuture<Void> copyToDeadLetterRoute() {
+    return content.deadLetter == null
+        ? Delivery.super.copyToDeadLetterRoute()
+        : content.deadLetter.get();
   }
 
   @Override

@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -371,18 +370,9 @@ public final class RabbitSubscription
 
   @Override
   public boolean accept(Delivery delivery) {
-    return settle(delivery, ConsumeChannel::accept);
-  }
-
-  @Override
-  public boolean reject(Delivery delivery) {
-    return settle(delivery, ConsumeChannel::reject);
-  }
-
-  private boolean settle(Delivery delivery, BiPredicate<ConsumeChannel, RabbitDelivery> how) {
     RabbitDelivery ours = ours(delivery);
     ConsumeChannel channel = shares.of(delivery.lane()).channel();
-    if (ours == null || channel == null || !how.test(channel, ours)) {
+    if (ours == null || channel == null || !channel.accept(ours)) {
       return false;
     }
     return ours.settle();

@@ -3,6 +3,7 @@ package io.bowline.rabbitmq.engine.topology;
 
 import io.bowline.rabbitmq.engine.connect.Version;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -10,13 +11,14 @@ import java.util.OptionalLong;
  * not visible here. Pure.
  *
  * @param single whether it is known to have a single active consumer
- * @param deadLetters whether it is known to have a dead-letter exchange
+ * @param deadLetters empty unless it is known to have a dead-letter exchange
  * @param declaredLimit its argument {@code x-delivery-limit}
  */
 public record QueueKind(
-    Type type, boolean single, boolean deadLetters, OptionalLong declaredLimit) {
+    Type type, boolean single, Optional<DeadLetterRoute> deadLetters, OptionalLong declaredLimit) {
   /** A queue whose arguments cannot be read. */
-  static final QueueKind UNKNOWN = new QueueKind(Type.UNKNOWN, false, false, OptionalLong.empty());
+  static final QueueKind UNKNOWN =
+      new QueueKind(Type.UNKNOWN, false, Optional.empty(), OptionalLong.empty());
 
   private static final Version V4 = new Version(4, 0, 0);
   private static final Version V4_3 = new Version(4, 3, 0);
@@ -53,7 +55,7 @@ public record QueueKind(
     return new QueueKind(
         type,
         Boolean.TRUE.equals(arguments.get("x-single-active-consumer")),
-        arguments.containsKey("x-dead-letter-exchange"),
+        DeadLetterRoute.of(arguments),
         arguments.get("x-delivery-limit") instanceof Number limit
             ? OptionalLong.of(limit.longValue())
             : OptionalLong.empty());

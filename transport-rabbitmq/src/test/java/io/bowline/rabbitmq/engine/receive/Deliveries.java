@@ -21,7 +21,7 @@ final class Deliveries {
             Map.of(),
             new byte[0],
             sample.id,
-            false,
+            null,
             () -> RawMessage.ofText(null, Map.of()));
     return new RabbitDelivery("channel", sample.tag, content, sample.attempt - 1);
   }

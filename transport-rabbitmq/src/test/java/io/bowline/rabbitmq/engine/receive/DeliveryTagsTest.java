@@ -123,15 +123,4 @@ final class DeliveryTagsTest {
       }
     }
   }
-
-  @Test
-  void aLoneRejectionIsDueAndIsNotAcknowledged() {
-    DeliveryTags lone = new DeliveryTags();
-    lone.handedOut(1);
-    lone.accept(1);
-    lone.rejectInstead(1);
-    assertTrue(lone.hasAccepted());
-    assertEquals(List.of(1L), lone.takeRejected());
-    assertFalse(lone.hasAccepted());
-  }
 }

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Delivery;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the arguments of a queue send its dead letters, and how RabbitMQ would mark them. Pure.
+ *
+ * @param key the routing key; empty if a message keeps its own
+ */
+public record DeadLetterRoute(String exchange, Optional<String> key) {
+  private static final String DEATHS = "x-death";
+
+  /**
+   * A copy of {@link #DEATHS}, which RabbitMQ 4 replaces when it dead-letters a client's message.
+   */
+  private static final String EARLIER_DEATHS = "bowline-deaths";
+
+  private static final String REJECTED = "rejected";
+
+  static Optional<DeadLetterRoute> of(Map<String, Object> arguments) {
+    Optional<String> key =
+        Optional.ofNullable(arguments.get("x-dead-letter-routing-key")).map(Object::toString);
+    return Optional.ofNullable(arguments.get("x-dead-letter-exchange"))
+        .map(exchange -> new DeadLetterRoute(exchange.toString(), key));
+  }
+
+  public String keyOf(Delivery message) {
+    return key.orElse(message.getEnvelope().getRoutingKey());
+  }
+
+  /** The properties of the dead letter; without the user id, which only that user may send. */
+  public AMQP.BasicProperties properties(Delivery message, String queue, Instant now) {
+    AMQP.BasicProperties original = message.getProperties();
+    Map<String, Object> headers =
+        new HashMap<>(Objects.requireNonNullElse(original.getHeaders(), Map.of()));
+    headers.remove(RabbitMessages.DELIVERIES);
+    headers.remove(RabbitMessages.ACQUIRED);
+    key.ifPresent(only -> headers.remove("CC"));
+    Map<String, Object> death =
+        new HashMap<>(
+            Map.of(
+                "queue",
+                queue,
+                "reason",
+                REJECTED,
+                "exchange",
+                message.getEnvelope().getExchange()));
+    death.forEach(
+        (name, value) -> {
+          headers.putIfAbsent("x-first-death-" + name, value);
+          headers.put("x-last-death-" + name, value);
+        });
+    death.put("count", 1L);
+    death.put("time", Date.from(now));
+    death.put("routing-keys", List.of(message.getEnvelope().getRoutingKey()));
+    Optional.ofNullable(original.getExpiration())
+        .ifPresent(millis -> death.put("original-expiration", millis));
+    List<Map<?, ?>> deaths = sum(List.of(death), tables(headers.get(DEATHS)));
+    headers.put(DEATHS, deaths);
+    headers.put(EARLIER_DEATHS, deaths);
+    return original
+        .builder()
+        .headers(headers)
+        .expiration(null)
+        .userId(null)
+        .deliveryMode(RabbitMessages.PERSISTENT)
+        .build();
+  }
+
+  /** Restores the counts of a dead letter that has come back, by which listeners limit retries. */
+  public static Delivery withAllDeaths(Delivery message) {
+    Map<String, Object> found = message.getProperties().getHeaders();
+    if (found == null || !found.containsKey(EARLIER_DEATHS)) {
+      return message;
+    }
+    Map<String, Object> headers = new HashMap<>(found);
+    List<Map<?, ?>> earlier = tables(headers.remove(EARLIER_DEATHS));
+    List<Map<?, ?>> later = tables(headers.get(DEATHS));
+    if (!earlier.isEmpty() && indexOf(earlier.get(0), later) < 0) {
+      headers.put(DEATHS, sum(later, earlier));
+    }
+    return new Delivery(
+        message.getEnvelope(),
+        message.getProperties().builder().headers(headers).build(),
+        message.getBody());
+  }
+
+  /** One entry for each queue and reason, the latest first. */
+  private static List<Map<?, ?>> sum(List<Map<?, ?>> later, List<Map<?, ?>> earlier) {
+    List<Map<?, ?>> all = new ArrayList<>(later);
+    for (Map<?, ?> death : earlier) {
+      int same = indexOf(death, later);
+      if (same < 0) {
+        all.add(death);
+      } else {
+        Map<Object, Object> both = new HashMap<>(death);
+        both.put("count", count(death) + count(later.get(same)));
+        all.set(same, both);
+      }
+    }
+    return all;
+  }
+
+  private static int indexOf(Map<?, ?> death, List<Map<?, ?>> deaths) {
+    return deaths.stream().map(DeadLetterRoute::cause).toList().indexOf(cause(death));
+  }
+
+  private static String cause(Map<?, ?> death) {
+    return death.get("reason") + " " + death.get("queue");
+  }
+
+  private static long count(Map<?, ?> death) {
+    return death.get("count") instanceof Number count ? count.longValue() : 1;
+  }
+
+  private static List<Map<?, ?>> tables(@Nullable Object header) {
+    return header instanceof List<?> all
+        ? all.stream().filter(Map.class::isInstance).<Map<?, ?>>map(one -> (Map<?, ?>) one).toList()
+        : List.of();
+  }
+}
