@@ -21,6 +21,7 @@ import io.bowline.cli.outbox.OutboxRetryCommand;
 import io.bowline.cli.outbox.OutboxShowCommand;
 import io.bowline.cli.outbox.ScheduledChangeCommand;
 import io.bowline.cli.outbox.ScheduledListCommand;
+import io.bowline.cli.prove.ProveCommand;
 import io.bowline.cli.retries.RetriesEditCommand;
 import io.bowline.cli.retries.RetriesListCommand;
 import io.bowline.cli.retries.RetriesRetryCommand;
@@ -59,7 +60,8 @@ import picocli.CommandLine.Command;
       "Passwords: BOWLINE_PASSWORD or --password-file; for stores BOWLINE_STORE_PASSWORD.",
       "Further transports and JDBC drivers: name their jars in BOWLINE_CLASSPATH.",
       "",
-      "Exit status: 0 correct, 1 problems found, 2 wrong arguments, 3 broker or store not reached.",
+      "Exit status: 0 correct, 1 problems found, 2 wrong arguments, 3 broker or store not reached,",
+      "             4 proof inconclusive.",
       "",
       "Example:       bowline audit kafka://localhost:9092 beans.deduct",
       "Help:          bowline help COMMAND"
@@ -95,6 +97,9 @@ public final class Main implements Runnable {
     CommandLine all =
         new CommandLine(new Main())
             .addSubcommand(new AuditCommand(terminal))
+            .addSubcommand(
+                new ProveCommand(
+                    terminal, ChildMain.class, status -> Runtime.getRuntime().halt(status)))
             .addSubcommand(new EnsureCommand(terminal))
             .addSubcommand(new GrowCommand(terminal))
             .addSubcommand(new MoveCommand(terminal))

@@ -1,13 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import io.bowline.kafka.engine.connect.KafkaAnswers;
+import io.bowline.testkit.Patience;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Does with Kafka's own client what retention and other programs would. */
@@ -43,6 +55,67 @@ public final class KafkaTools {
               group, Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(offset)))
           .all()
           .get();
+    }
+  }
+
+  public static List<String> groups(String address) throws Exception {
+    try (Admin admin = Admin.create(hosts(address))) {
+      return admin.listGroups().all().get().stream().map(group -> group.groupId()).toList();
+    }
+  }
+
+  public static void awaitCommit(String address, String group, long offset) {
+    try (Admin admin = Admin.create(hosts(address))) {
+      Patience.until(
+          "offset " + offset + " is committed",
+          () ->
+              KafkaAnswers.join(
+                      admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
+                  .values()
+                  .stream()
+                  .anyMatch(commit -> commit.offset() >= offset));
+    }
+  }
+
+  /**
+   * Moves partition 0 to these nodes, lets one of them confirm alone, and allows unclean elections.
+   */
+  public static void makeUnsafe(String address, String topic, Integer... nodes) throws Exception {
+    try (Admin admin = Admin.create(hosts(address))) {
+      List<AlterConfigOp> unsafe =
+          Stream.of(
+                  new ConfigEntry("min.insync.replicas", "1"),
+                  new ConfigEntry("unclean.leader.election.enable", "true"))
+              .map(entry -> new AlterConfigOp(entry, AlterConfigOp.OpType.SET))
+              .toList();
+      admin
+          .incrementalAlterConfigs(
+              Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), unsafe))
+          .all()
+          .get();
+      admin
+          .alterPartitionReassignments(
+              Map.of(
+                  new TopicPartition(topic, 0),
+                  Optional.of(new NewPartitionReassignment(List.of(nodes)))))
+          .all()
+          .get();
+    }
+    awaitInSync(address, topic, nodes);
+  }
+
+  public static void awaitInSync(String address, String topic, Integer... nodes) {
+    try (Admin admin = Admin.create(hosts(address))) {
+      Patience.until(
+          "the replicas in sync are " + List.of(nodes),
+          () ->
+              KafkaAnswers.join(admin.describeTopics(List.of(topic)).allTopicNames())
+                  .values()
+                  .stream()
+                  .flatMap(described -> described.partitions().get(0).isr().stream())
+                  .map(Node::id)
+                  .collect(Collectors.toSet())
+                  .equals(Set.of(nodes)));
     }
   }
 }

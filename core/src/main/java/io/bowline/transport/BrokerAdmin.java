@@ -9,6 +9,7 @@ import io.bowline.transport.Provisioning.Mode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BiConsumer;
@@ -336,5 +337,16 @@ public interface BrokerAdmin {
    */
   default OptionalLong maxMessageBytes(String topic) {
     return OptionalLong.empty();
+  }
+
+  /**
+   * The versions that the broker reveals, by the name of the part, as text for a report. Empty by
+   * default.
+   *
+   * @throws TransportException REFUSED if they may not be read; UNKNOWN if the broker did not
+   *     answer
+   */
+  default Map<String, String> versions() {
+    return Map.of();
   }
 }

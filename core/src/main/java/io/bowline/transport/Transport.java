@@ -105,8 +105,8 @@ public interface Transport extends AutoCloseable {
 
   /**
    * Returns an optional part of this transport: {@link GroupStarting}, {@link Growable}, {@link
-   * HeaderCodec} or {@link LetterQueues}. The answer never changes once the transport is connected.
-   * A wrapper passes this call on.
+   * HeaderCodec}, {@link LetterQueues} or {@link TopicDeleting}. The answer never changes once the
+   * transport is connected. A wrapper passes this call on.
    *
    * @return by default this transport if it implements the type, or an adapter if it overrides the
    *     deprecated methods that the type replaces; otherwise empty

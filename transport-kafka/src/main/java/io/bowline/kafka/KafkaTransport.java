@@ -32,6 +32,8 @@ import io.bowline.transport.Receipt;
 import io.bowline.transport.SendCallback;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicDeleting;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
@@ -66,7 +68,7 @@ import org.slf4j.LoggerFactory;
  * A Kafka cluster: a lane is a partition, a group is a consumer group. Opened by {@link
  * KafkaTransportProvider}. Thread-safe.
  */
-final class KafkaTransport implements Transport, GroupStarting {
+final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaTransport.class);
 
   private static final int SHORT_MILLIS = 2_000;
@@ -348,6 +350,11 @@ final class KafkaTransport implements Transport, GroupStarting {
     Supplier<Consumer<byte[], byte[]>> members =
         () -> made(config, settings, () -> new KafkaConsumer<>(settings.consumer(spec, count)));
     return new FirstCommits(client, spec, config.connectTimeout(), members).store(count, time);
+  }
+
+  @Override
+  public void delete(TopicSpec topic) {
+    admin.delete(topic);
   }
 
   @Override

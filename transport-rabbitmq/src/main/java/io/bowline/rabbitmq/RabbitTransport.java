@@ -34,6 +34,8 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicDeleting;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -49,7 +51,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A connected RabbitMQ, with separate connections for publishing and consuming. Thread-safe. */
-final class RabbitTransport implements Transport, GroupStarting, HeaderCodec {
+final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, HeaderCodec {
   private static final Logger log = LoggerFactory.getLogger(RabbitTransport.class);
 
   private final RabbitSettings settings;
@@ -239,6 +241,11 @@ final class RabbitTransport implements Transport, GroupStarting, HeaderCodec {
     return type == LetterQueues.class
         ? Optional.of(type.cast(letters))
         : Transport.super.capability(type);
+  }
+
+  @Override
+  public void delete(TopicSpec topic) {
+    admin.delete(topic);
   }
 
   @Override

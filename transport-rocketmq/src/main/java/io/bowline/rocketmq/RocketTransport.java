@@ -36,6 +36,7 @@ import io.bowline.transport.ReceiptFuture;
 import io.bowline.transport.SendCallback;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicDeleting;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
@@ -44,6 +45,7 @@ import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -56,7 +58,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** RocketMQ through its proxies. Thread-safe. */
-final class RocketTransport implements Transport, GroupStarting {
+final class RocketTransport implements Transport, GroupStarting, TopicDeleting {
   private static final Logger log = LoggerFactory.getLogger(RocketTransport.class);
 
   private final RocketSettings settings;
@@ -242,6 +244,12 @@ final class RocketTransport implements Transport, GroupStarting {
   }
 
   @Override
+  public void delete(TopicSpec topic) {
+    admin.delete(topic);
+    lanes.remove(topic.topic());
+  }
+
+  @Override
   public BrokerAdmin admin() {
     return new Remembering();
   }
@@ -304,6 +312,11 @@ final class RocketTransport implements Transport, GroupStarting {
     @Override
     public Optional<Cluster> cluster() {
       return admin.cluster();
+    }
+
+    @Override
+    public Map<String, String> versions() {
+      return admin.versions();
     }
 
     @Override

@@ -20,6 +20,7 @@ import io.bowline.transport.Provisioning;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicDeleting;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
@@ -356,5 +357,26 @@ final class RocketTransportIT {
     CompletableFuture.runAsync(
             () -> {}, CompletableFuture.delayedExecutor(span.toMillis(), TimeUnit.MILLISECONDS))
         .join();
+  }
+
+  @Test
+  @Tag("long")
+  void aDeletedTopicLeavesNoGroupAndNoRecord() throws Exception {
+    TopicSpec spec = TopicSpec.of(topic).lanes(2).groups(group);
+    transport.admin().ensure(spec);
+    TopicDeleting deleting = transport.capability(TopicDeleting.class).orElseThrow();
+    deleting.delete(spec);
+    deleting.delete(spec);
+    String left =
+        List.of(
+                operator.tools.fetchAllTopicList().getTopicList(),
+                operator.tools.getKVListByNamespace("BOWLINE_LANES").getTable().keySet(),
+                operator
+                    .tools
+                    .getAllSubscriptionGroup(operator.master, Patience.limit().toMillis())
+                    .getSubscriptionGroupTable()
+                    .keySet())
+            .toString();
+    assertFalse(left.contains(RocketNames.topic(topic)), left);
   }
 }

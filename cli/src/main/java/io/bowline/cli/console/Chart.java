@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.stream.LongStream;
 
 /** Draws a backlog over time as paths of an SVG of 600 by 100 units. Failed counts leave holes. */
-final class Chart {
+public final class Chart {
   private static final int WIDTH = 600;
   private static final int HEIGHT = 100;
 
@@ -43,7 +43,7 @@ final class Chart {
   }
 
   /** The next of 10, 20, 50, 100, 200 … that is at least this number. */
-  private static long rounded(long most) {
+  public static long rounded(long most) {
     long power = 10;
     while (power < most / 10.0) {
       power *= 10;

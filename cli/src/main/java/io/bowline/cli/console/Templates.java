@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /** The templates and static files of the console. Templates escape every value. Thread-safe. */
-final class Templates {
+public final class Templates {
   private static final Map<String, String> FILES =
       Map.of(
           "/console.css", "text/css",
@@ -24,9 +24,10 @@ final class Templates {
           "/icon.svg", "image/svg+xml");
 
   private final DefaultMustacheFactory templates =
-      new DefaultMustacheFactory(name -> new StringReader(resource(name)));
+      new DefaultMustacheFactory(
+          name -> new StringReader(resource(name.replace(".css.mustache", ".css"))));
 
-  Templates() {
+  public Templates() {
     templates.setObjectHandler(new MapObjectHandler()); // reads maps, and calls no methods
   }
 
@@ -42,6 +43,11 @@ final class Templates {
       templates.compile(part + ".mustache").execute(page, model);
     }
     return page.toString();
+  }
+
+  /** A template that is a whole page. */
+  public String renderAlone(String name, Map<String, ?> model) {
+    return templates.compile(name + ".mustache").execute(new StringWriter(), model).toString();
   }
 
   private static String resource(String name) {

@@ -22,6 +22,9 @@ public final class Exit {
   /** The broker or store was unavailable, refused the login or did not answer. */
   public static final int UNREACHABLE = 3;
 
+  /** A proof found no contradiction, but could not check everything. */
+  public static final int INCONCLUSIVE = 4;
+
   private Exit() {}
 
   public static int of(boolean fine) {

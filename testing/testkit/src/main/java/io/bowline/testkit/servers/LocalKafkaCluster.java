@@ -3,6 +3,7 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.engine.servers.LocalKafkaNode;
 import io.bowline.testkit.engine.servers.LocalKafkaNode.Listener;
+import io.bowline.testkit.faults.FaultProxy;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,7 +25,9 @@ public final class LocalKafkaCluster implements AutoCloseable {
   private final List<LocalKafkaNode> nodes = new ArrayList<>();
   private final List<Integer> ports;
 
-  private LocalKafkaCluster(Map<String, String> further) {
+  private final List<FaultProxy> proxies = new ArrayList<>();
+
+  private LocalKafkaCluster(Map<String, String> further, boolean proxied) {
     ports = FreePorts.take(NODES);
     List<Integer> controllers = FreePorts.take(NODES);
     List<String> voters = new ArrayList<>();
@@ -38,9 +41,15 @@ public final class LocalKafkaCluster implements AutoCloseable {
     settings.putAll(further);
     for (int i = 0; i < NODES; i++) {
       List<Listener> listeners =
-          List.of(
-              Listener.plain("PLAINTEXT", ports.get(i)),
-              Listener.plain("CONTROLLER", controllers.get(i)));
+          new ArrayList<>(
+              List.of(
+                  Listener.plain("PLAINTEXT", ports.get(i)),
+                  Listener.plain("CONTROLLER", controllers.get(i))));
+      if (proxied) {
+        int behind = FreePorts.take(1).get(0);
+        proxies.add(FaultProxy.to("127.0.0.1", behind));
+        listeners.add(new Listener("PROXIED", "PLAINTEXT", behind, proxies.get(i).port()));
+      }
       Map<String, String> own = new LinkedHashMap<>(settings);
       own.put("broker.rack", i < NODES - 1 ? "left" : "right");
       nodes.add(new LocalKafkaNode(i + 1, String.join(",", voters), listeners, own));
@@ -63,7 +72,23 @@ public final class LocalKafkaCluster implements AutoCloseable {
    * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalKafkaCluster startNew(Map<String, String> settings) {
-    return LocalServer.started(new LocalKafkaCluster(settings), LocalKafkaCluster::startAll);
+    return LocalServer.started(new LocalKafkaCluster(settings, false), LocalKafkaCluster::startAll);
+  }
+
+  /**
+   * Starts a new cluster whose clients reach each node through one of the {@link #proxies}. Throws
+   * as {@link #startNew()}.
+   */
+  public static LocalKafkaCluster startBehindProxies() {
+    return LocalServer.started(new LocalKafkaCluster(Map.of(), true), LocalKafkaCluster::startAll);
+  }
+
+  /**
+   * The proxies in the order of their nodes; empty unless it was {@linkplain #startBehindProxies
+   * started with them}.
+   */
+  public List<FaultProxy> proxies() {
+    return List.copyOf(proxies);
   }
 
   private void startAll() {
@@ -73,7 +98,7 @@ public final class LocalKafkaCluster implements AutoCloseable {
 
   /** The address of all three nodes for Bowline. */
   public String address() {
-    return ports.stream()
+    return (proxies.isEmpty() ? ports.stream() : proxies.stream().map(FaultProxy::port))
         .map(port -> "127.0.0.1:" + port)
         .collect(Collectors.joining(",", "kafka://", ""));
   }
@@ -118,6 +143,7 @@ public final class LocalKafkaCluster implements AutoCloseable {
   /** Ends the nodes and deletes their data. */
   @Override
   public void close() {
+    proxies.forEach(FaultProxy::close);
     nodes.forEach(LocalKafkaNode::close);
   }
 }

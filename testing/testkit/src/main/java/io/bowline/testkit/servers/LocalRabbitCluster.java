@@ -110,6 +110,16 @@ public final class LocalRabbitCluster implements AutoCloseable {
     node(id).server().awaitReady(() -> one.serves() && one.running() == NODES, Patience.limit());
   }
 
+  /** Pauses a node (SIGSTOP). */
+  public void pause(int id) {
+    node(id).server().pause();
+  }
+
+  /** Resumes a paused node (SIGCONT). */
+  public void resume(int id) {
+    node(id).server().resume();
+  }
+
   private LocalRabbitNode node(int id) {
     if (id < 1 || id > NODES) {
       throw new IllegalArgumentException("Nodes are 1 to " + NODES + ", but this was " + id);

@@ -73,6 +73,16 @@ public final class LocalRocketReplica implements AutoCloseable {
     server.kill();
   }
 
+  /** Pauses it (SIGSTOP). */
+  public void pause() {
+    server.pause();
+  }
+
+  /** Resumes it (SIGCONT). */
+  public void resume() {
+    server.resume();
+  }
+
   @Override
   public void close() {
     folder.close();

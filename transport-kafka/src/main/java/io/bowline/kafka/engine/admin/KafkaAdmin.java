@@ -35,6 +35,9 @@ import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.apache.kafka.common.errors.GroupNotEmptyException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Requests to a cluster other than sending and receiving. Thread-safe. */
 public final class KafkaAdmin implements BrokerAdmin {
@@ -99,6 +102,32 @@ public final class KafkaAdmin implements BrokerAdmin {
   @Override
   public Provisioning provide(TopicSpec topic, Mode mode) {
     return provision.provide(topic, mode);
+  }
+
+  /** Implements {@link io.bowline.transport.TopicDeleting}. */
+  public void delete(TopicSpec topic) {
+    awaitDeletion(admin.get().deleteTopics(List.of(topic.topic())).all(), "topic " + topic.topic());
+    for (String group : topic.groups()) {
+      awaitDeletion(admin.get().deleteConsumerGroups(List.of(group)).all(), "group " + group);
+    }
+  }
+
+  private void awaitDeletion(Future<?> answer, String what) {
+    try {
+      KafkaAnswers.await(answer, patience, "Deleting " + what + " on Kafka");
+    } catch (TransportException failed) {
+      Throwable cause = failed.getCause();
+      if (cause instanceof GroupNotEmptyException) {
+        throw new TransportException(
+            Verdict.UNKNOWN,
+            "Kafka cannot delete " + what + " until the sessions of its members have ended",
+            cause);
+      }
+      if (!(cause instanceof UnknownTopicOrPartitionException
+          || cause instanceof GroupIdNotFoundException)) {
+        throw failed;
+      }
+    }
   }
 
   /** Topics except internal ones such as {@code __consumer_offsets}. */
@@ -223,6 +252,21 @@ public final class KafkaAdmin implements BrokerAdmin {
       }
     }
     return Optional.of(new Cluster("", id, id));
+  }
+
+  /** Kafka reveals no release, only the level of its metadata. */
+  @Override
+  public Map<String, String> versions() {
+    var level =
+        KafkaAnswers.await(
+                admin.get().describeFeatures().featureMetadata(),
+                patience,
+                "Reading the features of Kafka")
+            .finalizedFeatures()
+            .get("metadata.version");
+    return level == null
+        ? Map.of()
+        : Map.of("broker", "Kafka, metadata.version " + level.maxVersionLevel());
   }
 
   public Future<String> clusterId() {

@@ -88,6 +88,30 @@ public final class RabbitAdmin implements BrokerAdmin {
     return new Provisioning(spec.topic(), topic.kind().lanes(), parts);
   }
 
+  /** Implements {@link io.bowline.transport.TopicDeleting}, in the reverse order of creation. */
+  public void delete(TopicSpec spec) {
+    String topic = spec.topic();
+    List<String> queues = new ArrayList<>();
+    List<String> exchanges = new ArrayList<>(List.of(topic));
+    for (String group : spec.groups()) {
+      IntStream.range(0, spec.lanes())
+          .forEach(lane -> queues.add(RabbitNames.queue(topic, group, lane)));
+      queues.add(RabbitNames.members(topic, group)); // a group's markers end with its queues
+    }
+    IntStream.range(0, spec.lanes())
+        .forEach(lane -> exchanges.add(RabbitNames.marker(topic, lane)));
+    exchanges.add(RabbitNames.claim(topic));
+    topics.ask(
+        "delete topic " + topic,
+        channels -> {
+          queues.forEach(name -> channels.run("delete queue " + name, on -> on.queueDelete(name)));
+          exchanges.forEach(
+              name -> channels.run("delete exchange " + name, on -> on.exchangeDelete(name)));
+          return true;
+        });
+    topics.forget(topic);
+  }
+
   public EnsuredGroups ensured() {
     return ensured;
   }
@@ -229,6 +253,22 @@ public final class RabbitAdmin implements BrokerAdmin {
   @Override
   public Optional<Cluster> cluster() {
     return Optional.of(topics.cluster());
+  }
+
+  @Override
+  public Map<String, String> versions() {
+    return topics.ask(
+        "read the version",
+        channels -> {
+          Map<String, String> found = new HashMap<>();
+          channels.run(
+              "read the version",
+              on ->
+                  found.put(
+                      "broker",
+                      "RabbitMQ " + on.getConnection().getServerProperties().get("version")));
+          return found;
+        });
   }
 
   @Override

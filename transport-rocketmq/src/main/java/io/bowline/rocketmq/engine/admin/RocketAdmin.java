@@ -14,6 +14,7 @@ import io.bowline.rocketmq.engine.broker.LayoutRecord;
 import io.bowline.rocketmq.engine.broker.NormalTopics;
 import io.bowline.rocketmq.engine.broker.OrderedTopic;
 import io.bowline.rocketmq.engine.broker.RetryTopics;
+import io.bowline.rocketmq.engine.broker.TopicDeletion;
 import io.bowline.rocketmq.engine.connect.QueueLayout;
 import io.bowline.rocketmq.engine.connect.RocketClient;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
@@ -205,6 +206,18 @@ final class RocketAdmin implements TopicAdmin {
       spec.groups().forEach(group -> prepare(topic, RocketNames.group(group)));
     }
     return found;
+  }
+
+  @Override
+  public void delete(TopicSpec spec) {
+    String topic = RocketNames.topic(spec.topic());
+    List<String> groups = spec.groups().stream().map(RocketNames::group).toList();
+    change(
+        "Deleting topic " + topic,
+        admin -> {
+          TopicDeletion.run(admin, masters(admin), topic, groups);
+          return true;
+        });
   }
 
   /** The present state, before anything is created. */
@@ -453,6 +466,23 @@ final class RocketAdmin implements TopicAdmin {
       log.debug("The cluster is known only by its address", unknown);
     }
     return Optional.of(new Cluster(settings.namespace(), names, addresses));
+  }
+
+  @Override
+  public Map<String, String> versions() {
+    return ask(
+        "Asking for the versions of the brokers",
+        admin -> {
+          Set<String> found = new TreeSet<>();
+          for (String master : masters(admin)) {
+            found.add(
+                admin
+                    .fetchBrokerRuntimeStats(master)
+                    .getTable()
+                    .getOrDefault("brokerVersionDesc", "unknown"));
+          }
+          return Map.of("broker", "RocketMQ " + String.join(", ", found));
+        });
   }
 
   @Override

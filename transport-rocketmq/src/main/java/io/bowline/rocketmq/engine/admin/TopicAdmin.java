@@ -10,6 +10,7 @@ import io.bowline.rocketmq.engine.message.RocketMessages;
 import io.bowline.rocketmq.engine.message.RocketMessages.SubscribedTopic;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Instant;
@@ -54,6 +55,13 @@ public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
   default Optional<BacklogCursor> cursor(
       SubscribedTopic topic, String group, RocketMessages messages) {
     return Optional.empty();
+  }
+
+  /** Implements {@link io.bowline.transport.TopicDeleting}. */
+  default void delete(TopicSpec spec) {
+    throw new TransportException(
+        Verdict.REFUSED,
+        "Deleting topic " + spec.topic() + " needs the option namesrv in the address");
   }
 
   @Override

@@ -17,7 +17,7 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
  */
 public final class LaneRecord {
 
-  private static final String NAMESPACE = "BOWLINE_LANES";
+  static final String NAMESPACE = "BOWLINE_LANES";
 
   /** The bits that RocketMQ itself uses. */
   private static final int THEIRS = 0xFF;

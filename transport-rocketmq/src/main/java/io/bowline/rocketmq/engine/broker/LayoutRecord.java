@@ -21,7 +21,7 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
  * so only a stored layout shows a new process that one is missing.
  */
 public final class LayoutRecord {
-  private static final String NAMESPACE = "BOWLINE_QUEUES";
+  static final String NAMESPACE = "BOWLINE_QUEUES";
 
   private LayoutRecord() {}
 

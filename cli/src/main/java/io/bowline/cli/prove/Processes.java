@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove;
+
+import io.bowline.cli.prove.check.Checker;
+import io.bowline.cli.prove.ledger.LedgerWriter;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the senders and members, and restarts those that end, as a scheduler would. Confined to one
+ * thread.
+ */
+final class Processes {
+  private static final Logger log = LoggerFactory.getLogger(Processes.class);
+  private static final Path SHELL = Path.of("/bin/sh");
+  private static final Duration BETWEEN_STARTS = Duration.ofSeconds(5);
+
+  private final Class<?> main;
+  private final List<String> arguments;
+  private final String run;
+  private final RunFolder folder;
+  private final Checker checker;
+  private final List<Child> children = new ArrayList<>();
+  private boolean sending = true;
+
+  private record Child(Role role, Process process, long startedAt) {}
+
+  Processes(Class<?> main, List<String> arguments, String run, RunFolder folder, Checker checker) {
+    this.main = main;
+    this.arguments = arguments;
+    this.run = run;
+    this.folder = folder;
+    this.checker = checker;
+  }
+
+  void start(boolean senders, int count) throws IOException {
+    for (int index = 0; index < count; index++) {
+      children.add(started(new Role(run, senders, index, 0)));
+    }
+  }
+
+  private Child started(Role role) throws IOException {
+    ProcessBuilder builder =
+        new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    // Such as a trust store. The children inherit those of the environment, which may be secret,
+    // anyway.
+    String inherited = System.getenv("JDK_JAVA_OPTIONS") + System.getenv("JAVA_TOOL_OPTIONS");
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(
+            option ->
+                option.matches("-D.*|-XX:(Tiered.*|\\+Use.*GC)")
+                    && !inherited.contains(option.replaceFirst("=.*", "=")))
+        .forEach(builder.command()::add);
+    builder
+        .command()
+        .addAll(List.of("-Xmx512m", "-XX:+ExitOnOutOfMemoryError", main.getName(), role.name()));
+    if (Files.isExecutable(SHELL)) {
+      // Ctrl-C reaches all processes of a terminal, but the members must still finish the backlog.
+      builder
+          .command()
+          .addAll(0, List.of(SHELL.toString(), "-c", "trap '' INT; exec \"$@\"", "sh"));
+    }
+    builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
+    Process process =
+        builder
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(folder.log(role.name()).toFile()))
+            .start();
+    List<String> all = new ArrayList<>(arguments);
+    all.add(1, role.argument());
+    write(
+        process,
+        out -> {
+          out.writeInt(all.size());
+          for (String argument : all) {
+            out.writeUTF(argument);
+          }
+          if (!sending) {
+            out.write(0);
+          }
+        });
+    return new Child(role, process, System.nanoTime());
+  }
+
+  private interface Input {
+    void writeTo(DataOutputStream out) throws IOException;
+  }
+
+  private static void write(Process process, Input input) {
+    try {
+      input.writeTo(new DataOutputStream(process.getOutputStream()));
+      process.getOutputStream().flush();
+    } catch (IOException ended) {
+      log.debug("Process {} has ended", process.pid(), ended);
+    }
+  }
+
+  boolean areReady() {
+    return children.stream().allMatch(child -> checker.isReady(child.role.name()));
+  }
+
+  /**
+   * Restarts what has ended; throws if a process could not start at all, or could not write the
+   * ledger.
+   */
+  void supervise(Consumer<String> events) throws IOException {
+    for (int at = 0; at < children.size(); at++) {
+      Child child = children.get(at);
+      if (child.process.isAlive()) {
+        continue;
+      }
+      checker.follow();
+      String name = child.role.name();
+      int status = child.process.exitValue();
+      if (status == LedgerWriter.UNWRITABLE) {
+        throw new IOException(
+            "%s could not write to %s. Free space on that disk, or choose another with --out"
+                .formatted(name, folder.ledger()));
+      }
+      if (!checker.isReady(name)) {
+        throw new IOException(
+            "%s did not start (exit status %s): %s".formatted(name, status, folder.endOfLog(name)));
+      }
+      if (System.nanoTime() - child.startedAt >= BETWEEN_STARTS.toNanos()) {
+        events.accept("%s ended with exit status %s, and is restarted".formatted(name, status));
+        children.set(
+            at,
+            started(new Role(run, child.role.sends(), child.role.index(), checker.nextNumber())));
+      }
+    }
+  }
+
+  /** Sends in flight and the relays continue. */
+  void endSending() {
+    sending = false;
+    children.forEach(child -> write(child.process, out -> out.write(0)));
+  }
+
+  /** Returns when these processes have ended; kills those that take too long. */
+  void stop(Predicate<Role> which) {
+    List<Child> ending = children.stream().filter(child -> which.test(child.role)).toList();
+    children.removeAll(ending);
+    ending.forEach(child -> write(child.process, DataOutputStream::close));
+    long end = System.nanoTime() + Role.CLOSING.toNanos();
+    for (Child child : ending) {
+      child
+          .process
+          .onExit()
+          .completeOnTimeout(child.process, end - System.nanoTime(), TimeUnit.NANOSECONDS)
+          .join();
+      child.process.destroyForcibly().onExit().join();
+    }
+  }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove;
+
+import io.bowline.cli.prove.check.Checker;
+import io.bowline.cli.prove.ledger.GrowingFile;
+import io.bowline.cli.prove.report.Report;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.ProgressLine;
+import io.bowline.cli.text.Spans;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Locale;
+
+/** Shows how a run goes, and takes the operator's notes into the report. Confined to one thread. */
+final class Progress {
+  /** How often a line is printed where none can be redrawn. */
+  private static final Duration PRINTED_EVERY = Duration.ofSeconds(10);
+
+  private final Output output;
+  private final ProgressLine line;
+  private final RunFolder folder;
+  private final Report report;
+  private final GrowingFile notes;
+  private Duration nextPrint = PRINTED_EVERY;
+
+  Progress(Output output, ProgressLine line, RunFolder folder, Report report) {
+    this.output = output;
+    this.line = line;
+    this.folder = folder;
+    this.report = report;
+    this.notes = new GrowingFile(folder.notes());
+  }
+
+  void say(String text) {
+    line.erase();
+    if (output.isJson()) {
+      output.remark(text);
+    } else {
+      output.print(Report.clock(report.elapsed().toMillis()) + "  " + text);
+    }
+  }
+
+  void sending(Duration duration) {
+    say(
+        "Sending for %s. Restart servers or cut links now; lines that you append to %s appear in the report"
+            .formatted(Spans.shown(duration), folder.notes()));
+  }
+
+  void event(String text) {
+    report.event(text);
+    say(text);
+  }
+
+  void show(Checker checker) throws IOException {
+    if (Files.exists(folder.notes())) {
+      notes.readNew(this::event);
+    }
+    if (checker.nextNumber() == 0) {
+      return;
+    }
+    Duration now = report.elapsed();
+    String confirmed =
+        String.format(Locale.ROOT, "confirmed %,d, not handled yet", checker.confirmed());
+    line.show(Report.clock(now.toMillis()) + "  " + confirmed, checker.backlog(), 0);
+    if (!output.isLive() && now.compareTo(nextPrint) >= 0) {
+      nextPrint = now.plus(PRINTED_EVERY);
+      say(String.format(Locale.ROOT, "%s %,d", confirmed, checker.backlog()));
+    }
+  }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove;
+
+import io.bowline.cli.access.StoreLogin;
+import io.bowline.cli.access.StoreOptions;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.prove.check.Checker;
+import io.bowline.cli.prove.ledger.LedgerWriter;
+import io.bowline.cli.prove.report.Report;
+import io.bowline.cli.prove.service.RunTables;
+import io.bowline.cli.prove.service.Workload;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ProgressLine;
+import io.bowline.cli.terminal.Stop;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.WrongUsage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code bowline prove}: checks the promises on the user's own broker and database. */
+@Command(
+    name = "prove",
+    description = {
+      "Sends and consumes on topics of its own while you restart servers or cut links, then checks"
+          + " that nothing was lost, and writes a report.",
+      "With one --store database it also uses an outbox, an inbox and a retry store."
+    },
+    footer = {
+      "",
+      "Ctrl-C ends the sending, and still writes the report. Its topics and tables are removed.",
+      "Exit status: 0 clean, 1 a promise was broken, 4 inconclusive.",
+      "",
+      "  bowline prove kafka://localhost:9092 --duration 10m --store jdbc:postgresql://db/test"
+    })
+public final class ProveCommand extends Subcommand.OnBroker {
+  /** After Ctrl-C, each remaining step has a limit of its own. */
+  private static final Duration LONGEST_END = Duration.ofDays(1);
+
+  private final Terminal terminal;
+  private final Class<?> childMain;
+  private final IntConsumer halt;
+
+  @Mixin private final ProveOptions options = new ProveOptions();
+  @Mixin private final StoreOptions stores = new StoreOptions();
+  @Spec private @Nullable CommandSpec spec;
+
+  @Option(names = Role.OPTION, hidden = true)
+  private @Nullable String role;
+
+  /**
+   * Its processes run {@code childMain}, which reads the arguments of this command from standard
+   * input.
+   *
+   * @param halt ends this process at once, with an exit status
+   */
+  public ProveCommand(Terminal terminal, Class<?> childMain, IntConsumer halt) {
+    super(terminal);
+    this.halt = halt;
+    this.terminal = terminal;
+    this.childMain = childMain;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    if (role != null) {
+      Role own = Role.parse(role);
+      Workload workload = options.workload(own.run());
+      try (LedgerWriter ledger =
+          new LedgerWriter(RunFolder.of(options, workload).ledger(), own.name(), halt)) {
+        own.play(workload, access, tables(own.run()), ledger, terminal.in());
+      }
+      return Exit.FINE;
+    }
+    options.check();
+    Workload workload = options.workload(UUID.randomUUID().toString().substring(0, 8));
+    Optional<RunTables> tables = tables(workload.id());
+    RunFolder folder = RunFolder.of(options, workload);
+    try (Stop stop = Stop.atInterrupt(LONGEST_END)) {
+      int status = prove(workload, tables, folder, stop);
+      if (stop.isAsked()) {
+        terminal.out().flush();
+        terminal.err().flush();
+        halt.accept(status); // or the status would be that of the signal
+      }
+      return status;
+    }
+  }
+
+  private int prove(Workload workload, Optional<RunTables> tables, RunFolder folder, Stop stop)
+      throws IOException {
+    List<String> arguments =
+        Objects.requireNonNull(spec).root().commandLine().getParseResult().originalArgs();
+    Report report =
+        new Report(terminal.secrets(), options.shown(), access.kind(), tables.isPresent());
+    Checker checker = new Checker(folder.ledger(), report.start(), tables.isPresent());
+    try (Site site = new Site(access, workload, tables, report)) {
+      folder.create();
+      Processes processes = new Processes(childMain, arguments, workload.id(), folder, checker);
+      try (ProgressLine line = new ProgressLine(terminal, output)) {
+        new Run(
+                options,
+                processes,
+                checker,
+                report,
+                new Progress(output, line, folder, report),
+                stop)
+            .on(site);
+      }
+    }
+    folder.judge(checker, report);
+    boolean written = folder.write(report, output);
+    output.result(
+        report.fields(),
+        () -> {
+          report.print(output);
+          if (written) {
+            output.print("Report: " + folder.page());
+          }
+        });
+    return report.exitStatus();
+  }
+
+  private Optional<RunTables> tables(String run) {
+    List<StoreLogin> logins = WrongUsage.checked(() -> stores.logins(terminal, access.timeout()));
+    if (logins.size() > 1
+        || logins.stream()
+            .anyMatch(one -> !one.isDatabase() || one.address().contains("jdbc:h2:"))) {
+      throw new WrongUsage(
+          "A proof takes one --store, which its processes share: PostgreSQL, MariaDB or MySQL");
+    }
+    return logins.stream().findFirst().map(login -> new RunTables(login.database(), run));
+  }
+}

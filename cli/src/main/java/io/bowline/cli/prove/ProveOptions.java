@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove;
+
+import io.bowline.cli.prove.check.Checker;
+import io.bowline.cli.prove.service.Workload;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.cli.text.Spans;
+import io.bowline.transport.TopicSpec;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The workload and the limits of a proof, as the user gave them. */
+final class ProveOptions {
+  private static final Duration LONGEST = Duration.ofDays(14);
+
+  @Option(
+      names = "--duration",
+      paramLabel = "SPAN",
+      description = "How long messages are sent, 1m by default.")
+  Duration duration = Duration.ofMinutes(1);
+
+  @Option(names = "--rate", paramLabel = "N", description = "Messages per second, 200 by default.")
+  int rate = 200;
+
+  @Option(
+      names = "--keys",
+      paramLabel = "N",
+      description = "The number of keys, 1000 by default. A few of them get many messages.")
+  int keys = 1_000;
+
+  @Option(
+      names = "--size",
+      paramLabel = "BYTES",
+      description = "The size of a body, 256 by default.")
+  int size = 256;
+
+  @Option(
+      names = "--members",
+      paramLabel = "N",
+      description = "The number of consumer processes, 3 by default.")
+  int members = 3;
+
+  @Option(
+      names = "--lanes",
+      paramLabel = "N",
+      description = "The lanes of the topic, 6 by default.")
+  int lanes = 6;
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "NAME",
+      description = "What the names of its topics and groups begin with, bowline-prove by default.")
+  String prefix = "bowline-prove";
+
+  @Option(
+      names = "--patience",
+      paramLabel = "SPAN",
+      description =
+          "After sending: how long to wait without progress, or for a server; 2m by default, and"
+              + " 20s after Ctrl-C.")
+  private @Nullable Duration patience;
+
+  @Option(
+      names = "--out",
+      paramLabel = "FOLDER",
+      description =
+          "A new or empty folder for the report, the ledger and the logs; by default named like the"
+              + " topic.")
+  @Nullable Path out;
+
+  Duration patience(boolean interrupted) {
+    return Objects.requireNonNullElse(patience, Duration.ofSeconds(interrupted ? 20 : 120));
+  }
+
+  Workload workload(String id) {
+    return new Workload(prefix, id, rate, keys, size, lanes);
+  }
+
+  void check() {
+    within("--rate", rate, 1, 1_000_000);
+    within("--keys", keys, Workload.SENDERS, Checker.MAX_KEYS);
+    within("--size", size, 0, 16 << 20);
+    within("--members", members, 1, 64);
+    within("--lanes", lanes, 1, TopicSpec.MAX_LANES);
+    within("--duration in seconds", duration.toSeconds(), 1, LONGEST.toSeconds());
+    within("--patience in seconds", patience(false).toSeconds(), 1, LONGEST.toSeconds());
+    if (!prefix.matches("[A-Za-z0-9][\\w.-]{0,39}")) {
+      throw new WrongUsage(
+          "--prefix takes up to 40 letters, digits, dots, hyphens and underscores, and begins with"
+              + " a letter or digit");
+    }
+    long most = Runtime.getRuntime().maxMemory() / 2 / Checker.BYTES_PER_MESSAGE;
+    if (rate * duration.toSeconds() > most) {
+      throw new WrongUsage(
+          "This heap can check %s messages, but %s would be sent. Lower --rate or --duration, or raise -Xmx in JDK_JAVA_OPTIONS"
+              .formatted(most, rate * duration.toSeconds()));
+    }
+  }
+
+  private static void within(String name, long value, long least, long most) {
+    if (value < least || value > most) {
+      throw new WrongUsage("%s must be %s to %s, but is %s".formatted(name, least, most, value));
+    }
+  }
+
+  Map<String, @Nullable Object> shown() {
+    return Output.fields(
+        "duration",
+        Spans.shown(duration),
+        "rate",
+        rate,
+        "keys",
+        keys,
+        "size",
+        size,
+        "members",
+        members,
+        "lanes",
+        lanes,
+        "patience",
+        Spans.shown(patience(false)));
+  }
+}

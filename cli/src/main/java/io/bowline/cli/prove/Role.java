@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove;
+
+import io.bowline.Bowline;
+import io.bowline.cli.access.Access;
+import io.bowline.cli.prove.ledger.LedgerWriter;
+import io.bowline.cli.prove.service.Member;
+import io.bowline.cli.prove.service.RunTables;
+import io.bowline.cli.prove.service.Sender;
+import io.bowline.cli.prove.service.Workload;
+import io.bowline.cli.terminal.Stop;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * The job of a child process. It stops sending when it reads a byte from its parent, and ends with
+ * its input, so also if the parent is killed.
+ *
+ * @param index from 0, among the senders or the members
+ * @param first the lowest number that a sender may give a message
+ */
+record Role(String run, boolean sends, int index, long first) {
+  static final String OPTION = "--role";
+
+  /** The longest time for an orderly end. */
+  static final Duration CLOSING = Duration.ofSeconds(45);
+
+  static Role parse(String text) {
+    String[] parts = text.split(",", -1);
+    return new Role(
+        parts[0],
+        Boolean.parseBoolean(parts[1]),
+        Integer.parseInt(parts[2]),
+        Long.parseLong(parts[3]));
+  }
+
+  String argument() {
+    return OPTION + "=" + run + "," + sends + "," + index + "," + first;
+  }
+
+  String name() {
+    return (sends ? "sender-" : "member-") + (index + 1);
+  }
+
+  void play(
+      Workload workload,
+      Access access,
+      Optional<RunTables> tables,
+      LedgerWriter writer,
+      InputStream parent) {
+    try (Stop stop = Stop.atInterrupt(CLOSING)) {
+      AtomicBoolean sending = new AtomicBoolean(true);
+      Thread listener = new Thread(() -> obey(parent, sending, stop), "bowline-prove-parent");
+      listener.setDaemon(true);
+      listener.start();
+      try (Bowline bowline = access.connect()) {
+        if (sends) {
+          new Sender(workload, writer, stop, index, first).run(bowline, tables, sending::get);
+        } else {
+          new Member(workload, writer, stop).run(bowline, tables);
+        }
+      }
+    }
+  }
+
+  private static void obey(InputStream parent, AtomicBoolean sending, Stop stop) {
+    try {
+      while (parent.read() >= 0) {
+        sending.set(false);
+      }
+    } catch (IOException gone) {
+      sending.set(false);
+    }
+    stop.ask();
+  }
+}

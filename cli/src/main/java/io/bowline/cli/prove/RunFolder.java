@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.cli.prove.check.Checker;
+import io.bowline.cli.prove.ledger.GrowingFile;
+import io.bowline.cli.prove.report.Report;
+import io.bowline.cli.prove.service.Workload;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.WrongUsage;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The files of a run. */
+record RunFolder(Path path) {
+  private static final Logger log = LoggerFactory.getLogger(RunFolder.class);
+
+  /** Kept free for the report, in case the ledger fills the disk. */
+  private static final int RESERVED_BYTES = 2 << 20;
+
+  static RunFolder of(ProveOptions options, Workload workload) {
+    return new RunFolder(options.out == null ? Path.of(workload.topic()) : options.out);
+  }
+
+  Path ledger() {
+    return path.resolve("ledger.txt");
+  }
+
+  Path notes() {
+    return path.resolve("notes.txt");
+  }
+
+  Path page() {
+    return path.resolve("report.html");
+  }
+
+  Path log(String process) {
+    return path.resolve(process + ".log");
+  }
+
+  private Path contradictions() {
+    return path.resolve("contradictions.txt");
+  }
+
+  private Path reserve() {
+    return path.resolve(".reserved");
+  }
+
+  void create() {
+    try (Stream<Path> files = Files.list(Files.createDirectories(path))) {
+      if (files.findAny().isPresent()) {
+        throw new WrongUsage("The folder %s is not empty. Give --out a new one".formatted(path));
+      }
+      try {
+        Files.write(reserve(), new byte[RESERVED_BYTES]);
+      } catch (IOException full) {
+        Files.deleteIfExists(reserve());
+        throw full;
+      }
+      Files.createFile(ledger());
+      Files.createFile(notes());
+      Files.createFile(contradictions());
+    } catch (IOException unusable) {
+      throw new WrongUsage(
+          "Cannot write to the folder %s: %s. Give --out another one".formatted(path, unusable));
+    }
+  }
+
+  /** The error with which a process ended, or else its last line. */
+  String endOfLog(String process) throws IOException {
+    AtomicReference<String> last = new AtomicReference<>("it logged nothing");
+    new GrowingFile(log(process))
+        .readNew(line -> last.updateAndGet(before -> before.startsWith("bowline") ? before : line));
+    return last.get() + " (" + log(process) + ")";
+  }
+
+  /** Completes the report. It names only the first contradictions, so all go into a file. */
+  void judge(Checker checker, Report report) throws IOException {
+    try (PrintWriter all = new PrintWriter(contradictions().toFile(), UTF_8)) {
+      report.judge(checker, all::println);
+      if (all.checkError()) {
+        log.warn("contradictions.txt is incomplete, since it could not be written");
+      }
+    }
+  }
+
+  /** Returns false, after a remark, if the report cannot be written. */
+  boolean write(Report report, Output output) {
+    try {
+      Files.deleteIfExists(reserve());
+      Files.writeString(path.resolve("report.json"), output.part(report.fields()) + "\n");
+      Files.writeString(page(), report.page());
+      return true;
+    } catch (IOException full) {
+      output.remark("The report cannot be written to %s: %s".formatted(path, full));
+      return false;
+    }
+  }
+}

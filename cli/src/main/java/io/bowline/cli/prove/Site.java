@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove;
+
+import io.bowline.Bowline;
+import io.bowline.cli.access.Access;
+import io.bowline.cli.prove.check.Checker;
+import io.bowline.cli.prove.check.Promise;
+import io.bowline.cli.prove.report.Report;
+import io.bowline.cli.prove.service.RunTables;
+import io.bowline.cli.prove.service.Workload;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Unreachable;
+import io.bowline.transport.TopicDeleting;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a run has in the user's broker and database: creates it, reads it, and removes it. Failures
+ * go into the report.
+ */
+final class Site implements AutoCloseable {
+  private static final Duration BETWEEN_ATTEMPTS = Duration.ofSeconds(1);
+
+  private final Workload workload;
+  private final Optional<RunTables> tables;
+  private final Report report;
+  private final Map<String, Step> removals = new LinkedHashMap<>();
+  private final @Nullable Bowline connected;
+  private Duration patienceLeft = Duration.ZERO;
+
+  private interface Step {
+    void run() throws SQLException;
+  }
+
+  /** Connects; throws only if the address is invalid. */
+  Site(Access access, Workload workload, Optional<RunTables> tables, Report report) {
+    this.workload = workload;
+    this.tables = tables;
+    this.report = report;
+    this.connected = connect(access, report);
+  }
+
+  private static @Nullable Bowline connect(Access access, Report report) {
+    try {
+      return access.connect();
+    } catch (Unreachable away) {
+      report.incomplete("The broker was not reached: " + away.getMessage());
+      return null;
+    }
+  }
+
+  /** Returns whether the run can begin. */
+  boolean create(Consumer<String> progress) {
+    Bowline bowline = connected;
+    if (bowline == null) {
+      return false;
+    }
+    progress.accept(
+        "Creating the topics %s and %s%s"
+            .formatted(
+                workload.topic(),
+                workload.deadLetters(),
+                tables.map(own -> ", and tables that begin with " + own.prefix()).orElse("")));
+    Optional<String> failure =
+        tables
+            .flatMap(own -> attempt(() -> createTables(own)))
+            .map(why -> "The tables could not be created: " + why)
+            .or(
+                () ->
+                    attempt(() -> createTopics(bowline))
+                        .map(
+                            why ->
+                                "The topics could not be created. The user must be allowed to create topics and groups that begin with '%s' (see --prefix). %s"
+                                    .formatted(workload.prefix(), why)));
+    failure.ifPresent(report::incomplete);
+    if (failure.isEmpty()) {
+      audit(bowline);
+      attempt(() -> bowline.admin().versions().forEach(report::version))
+          .ifPresent(why -> report.version("broker", "not readable"));
+    }
+    return failure.isEmpty();
+  }
+
+  private void audit(Bowline bowline) {
+    try {
+      report.audit(bowline.audit(workload.topic()));
+    } catch (TransportException failure) {
+      report.event("The audit failed: " + failure.getMessage());
+    }
+  }
+
+  private void createTables(RunTables own) throws SQLException {
+    report.version("database", own.server());
+    removals.put("the tables that begin with " + own.prefix(), own::drop);
+    own.create();
+  }
+
+  private void createTopics(Bowline bowline) {
+    Transport transport = bowline.producer("prove").broker().transport();
+    Map<String, Step> deletions = new LinkedHashMap<>();
+    for (TopicSpec topic : List.of(workload.spec(), workload.deadLetterSpec())) {
+      deletions.put(
+          "topic %s and group %s".formatted(topic.topic(), String.join(", ", topic.groups())),
+          () ->
+              transport
+                  .capability(TopicDeleting.class)
+                  .orElseThrow(
+                      () ->
+                          new TransportException(
+                              Verdict.REFUSED, "This transport cannot delete topics"))
+                  .delete(topic));
+    }
+    removals.putAll(deletions);
+    try {
+      bowline.admin().ensure(workload.spec());
+    } catch (TransportException failure) {
+      if (failure.verdict() == Verdict.REFUSED
+          && attempt(() -> transport.lanes(workload.topic())).isPresent()) {
+        // The topic does not exist, so a refused deletion of its parts is not worth a remark.
+        removals.keySet().removeAll(deletions.keySet());
+        deletions.values().forEach(this::attempt);
+      }
+      throw failure;
+    }
+  }
+
+  /**
+   * Gives the checker what the servers hold. No process may run, so that no message moves
+   * meanwhile.
+   */
+  void collect(Checker checker, Duration patience) {
+    patienceLeft = patience;
+    Bowline bowline = Objects.requireNonNull(connected);
+    TopicReader reader = new TopicReader(bowline, patience);
+    AtomicLong row = new AtomicLong();
+    tables
+        .flatMap(
+            own ->
+                attempt(
+                    () -> {
+                      own.readEffects(row, checker::effect);
+                      own.readWaiting(checker::waits);
+                    }))
+        .ifPresent(
+            why ->
+                checker.cannotCheck(
+                    "The database could not be read: " + why,
+                    Promise.NOT_LOST,
+                    Promise.REJECTED_ABSENT,
+                    Promise.IN_ORDER,
+                    Promise.ONCE));
+    attempt(
+            () -> {
+              reader.read(workload.topic(), workload.group(), checker::waits);
+              reader.read(
+                  workload.deadLetters(), TopicSpec.replayGroup(workload.group()), checker::dead);
+              audit(bowline); // again, since settings may have changed
+            })
+        .ifPresent(
+            why ->
+                checker.cannotCheck(
+                    "The broker could not be read: " + why,
+                    Promise.NOT_LOST,
+                    Promise.REJECTED_ABSENT));
+  }
+
+  void remove() {
+    removals.forEach(
+        (what, step) ->
+            attempt(step)
+                .ifPresent(why -> report.leftBehind("Remove %s by hand. %s".formatted(what, why))));
+  }
+
+  /** Repeats a step while its server is away and patience is left; returns why it failed. */
+  private Optional<String> attempt(Step step) {
+    while (true) {
+      long since = System.nanoTime();
+      try {
+        step.run();
+        return Optional.empty();
+      } catch (SQLException | RuntimeException failure) {
+        patienceLeft = patienceLeft.minusNanos(System.nanoTime() - since).minus(BETWEEN_ATTEMPTS);
+        if (patienceLeft.isNegative() || Exit.of(failure) != Exit.UNREACHABLE) {
+          return Optional.of(String.valueOf(failure.getMessage()));
+        }
+        LockSupport.parkNanos(BETWEEN_ATTEMPTS.toNanos());
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    if (connected != null) {
+      connected.close();
+    }
+  }
+}

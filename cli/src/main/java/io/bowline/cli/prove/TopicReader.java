@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove;
+
+import io.bowline.Bowline;
+import io.bowline.cli.prove.service.Workload;
+import io.bowline.cli.text.Spans;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+
+/**
+ * Reads all that a topic still holds for a group of the run. The broker's counts decide the end,
+ * never silence.
+ */
+final class TopicReader {
+  private static final Duration TICK = Duration.ofMillis(200);
+  private static final Duration LEAST_PATIENCE = Duration.ofSeconds(30);
+
+  private final Bowline bowline;
+  private final Duration patience;
+  private volatile long lastProgress;
+
+  TopicReader(Bowline bowline, Duration patience) {
+    this.bowline = bowline;
+    this.patience = Collections.max(List.of(patience, LEAST_PATIENCE));
+  }
+
+  /** Passes on the numbers of the messages, one at a time and perhaps repeatedly. */
+  void read(String topic, String group, LongConsumer numbers) {
+    lastProgress = System.nanoTime();
+    Optional<BacklogCursor> browsed = bowline.admin().browse(topic, group);
+    if (browsed.isEmpty()) {
+      consume(topic, group, numbers);
+      return;
+    }
+    try (BacklogCursor cursor = browsed.get()) {
+      while (!cursor.isAtEnd()) {
+        cursor.next(TICK).forEach(delivery -> found(delivery.headers(), numbers));
+        requireProgress(topic);
+      }
+    }
+  }
+
+  /**
+   * For a broker that delivers only to members. What a member holds is counted only after it has
+   * left.
+   */
+  private void consume(String topic, String group, LongConsumer numbers) {
+    BrokerAdmin admin = bowline.admin();
+    while (true) {
+      await(topic, () -> !admin.holdsUncounted(topic, group));
+      if (admin.backlog(topic, group).messages() == 0) {
+        return;
+      }
+      ReliableConsumer member =
+          bowline.consumer(topic, group).start(message -> found(message.headers(), numbers));
+      try (member) {
+        await(topic, () -> admin.backlog(topic, group).messages() == 0);
+      }
+    }
+  }
+
+  private synchronized void found(Map<String, String> headers, LongConsumer numbers) {
+    lastProgress = System.nanoTime();
+    Workload.number(headers).ifPresent(numbers);
+  }
+
+  private void await(String topic, BooleanSupplier condition) {
+    do {
+      requireProgress(topic);
+      LockSupport.parkNanos(TICK.toNanos());
+    } while (!condition.getAsBoolean());
+  }
+
+  private void requireProgress(String topic) {
+    if (System.nanoTime() - lastProgress > patience.toNanos()) {
+      throw new TransportException(
+          Verdict.UNKNOWN,
+          "Topic %s has more messages, but delivered none for %s"
+              .formatted(topic, Spans.shown(patience)));
+    }
+  }
+}

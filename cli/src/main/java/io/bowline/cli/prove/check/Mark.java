@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.check;
+
+/** What is known of a message. */
+enum Mark {
+  INTENDED,
+  CONFIRMED,
+  REJECTED,
+  ARRIVED,
+  DAMAGED,
+  /** A handler has returned, or has failed for good. */
+  FINISHED,
+  EFFECT,
+  REPEATED,
+  /** Its first effect came after that of a later message of its key. */
+  OVERTAKEN,
+  DEAD,
+  WAITS
+}

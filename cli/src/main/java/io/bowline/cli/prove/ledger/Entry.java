@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.ledger;
+
+import java.util.Arrays;
+
+/**
+ * A line of the ledger, such as {@code 1700000000000 sender-1 INTENDED 17 3}.
+ *
+ * @param millis the time since 1970; only charts rely on it
+ * @param values as many as the kind has
+ */
+public record Entry(long millis, String process, Kind kind, long... values) {
+  /** What happened. The first value is the number of a message, unless stated otherwise. */
+  public enum Kind {
+    /** The process has connected. No values. */
+    READY(0),
+    /** The message is about to be sent. The second value is the number of its key. */
+    INTENDED(2),
+    /** The send was confirmed, or the transaction with the outbox row was committed. */
+    CONFIRMED(1),
+    /** The send was rejected, or the transaction failed before its commit. */
+    REJECTED(1),
+    /** The transaction was rolled back, as planned. */
+    ROLLED_BACK(1),
+    /** The send or the commit ended without a certain result. */
+    UNKNOWN(1),
+    /** A member got the message. Then follow its chain and its number in that chain. */
+    RECEIVED(3),
+    /** Its key or body differs from what was sent. */
+    DAMAGED(1),
+    /**
+     * The handler, and the inbox if there is one, returned. Without an inbox this is the effect.
+     */
+    HANDLED(1),
+    /** The handler failed for good, as planned. */
+    POISON(1),
+    /** A gap was reported. The values are its chain, lane, first number and last number. */
+    GAP(4);
+
+    private final int values;
+
+    Kind(int values) {
+      this.values = values;
+    }
+  }
+
+  public Entry {
+    if (values.length != kind.values) {
+      throw new IllegalArgumentException(kind + " has " + kind.values + " values");
+    }
+  }
+
+  /** Reads a line; throws {@link IllegalArgumentException} if it is damaged. */
+  static Entry parse(String line) {
+    String[] words = line.split(" ", -1);
+    if (words.length < 3 || words[0].length() > 13) {
+      throw new IllegalArgumentException("Not a line of a ledger");
+    }
+    long[] values = new long[words.length - 3];
+    Arrays.setAll(values, at -> Long.parseLong(words[at + 3]));
+    return new Entry(Long.parseLong(words[0]), words[1], Kind.valueOf(words[2]), values);
+  }
+
+  @Override
+  public String toString() {
+    StringBuilder line =
+        new StringBuilder().append(millis).append(' ').append(process).append(' ').append(kind);
+    for (long value : values) {
+      line.append(' ').append(value);
+    }
+    return line.toString();
+  }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.ledger;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.IntConsumer;
+
+/**
+ * Appends to the ledger, which all processes share. Each entry is one unbuffered write, so it
+ * survives a kill, and the file orders the entries of all processes without a clock. Thread-safe.
+ */
+public final class LedgerWriter implements AutoCloseable {
+  /** The exit status of a process that could not write an entry. */
+  public static final int UNWRITABLE = 74;
+
+  /** Not a channel, which the interrupt of one handler would close for all. */
+  private final FileOutputStream file;
+
+  private final String process;
+  private final IntConsumer halt;
+
+  public LedgerWriter(Path ledger, String process, IntConsumer halt) throws IOException {
+    this.halt = halt;
+    this.file = new FileOutputStream(ledger.toFile(), true);
+    this.process = process;
+  }
+
+  /**
+   * Records an entry. If that fails the process ends at once, so that it does nothing unrecorded.
+   */
+  public void write(Entry.Kind kind, long... values) {
+    try {
+      file.write(
+          (new Entry(System.currentTimeMillis(), process, kind, values) + "\n").getBytes(US_ASCII));
+    } catch (IOException full) {
+      halt.accept(UNWRITABLE);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+}

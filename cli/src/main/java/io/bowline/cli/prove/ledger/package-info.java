@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The file in which the processes of a proof record what they intend, are told and do. */
+@NullMarked
+package io.bowline.cli.prove.ledger;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.report;
+
+import io.bowline.audit.AuditReport;
+import io.bowline.audit.Finding;
+import io.bowline.cli.prove.check.Checker;
+import io.bowline.cli.prove.check.Counts;
+import io.bowline.cli.prove.check.Promise;
+import io.bowline.cli.prove.check.Timeline;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Secrets;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects what a run has seen, and gives the verdict. Texts lose their secrets as they enter.
+ * Confined to one thread.
+ */
+public final class Report {
+  private static final int NAMED_PER_PROMISE = 100;
+  private static final int PRINTED_PER_PROMISE = 5;
+  private static final int MAX_EVENTS = 1_000;
+
+  enum Verdict {
+    CLEAN,
+    BROKEN,
+    INCONCLUSIVE
+  }
+
+  enum State {
+    KEPT,
+    BROKEN,
+    UNCHECKED
+  }
+
+  /** The result for one promise; {@code first} names the first of its contradictions. */
+  record Check(
+      Promise promise, String text, State state, long contradictions, List<String> first) {}
+
+  record Event(long at, String text) {}
+
+  record Audited(
+      String check,
+      Finding.Severity severity,
+      Finding.Status status,
+      String read,
+      String meaning,
+      String remedy) {}
+
+  private final Secrets secrets;
+  private final Instant start = Instant.now();
+  private final boolean inbox;
+  final Map<String, @Nullable Object> settings;
+  final Map<String, String> versions = new TreeMap<>();
+  final Set<String> incomplete = new LinkedHashSet<>();
+  final List<String> leftBehind = new ArrayList<>();
+  final List<Event> events = new ArrayList<>();
+  final List<Audited> audit = new ArrayList<>();
+  final List<Check> checks = new ArrayList<>();
+  Counts counts = new Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+  Timeline timeline = new Timeline();
+  String broker;
+
+  public Report(
+      Secrets secrets, Map<String, @Nullable Object> settings, String kindOfBroker, boolean inbox) {
+    this.secrets = secrets;
+    this.inbox = inbox;
+    this.broker = kindOfBroker;
+    this.settings = new LinkedHashMap<>(settings);
+    this.settings.put("stores", inbox ? "outbox, inbox, retry store, gap store" : "none");
+    versions.put(
+        "bowline",
+        Objects.requireNonNullElse(
+            Report.class.getPackage().getImplementationVersion(), "unknown"));
+    versions.put("java", System.getProperty("java.version"));
+  }
+
+  public Instant start() {
+    return start;
+  }
+
+  public Duration elapsed() {
+    return Duration.between(start, Instant.now());
+  }
+
+  /** A time since the start, as {@code 1:05} or {@code 2:01:05}. */
+  public static String clock(long millis) {
+    Duration time = Duration.ofMillis(millis);
+    return String.format(
+            Locale.ROOT, "%d:%02d:%02d", time.toHours(), time.toMinutesPart(), time.toSecondsPart())
+        .replaceFirst("^0:0?", "");
+  }
+
+  /** Notes why the run cannot be clean. */
+  public void incomplete(String why) {
+    incomplete.add(secrets.hiddenIn(why));
+  }
+
+  public void leftBehind(String what) {
+    leftBehind.add(secrets.hiddenIn(what));
+  }
+
+  public void version(String of, String version) {
+    versions.put(of, version);
+  }
+
+  public void event(String text) {
+    if (events.size() <= MAX_EVENTS) {
+      events.add(
+          new Event(
+              elapsed().toMillis(),
+              events.size() == MAX_EVENTS ? "Later events are left out" : secrets.hiddenIn(text)));
+    }
+  }
+
+  public void audit(AuditReport found) {
+    broker = secrets.hiddenIn(found.broker());
+    audit.clear();
+    found.topics().stream()
+        .flatMap(topic -> topic.findings().stream())
+        .forEach(
+            one ->
+                audit.add(
+                    new Audited(
+                        one.check().name(),
+                        one.check().severity(),
+                        one.status(),
+                        secrets.hiddenIn(one.read()),
+                        secrets.hiddenIn(one.meaning()),
+                        secrets.hiddenIn(one.remedy()))));
+  }
+
+  /** Takes the checker's judgement, and passes on every contradiction as a sentence. */
+  public void judge(Checker checker, Consumer<String> all) throws IOException {
+    Map<Promise, Long> broken = new EnumMap<>(Promise.class);
+    Map<Promise, List<String>> named = new EnumMap<>(Promise.class);
+    counts =
+        checker.judge(
+            one -> {
+              String sentence = "Message " + one.message() + " " + one.seen();
+              all.accept(sentence);
+              if (broken.merge(one.promise(), 1L, Long::sum) <= NAMED_PER_PROMISE) {
+                named.computeIfAbsent(one.promise(), unused -> new ArrayList<>()).add(sentence);
+              }
+            });
+    timeline = checker.timeline();
+    checker.unchecked().values().forEach(this::incomplete);
+    for (Promise promise : Promise.values()) {
+      State unbroken = checker.unchecked().containsKey(promise) ? State.UNCHECKED : State.KEPT;
+      if (inbox || promise != Promise.ONCE) {
+        checks.add(
+            new Check(
+                promise,
+                promise.text(),
+                broken.containsKey(promise) ? State.BROKEN : unbroken,
+                broken.getOrDefault(promise, 0L),
+                named.getOrDefault(promise, List.of())));
+      }
+    }
+  }
+
+  Verdict verdict() {
+    if (checks.stream().anyMatch(check -> check.state == State.BROKEN)) {
+      return Verdict.BROKEN;
+    }
+    return incomplete.isEmpty() ? Verdict.CLEAN : Verdict.INCONCLUSIVE;
+  }
+
+  public int exitStatus() {
+    return switch (verdict()) {
+      case CLEAN -> Exit.FINE;
+      case BROKEN -> Exit.FINDINGS;
+      case INCONCLUSIVE -> Exit.INCONCLUSIVE;
+    };
+  }
+
+  String summary() {
+    return String.format(
+        Locale.ROOT,
+        "confirmed %,d, took effect %,d, dead letters %,d, still waiting %,d, not found %,d,"
+            + " outages %,d",
+        counts.confirmed(),
+        counts.effects(),
+        counts.deadLetters(),
+        counts.waiting(),
+        counts.missing(),
+        timeline.outages().size());
+  }
+
+  /** The report as JSON. */
+  public Map<String, @Nullable Object> fields() {
+    return Output.fields(
+        "verdict",
+        verdict().name(),
+        "broker",
+        broker,
+        "start",
+        start.toString(),
+        "checks",
+        checks,
+        "incomplete",
+        incomplete,
+        "leftBehind",
+        leftBehind,
+        "counts",
+        counts,
+        "outages",
+        timeline.outages(),
+        "events",
+        events,
+        "settings",
+        settings,
+        "versions",
+        versions,
+        "audit",
+        audit,
+        "samples",
+        timeline.samples());
+  }
+
+  /** The report as one HTML page that loads nothing. */
+  public String page() {
+    return ReportPage.of(this);
+  }
+
+  public void print(Output output) {
+    for (Check check : checks) {
+      output.print("  %-9s  %s".formatted(check.state, check.text));
+      check.first.stream()
+          .limit(PRINTED_PER_PROMISE)
+          .forEach(line -> output.print("             " + line));
+      if (check.contradictions > PRINTED_PER_PROMISE) {
+        output.print(
+            "             and %s more in contradictions.txt"
+                .formatted(check.contradictions - PRINTED_PER_PROMISE));
+      }
+    }
+    incomplete.forEach(output::print);
+    leftBehind.forEach(output::print);
+    Output.Colour colour =
+        switch (verdict()) {
+          case CLEAN -> Output.Colour.GREEN;
+          case BROKEN -> Output.Colour.RED;
+          case INCONCLUSIVE -> Output.Colour.YELLOW;
+        };
+    output.print(colour, verdict() + ": " + summary());
+  }
+}

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.report;
+
+import static io.bowline.cli.terminal.Output.fields;
+
+import io.bowline.audit.Finding;
+import io.bowline.cli.console.Templates;
+import io.bowline.cli.prove.check.Counts;
+import io.bowline.cli.prove.check.Outage;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Fills the template of the report's page. */
+final class ReportPage {
+  private ReportPage() {}
+
+  static String of(Report report) {
+    Counts counts = report.counts;
+    List<Outage> outages = report.timeline.outages();
+    return new Templates()
+        .renderAlone(
+            "proof",
+            fields(
+                "verdict", report.verdict(),
+                "level",
+                    switch (report.verdict()) {
+                      case CLEAN -> "good";
+                      case BROKEN -> "bad";
+                      case INCONCLUSIVE -> "warn";
+                    },
+                "headline",
+                    switch (report.verdict()) {
+                      case CLEAN ->
+                          counts.waiting() == 0
+                              ? "Every promise was kept"
+                              : "Every promise was kept, but messages still wait";
+                      case BROKEN -> "A promise was broken";
+                      case INCONCLUSIVE -> "Not everything could be checked";
+                    },
+                "broker", report.broker,
+                "start", report.start().truncatedTo(ChronoUnit.SECONDS),
+                "length", Report.clock(report.timeline.end()),
+                "notices",
+                    Stream.concat(report.incomplete.stream(), report.leftBehind.stream()).toList(),
+                "tiles",
+                    pairs(
+                        fields(
+                            "Confirmed",
+                            counts.confirmed(),
+                            "Took effect",
+                            counts.effects(),
+                            "Dead letters",
+                            counts.deadLetters(),
+                            "Still waiting",
+                            counts.waiting(),
+                            "Not found",
+                            counts.missing(),
+                            "Outages",
+                            outages.size())),
+                "checks", report.checks.stream().map(ReportPage::check).toList(),
+                "charts", new TimeCharts(report.timeline, report.events).all(),
+                "late", Outage.LATE.toSeconds(),
+                "hasOutages", !outages.isEmpty(),
+                "outages", outages.stream().map(outage -> outage(outage, report.events)).toList(),
+                "events",
+                    report.events.stream()
+                        .map(
+                            event ->
+                                fields("name", Report.clock(event.at()), "value", event.text()))
+                        .toList(),
+                "lists",
+                    List.of(
+                        fields(
+                            "title",
+                            "Counts",
+                            "pairs",
+                            pairs(
+                                fields(
+                                    "sent",
+                                    counts.sent(),
+                                    "confirmed",
+                                    counts.confirmed(),
+                                    "rejected",
+                                    counts.rejected(),
+                                    "unknown",
+                                    counts.unknown(),
+                                    "repeated effects",
+                                    counts.repeated(),
+                                    "reported gaps",
+                                    counts.gaps()))),
+                        fields("title", "Settings", "pairs", pairs(report.settings)),
+                        fields("title", "Versions", "pairs", pairs(report.versions))),
+                "audit",
+                    report.audit.stream()
+                        .sorted(Comparator.comparing(one -> one.status() == Finding.Status.PASS))
+                        .map(ReportPage::finding)
+                        .toList()));
+  }
+
+  private static Map<String, ?> check(Report.Check check) {
+    long more = check.contradictions() - check.first().size();
+    return fields(
+        "text",
+        check.text(),
+        "state",
+        check.state(),
+        "level",
+        switch (check.state()) {
+          case KEPT -> "good";
+          case BROKEN -> "bad";
+          case UNCHECKED -> "warn";
+        },
+        "named",
+        String.join("\n", check.first())
+            + (more == 0 ? "" : "\nand " + number(more) + " more in contradictions.txt"));
+  }
+
+  private static Map<String, ?> outage(Outage outage, List<Report.Event> events) {
+    List<Report.Event> during =
+        events.stream()
+            .filter(
+                event ->
+                    event.at() >= outage.from() - Outage.LATE.toMillis()
+                        && event.at() <= outage.to())
+            .toList();
+    return fields(
+        "from",
+        Report.clock(outage.from()),
+        "recovery",
+        outage.recovered()
+            ? String.format(Locale.ROOT, "%,.1f s", (outage.to() - outage.from()) / 1000.0)
+            : "not recovered",
+        "late",
+        number(outage.late()),
+        "failed",
+        number(outage.failed()),
+        "during",
+        during.stream()
+            .map(event -> Report.clock(event.at()) + " " + event.text())
+            .collect(Collectors.joining("\n")));
+  }
+
+  private static Map<String, ?> finding(Report.Audited one) {
+    return fields(
+        "check",
+        one.check(),
+        "status",
+        one.status(),
+        "severity",
+        one.severity(),
+        "level",
+        switch (one.status()) {
+          case PASS -> "good";
+          case FAIL -> "bad";
+          case UNVERIFIABLE -> "warn";
+        },
+        "read",
+        one.read(),
+        "meaning",
+        one.meaning(),
+        "remedy",
+        one.remedy());
+  }
+
+  private static List<?> pairs(Map<String, ?> values) {
+    return values.entrySet().stream()
+        .map(
+            one ->
+                fields(
+                    "name",
+                    one.getKey(),
+                    "value",
+                    one.getValue() instanceof Number count
+                        ? number(count.longValue())
+                        : one.getValue()))
+        .toList();
+  }
+
+  private static String number(long value) {
+    return String.format(Locale.ROOT, "%,d", value);
+  }
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.service;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.Bowline;
+import io.bowline.cli.prove.ledger.Entry.Kind;
+import io.bowline.cli.prove.ledger.LedgerWriter;
+import io.bowline.cli.terminal.Stop;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.HandlerInterceptor;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.Gap;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.message.LaneNumber;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
+import io.bowline.retry.Retry;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A member of the consumer group. With a database it has an inbox, a retry store and a gap store.
+ */
+public final class Member {
+  private static final int CONCURRENCY = 8;
+  private static final Retry RETRY =
+      Retry.forever().backoff(Duration.ofMillis(50), Duration.ofSeconds(2));
+  private static final Duration STORED_AFTER = Duration.ofMillis(250);
+
+  private final Workload workload;
+  private final LedgerWriter ledger;
+  private final Stop stop;
+
+  public Member(Workload workload, LedgerWriter ledger, Stop stop) {
+    this.workload = workload;
+    this.ledger = ledger;
+    this.stop = stop;
+  }
+
+  /** Consumes until the process is asked to stop. */
+  public void run(Bowline bowline, Optional<RunTables> tables) {
+    ConsumerBuilder builder =
+        bowline
+            .consumer(workload.topic(), workload.group())
+            .concurrency(CONCURRENCY)
+            .retry(RETRY)
+            .fatal(Poison.class)
+            .deadLetters(workload.deadLetters())
+            .onGap(this::reported)
+            .intercept(this::record);
+    if (tables.isEmpty()) {
+      runUntilStopped(builder.start(this::failIfPlanned));
+      return;
+    }
+    try (HikariDataSource pool = tables.get().pool(CONCURRENCY + 4);
+        JdbcInbox inbox = JdbcInbox.in(pool, workload.group()).open()) {
+      runUntilStopped(
+          builder
+              .retryStore(JdbcRetryStore.in(pool), STORED_AFTER)
+              .gapStore(JdbcGapStore.in(pool))
+              .start(
+                  inbox.handler(
+                      (message, transaction) -> {
+                        // In this order, so that a failure has an effect to roll back.
+                        RunTables.addEffect(transaction, number(message));
+                        failIfPlanned(message);
+                      })));
+    }
+  }
+
+  private void runUntilStopped(ReliableConsumer consumer) {
+    try (consumer) {
+      ledger.write(Kind.READY);
+      stop.isAsked(Duration.ofNanos(Long.MAX_VALUE));
+    }
+  }
+
+  private void record(HandlerInterceptor.Invocation call) throws Exception {
+    Received message = call.messages().get(0);
+    long number = number(message);
+    Optional<Stamp> stamp = message.stamp();
+    Optional<LaneNumber> lane = stamp.flatMap(Stamp::laneNumber);
+    ledger.write(
+        Kind.RECEIVED,
+        number,
+        lane.map(in -> chain(stamp.orElseThrow().source(), stamp.orElseThrow().epoch(), in.lane()))
+            .orElse(0L),
+        lane.map(LaneNumber::sequence).orElse(0L));
+    if (!workload.isIntact(number, message)) {
+      ledger.write(Kind.DAMAGED, number);
+    }
+    call.proceed();
+    ledger.write(Kind.HANDLED, number);
+  }
+
+  private void failIfPlanned(Received message) throws PlannedFailure, Poison {
+    long number = number(message);
+    if (Workload.isPoison(number)) {
+      ledger.write(Kind.POISON, number);
+      throw new Poison();
+    }
+    if (message.attempt() <= Workload.failures(number)) {
+      throw new PlannedFailure();
+    }
+  }
+
+  private void reported(Gap gap) {
+    ledger.write(
+        Kind.GAP, chain(gap.source(), gap.epoch(), gap.lane()), gap.lane(), gap.from(), gap.to());
+  }
+
+  /** A short name for the numbers of one producer instance in one lane. */
+  private static long chain(String source, long epoch, int lane) {
+    return UUID.nameUUIDFromBytes((source + " " + epoch + " " + lane).getBytes(UTF_8))
+            .getMostSignificantBits()
+        >>> 24;
+  }
+
+  private static long number(Received message) {
+    return Workload.number(message.headers()).orElse(-1);
+  }
+
+  private static final class Poison extends Exception {
+    private static final long serialVersionUID = 1;
+
+    Poison() {
+      super("A dead letter that is part of the proof", null, false, false);
+    }
+  }
+}

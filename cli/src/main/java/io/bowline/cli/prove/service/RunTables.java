@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.service;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.jdbc.JdbcSchema;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+
+/** The tables of one run: copies of Bowline's, and one with a row for each effect. Thread-safe. */
+public final class RunTables {
+  private static final int PAGE = 10_000;
+  private static final int SILENCE_MILLIS = 30_000;
+
+  private final DataSource database;
+  private final String prefix;
+
+  public RunTables(DataSource database, String runId) {
+    this.prefix = "prove_" + runId + "_";
+    this.database = RenamedTables.of(database, prefix);
+  }
+
+  /** What the names of the tables begin with. */
+  public String prefix() {
+    return prefix;
+  }
+
+  /** The name and version of the database. */
+  public String server() throws SQLException {
+    try (Connection connection = connect()) {
+      DatabaseMetaData server = connection.getMetaData();
+      return server.getDatabaseProductName() + " " + server.getDatabaseProductVersion();
+    }
+  }
+
+  public void create() throws SQLException {
+    JdbcSchema.of(database).create();
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement()) {
+      DatabaseMetaData server = connection.getMetaData();
+      String counted =
+          server.getDatabaseProductName().equals("PostgreSQL")
+              ? "generated always as identity"
+              : "auto_increment";
+      // The message is not unique here, so that a second effect would show.
+      statement.execute(
+          "create table bowline_effect (id bigint "
+              + counted
+              + " primary key, message bigint not null)");
+    }
+  }
+
+  HikariDataSource pool(int connections) {
+    HikariConfig config = new HikariConfig();
+    config.setDataSource(database);
+    config.setMaximumPoolSize(connections);
+    config.setMinimumIdle(1);
+    config.setConnectionTimeout(5_000);
+    return new HikariDataSource(config);
+  }
+
+  static void addEffect(Connection transaction, long message) throws SQLException {
+    try (PreparedStatement insert =
+        transaction.prepareStatement("insert into bowline_effect (message) values (?)")) {
+      insert.setLong(1, message);
+      insert.executeUpdate();
+    }
+  }
+
+  /**
+   * Passes on the effects after a row, in their order, and keeps the last row's id in {@code
+   * after}.
+   */
+  public void readEffects(AtomicLong after, LongConsumer messages) throws SQLException {
+    read(
+        "select id, message from bowline_effect where id > " + after.get() + " order by id",
+        row -> {
+          messages.accept(row.getLong(2));
+          after.set(row.getLong(1));
+        });
+  }
+
+  /** Passes on the messages in the outbox and in the retry store. */
+  public void readWaiting(LongConsumer messages) throws SQLException {
+    read(
+        "select message_id from bowline_outbox",
+        row -> messages.accept(Workload.numberOfId(row.getString(1))));
+    read(
+        "select whole_id from bowline_retry_message",
+        row -> messages.accept(Workload.numberOfId(new String(row.getBytes(1), UTF_8))));
+  }
+
+  private interface RowReader {
+    void read(ResultSet row) throws SQLException;
+  }
+
+  private void read(String query, RowReader reader) throws SQLException {
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement()) {
+      connection.setAutoCommit(false); // or PostgreSQL's driver would load all rows at once
+      statement.setFetchSize(PAGE);
+      try (ResultSet rows = statement.executeQuery(query)) {
+        while (rows.next()) {
+          reader.read(rows);
+        }
+      }
+      connection.rollback();
+    }
+  }
+
+  /** Drops the tables of this run that exist. */
+  public void drop() throws SQLException {
+    Matcher tables =
+        Pattern.compile("create table if not exists (bowline_\\w+)")
+            .matcher(JdbcSchema.of(database).ddl());
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement()) {
+      while (tables.find()) {
+        statement.execute("drop table if exists " + prefix + tables.group(1));
+      }
+      statement.execute("drop table if exists " + prefix + "bowline_effect");
+    }
+  }
+
+  private Connection connect() throws SQLException {
+    Connection connection = database.getConnection();
+    limitSilence(connection);
+    return connection;
+  }
+
+  static void limitSilence(Connection connection) throws SQLException {
+    connection.setNetworkTimeout(Runnable::run, SILENCE_MILLIS);
+  }
+}

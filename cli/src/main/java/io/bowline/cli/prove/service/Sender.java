@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.service;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.Bowline;
+import io.bowline.cli.prove.ledger.Entry.Kind;
+import io.bowline.cli.prove.ledger.LedgerWriter;
+import io.bowline.cli.terminal.Stop;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.producer.Outcome;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.SendException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends its share of the messages. With a database, both senders run a relay, and the second sends
+ * by the outbox.
+ */
+public final class Sender {
+  private static final Logger log = LoggerFactory.getLogger(Sender.class);
+  private static final Duration TICK = Duration.ofMillis(50);
+  private static final int MAX_PER_TRANSACTION = 100;
+  private static final int ROLLED_BACK_EVERY = 50;
+
+  private final Workload workload;
+  private final LedgerWriter ledger;
+  private final Stop stop;
+  private final int index;
+  private final OncePerMinute warnings = new OncePerMinute();
+  private long next;
+  private long transactions;
+
+  /**
+   * Prepares the sender with this index, from 0.
+   *
+   * @param first no lower number is used, since a killed predecessor may have used it
+   */
+  public Sender(Workload workload, LedgerWriter ledger, Stop stop, int index, long first) {
+    this.workload = workload;
+    this.ledger = ledger;
+    this.stop = stop;
+    this.index = index;
+    this.next = first + Math.floorMod(index - first, Workload.SENDERS);
+  }
+
+  /** Sends while {@code sending} holds, and returns when the process is asked to stop. */
+  public void run(Bowline bowline, Optional<RunTables> tables, BooleanSupplier sending) {
+    if (tables.isEmpty()) {
+      sendDirectly(bowline, sending);
+      return;
+    }
+    try (HikariDataSource pool = tables.get().pool(6)) {
+      JdbcOutbox outbox = JdbcOutbox.in(pool, "prove");
+      OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("prove-relay")).start();
+      try (relay) {
+        if (index == 0) {
+          sendDirectly(bowline, sending);
+        } else {
+          pace(sending, count -> append(outbox, count));
+        }
+      }
+    }
+  }
+
+  private void sendDirectly(Bowline bowline, BooleanSupplier sending) {
+    try (ReliableProducer producer = bowline.producer("prove-sender-" + (index + 1)).open()) {
+      pace(
+          sending,
+          count -> {
+            for (int i = 0; i < count && sending.getAsBoolean() && !stop.isAsked(); i++) {
+              long number = intend();
+              var unused =
+                  producer
+                      .send(workload.message(number))
+                      .whenComplete((receipt, failure) -> ledger.write(outcome(failure), number));
+            }
+          });
+    }
+  }
+
+  private Kind outcome(@Nullable Throwable failure) {
+    if (failure == null) {
+      return Kind.CONFIRMED;
+    }
+    warn(failure);
+    return failure instanceof SendException send && send.outcome() == Outcome.REJECTED
+        ? Kind.REJECTED
+        : Kind.UNKNOWN;
+  }
+
+  private void append(JdbcOutbox outbox, int count) {
+    List<Long> numbers = Stream.generate(this::intend).limit(count).toList();
+    boolean rollsBack = ++transactions % ROLLED_BACK_EVERY == 0;
+    AtomicBoolean mayCommit = new AtomicBoolean();
+    Kind outcome = Kind.CONFIRMED;
+    try {
+      outbox.inTransaction(
+          connection -> {
+            RunTables.limitSilence(connection);
+            outbox.append(connection, numbers.stream().map(workload::message).toList());
+            if (rollsBack) {
+              throw new PlannedFailure();
+            }
+            return mayCommit.getAndSet(true);
+          });
+    } catch (PlannedFailure planned) {
+      outcome = Kind.ROLLED_BACK;
+    } catch (Exception failure) {
+      warn(failure);
+      outcome = mayCommit.get() ? Kind.UNKNOWN : Kind.REJECTED;
+    }
+    for (long number : numbers) {
+      ledger.write(outcome, number);
+    }
+  }
+
+  private void warn(Throwable failure) {
+    if (warnings.allows(failure.getClass().getName())) {
+      log.warn("A send failed: {}", failure.getMessage());
+    }
+  }
+
+  private long intend() {
+    long number = next;
+    next += Workload.SENDERS;
+    ledger.write(Kind.INTENDED, number, workload.key(number));
+    return number;
+  }
+
+  /** A sender that was blocked makes up for at most one second. */
+  private void pace(BooleanSupplier sending, IntConsumer send) {
+    ledger.write(Kind.READY);
+    double rate = (double) workload.rate() / Workload.SENDERS;
+    double due = 0;
+    long before = System.nanoTime();
+    while (!stop.isAsked(due >= 1 ? Duration.ZERO : TICK)) {
+      long now = System.nanoTime();
+      due = sending.getAsBoolean() ? Math.min(rate + 1, due + rate * (now - before) / 1e9) : 0;
+      before = now;
+      int count = Math.min(MAX_PER_TRANSACTION, (int) due);
+      if (count > 0) {
+        due -= count;
+        send.accept(count);
+      }
+    }
+  }
+}

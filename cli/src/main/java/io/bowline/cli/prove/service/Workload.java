@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.prove.service;
+
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.transport.TopicSpec;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+
+/**
+ * The names and the messages of a run. Key, body and failures of a message follow from its number.
+ * Immutable.
+ *
+ * @param id eight random hexadecimal digits, which are part of every name
+ * @param rate messages per second, of all senders together
+ * @param size bytes of a body
+ */
+public record Workload(String prefix, String id, int rate, int keys, int size, int lanes) {
+  /** Each sender has its own keys, since order is promised for one sender. */
+  public static final int SENDERS = 2;
+
+  private static final String NUMBER = "prove-number";
+  private static final String ID = "message-";
+
+  public String topic() {
+    return prefix + "-" + id;
+  }
+
+  public String group() {
+    return topic() + "-group";
+  }
+
+  public String deadLetters() {
+    return topic() + "-dead";
+  }
+
+  public TopicSpec spec() {
+    return TopicSpec.of(topic()).lanes(lanes).groups(group()).deadLetters(deadLetters());
+  }
+
+  public TopicSpec deadLetterSpec() {
+    return TopicSpec.of(deadLetters()).lanes(1).groups(TopicSpec.replayGroup(group()));
+  }
+
+  /** The number of a message; empty for the SDK's own records, such as watermarks. */
+  public static OptionalLong number(Map<String, String> headers) {
+    String number = headers.getOrDefault(NUMBER, "");
+    return number.matches("\\d{1,18}")
+        ? OptionalLong.of(Long.parseLong(number))
+        : OptionalLong.empty();
+  }
+
+  static long numberOfId(String id) {
+    return Long.parseLong(id.substring(ID.length()));
+  }
+
+  /** Skewed: a hundredth of the keys get a tenth of the messages. */
+  int key(long message) {
+    int sender = (int) (message % SENDERS);
+    int own = (keys - sender + SENDERS - 1) / SENDERS;
+    double draw = new SplittableRandom(message).nextDouble();
+    int rank = (int) (draw * draw * own);
+    return rank * SENDERS + sender;
+  }
+
+  Message message(long number) {
+    return Message.to(topic())
+        .id(ID + number)
+        .key("key-" + key(number))
+        .header(NUMBER, Long.toString(number))
+        .body(body(number));
+  }
+
+  boolean isIntact(long number, Received message) {
+    return message.key().equals(Optional.of("key-" + key(number)))
+        && Arrays.equals(body(number), message.body());
+  }
+
+  private byte[] body(long message) {
+    byte[] body = new byte[size];
+    new SplittableRandom(message).nextBytes(body);
+    return body;
+  }
+
+  /** About one message in 1,000 can never be handled. The divisors are odd, to hit both senders. */
+  static boolean isPoison(long message) {
+    return message % 997 == 50;
+  }
+
+  /**
+   * About one message in 100 fails once, and one in 1,000 often enough to enter the retry store.
+   */
+  static int failures(long message) {
+    if (message % 991 == 70) {
+      return 4;
+    }
+    return message % 101 == 30 ? 1 : 0;
+  }
+}

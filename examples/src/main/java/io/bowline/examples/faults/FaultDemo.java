@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples.faults;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * {@code ./demo faults}: one fault after another, in an order and with lengths that follow from a
+ * seed.
+ */
+public final class FaultDemo {
+  private static final Map<String, Supplier<Installation>> BROKERS =
+      Map.of(
+          "kafka",
+          Installation::kafka,
+          "rabbitmq",
+          Installation::rabbitmq,
+          "rocketmq",
+          Installation::rocketmq);
+
+  /** Longer than sessions and leases last, so that others take over from a frozen process. */
+  private static final Duration LONG_FAULT = Duration.ofSeconds(15);
+
+  private FaultDemo() {}
+
+  private record Options(String broker, int faults, int messages, int rate, int seed) {
+    static Optional<Options> parse(List<String> words) {
+      if (words.size() % 2 == 0 || !BROKERS.containsKey(words.get(0))) {
+        return Optional.empty();
+      }
+      Map<String, Integer> given = new HashMap<>();
+      for (int at = 1; at < words.size(); at += 2) {
+        if (!words.get(at).matches("--(faults|messages|rate|seed)")
+            || !words.get(at + 1).matches("[1-9]\\d{0,8}")) {
+          return Optional.empty();
+        }
+        given.put(words.get(at), Integer.valueOf(words.get(at + 1)));
+      }
+      return Optional.of(
+          new Options(
+              words.get(0),
+              given.getOrDefault("--faults", 10),
+              given.getOrDefault("--messages", 30_000),
+              given.getOrDefault("--rate", 200),
+              given.getOrDefault("--seed", 1)));
+    }
+  }
+
+  /** Takes the path of the program {@code bowline}, and then the user's arguments. */
+  public static void main(String[] args) throws IOException {
+    Optional<Options> options = Options.parse(List.of(args).subList(1, args.length));
+    if (options.isEmpty()) {
+      System.err.println(
+          "Usage: demo faults kafka|rabbitmq|rocketmq [--faults N] [--messages N] [--rate N]"
+              + " [--seed N], each N from 1");
+      System.exit(2);
+    }
+    System.exit(run(args[0], options.orElseThrow()));
+  }
+
+  private static int run(String program, Options options) throws IOException {
+    System.out.printf("Starting a cluster of %s, PostgreSQL and PgBouncer …%n", options.broker);
+    Installation broker = Objects.requireNonNull(BROKERS.get(options.broker)).get();
+    Installation database = Installation.database();
+    Path folder =
+        Files.createTempDirectory(
+            Files.createDirectories(Path.of("target")), "faults-" + options.broker + "-");
+    Proof proof = new Proof(program, broker.address(), database.address(), options.rate, folder);
+    List<Fault> possible =
+        Stream.of(broker.faults(), database.faults(), proof.faults())
+            .flatMap(List::stream)
+            .toList();
+    boolean complete;
+    int status;
+    try {
+      complete = disturb(proof, possible, options);
+    } finally {
+      status = proof.finish();
+    }
+    if (!complete || !proof.hasRecovered()) {
+      System.out.printf("RESULT failed: the traffic did not recover with seed %d%n", options.seed);
+      return Math.max(1, status);
+    }
+    System.out.printf(
+        "RESULT %s after %d faults with seed %d%n",
+        status == 0 ? "clean" : "not clean", options.faults, options.seed);
+    return status;
+  }
+
+  /** Spreads the faults over the messages. Each kind occurs once before any is repeated. */
+  private static boolean disturb(Proof proof, List<Fault> possible, Options options)
+      throws IOException {
+    Random random = new Random(options.seed);
+    List<Fault> left = new ArrayList<>();
+    for (long number = 1; number <= options.faults; number++) {
+      if (!proof.awaitTraffic(options.messages * number / (options.faults + 1))) {
+        return false;
+      }
+      if (left.isEmpty()) {
+        left.addAll(possible);
+      }
+      Fault fault = left.remove(random.nextInt(left.size()));
+      Duration length =
+          random.nextInt(8) == 0 ? LONG_FAULT : Duration.ofSeconds(random.nextInt(1, 5));
+      proof.note("Fault %d: %s (%d s)".formatted(number, fault.name(), length.toSeconds()));
+      fault.begin().run();
+      proof.runsFor(length);
+      fault.end().run();
+    }
+    return proof.awaitTraffic(options.messages);
+  }
+}

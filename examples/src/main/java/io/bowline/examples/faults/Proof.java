@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples.faults;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.bowline.testkit.servers.Signals;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** A running {@code bowline prove}, as its operator sees it: by its processes and its files. */
+final class Proof {
+  private static final Duration TICK = Duration.ofMillis(200);
+  private static final Duration LONGEST_SILENCE = Duration.ofMinutes(5);
+
+  private final Process process;
+  private final Path folder;
+  private long position;
+  private long confirmed;
+  private long handled;
+
+  Proof(String program, String broker, String database, int rate, Path folder) throws IOException {
+    this.folder = folder;
+    this.process =
+        new ProcessBuilder(
+                program,
+                "prove",
+                broker,
+                "--store=" + database,
+                "--rate=" + rate,
+                "--duration=6h",
+                "--timeout=30s",
+                "--patience=5m",
+                "--out=" + folder)
+            .inheritIO()
+            .start();
+    Runtime.getRuntime().addShutdownHook(new Thread(this::kill));
+  }
+
+  /** The command restarts a killed process by itself. */
+  List<Fault> faults() {
+    return Stream.concat(
+            Stream.of("sender-1", "sender-2", "member-1")
+                .map(
+                    name ->
+                        Fault.kill(
+                            name,
+                            () -> child(name).ifPresent(ProcessHandle::destroyForcibly),
+                            () -> {})),
+            Stream.of("sender-2", "member-2")
+                .map(
+                    name ->
+                        Fault.freeze(
+                            name,
+                            () -> child(name).ifPresent(child -> Signals.stop(child.pid())),
+                            () -> child(name).ifPresent(child -> Signals.resume(child.pid())))))
+        .toList();
+  }
+
+  /** Waits if it is being restarted; empty if the command has ended. */
+  private Optional<ProcessHandle> child(String name) {
+    do {
+      Optional<ProcessHandle> found =
+          process
+              .children()
+              .filter(child -> child.info().commandLine().orElse("").endsWith(" " + name))
+              .findAny();
+      if (found.isPresent()) {
+        return found;
+      }
+    } while (runsFor(TICK));
+    return Optional.empty();
+  }
+
+  void note(String text) throws IOException {
+    Files.writeString(folder.resolve("notes.txt"), text + "\n", StandardOpenOption.APPEND);
+  }
+
+  /** Waits; returns false as soon as the command has ended. */
+  boolean runsFor(Duration time) {
+    return process
+        .onExit()
+        .completeOnTimeout(process, time.toMillis(), TimeUnit.MILLISECONDS)
+        .join()
+        .isAlive();
+  }
+
+  /**
+   * Waits until this many messages are confirmed, and messages are confirmed and handled again, so
+   * that the next fault meets traffic.
+   *
+   * @return false if the command has ended, or the traffic has stopped for good
+   */
+  boolean awaitTraffic(long total) throws IOException {
+    do {
+      follow();
+      long confirmedBefore = confirmed;
+      long handledBefore = handled;
+      long since = System.nanoTime();
+      while (confirmed == confirmedBefore || handled == handledBefore) {
+        if (!runsFor(TICK) || System.nanoTime() - since > LONGEST_SILENCE.toNanos()) {
+          return false;
+        }
+        follow();
+      }
+    } while (confirmed < total);
+    return true;
+  }
+
+  private void follow() throws IOException {
+    Path ledger = folder.resolve("ledger.txt");
+    if (!Files.exists(ledger)) {
+      return;
+    }
+    try (InputStream in = Files.newInputStream(ledger)) {
+      in.skipNBytes(position);
+      String added = new String(in.readAllBytes(), US_ASCII);
+      String whole = added.substring(0, added.lastIndexOf('\n') + 1);
+      position += whole.length();
+      confirmed += whole.lines().filter(line -> line.contains(" CONFIRMED ")).count();
+      handled += whole.lines().filter(line -> line.contains(" HANDLED ")).count();
+    }
+  }
+
+  /** Ends the sending, waits for the report, and returns the exit status. */
+  int finish() {
+    process.destroy();
+    return process.onExit().join().exitValue();
+  }
+
+  /** After Ctrl-C the servers are gone, so nothing is left to check. */
+  private void kill() {
+    List<ProcessHandle> children = process.children().toList();
+    process.destroyForcibly();
+    children.forEach(ProcessHandle::destroyForcibly);
+  }
+
+  /** Waiting messages break no promise, but after the last fault none should be left. */
+  boolean hasRecovered() throws IOException {
+    return Files.readString(folder.resolve("report.json")).contains("\"waiting\":0,");
+  }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.broker;
+
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.rocketmq.common.KeyBuilder;
+import org.apache.rocketmq.common.MixAll;
+import org.apache.rocketmq.remoting.protocol.route.BrokerData;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+
+/** Deletes a topic, its records, its groups and the topics that brokers have added for those. */
+public final class TopicDeletion {
+  private TopicDeletion() {}
+
+  /** Replicas follow their masters. */
+  public static void run(
+      DefaultMQAdminExt admin, Set<String> masters, String topic, List<String> groups)
+      throws Exception {
+    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+    Set<String> withGroups = new HashSet<>(masters);
+    if (!brokers.isEmpty()) { // an absent master would bring the topic back
+      withGroups.addAll(Brokers.masters(LayoutRecord.complete(admin, topic, brokers)));
+    }
+    for (String group : groups) {
+      for (String added :
+          List.of(
+              MixAll.getRetryTopic(group),
+              MixAll.getDLQTopic(group),
+              KeyBuilder.buildPopRetryTopicV1(topic, group),
+              KeyBuilder.buildPopRetryTopicV2(topic, group))) {
+        delete(admin, added);
+      }
+      for (String master : withGroups) {
+        admin.deleteSubscriptionGroup(master, group, true);
+      }
+    }
+    delete(admin, topic);
+    for (String namespace : List.of(LaneRecord.NAMESPACE, LayoutRecord.NAMESPACE)) {
+      admin.deleteKvConfig(namespace, topic);
+    }
+  }
+
+  private static void delete(DefaultMQAdminExt admin, String topic) throws Exception {
+    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+    if (!brokers.isEmpty()) {
+      admin.deleteTopicInBroker(Brokers.masters(brokers), topic);
+      admin.deleteTopicInNameServer(Set.copyOf(admin.getNameServerAddressList()), topic);
+    }
+  }
+}
