@@ -19,4 +19,7 @@ public interface OfOneGroup {
   default boolean reorders() {
     return false;
   }
+
+  /** The database in which it records messages. */
+  NeededStore database();
 }

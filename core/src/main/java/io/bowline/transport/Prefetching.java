@@ -31,4 +31,16 @@ public interface Prefetching {
    * @return deliveries, those of a lane in order; empty if none is left
    */
   List<Delivery> takePrefetched(int max);
+
+  /**
+   * Whether this member may leave its group for a long time, and return messages that were
+   * delivered for the first time. It is asked again and again while the member cannot reach its
+   * database, and may wait for the broker.
+   *
+   * @return false if that could cost messages, as when the broker deletes an unused queue; and by
+   *     default
+   */
+  default boolean mayStayAway() {
+    return false;
+  }
 }

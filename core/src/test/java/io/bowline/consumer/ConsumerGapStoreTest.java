@@ -200,4 +200,20 @@ class ConsumerGapStoreTest {
                 .flatMap(List::stream)
                 .allMatch(chain -> chain.missing().isEmpty()));
   }
+
+  /** As with a database that has become read-only: it answers, but refuses claims. */
+  @Test
+  void aFailedClaimIsRepeatedWithoutReturningMessagesToTheBroker() throws InterruptedException {
+    store.claims = () -> false;
+    ScriptedSubscription member = fixture.start();
+    deliver(member, 1);
+    Await.until("it has claimed again", () -> store.refusedClaims.get() >= 3 || member.isClosed());
+    assertFalse(member.isClosed());
+    assertTrue(fixture.consumer().health().reason().contains("cannot use its gap store"));
+
+    store.claims = () -> true;
+    ScriptedSubscription next = fixture.broker.nextSubscription();
+    deliver(next, 1);
+    awaitAccepted(next, "1");
+  }
 }

@@ -59,7 +59,8 @@ final class TurnsModel {
 
   private final class Member {
     final HeldMessages held = new HeldMessages();
-    final GapStoreClaims claims = new GapStoreClaims(store, "orders", "billing", clock);
+    final GapStoreClaims claims =
+        new GapStoreClaims(store, "orders", "billing", clock, () -> false);
     final GapDetector detector = new GapDetector("orders", "billing", GRACE);
     final RotatingLanes turns = new RotatingLanes(new InTurns(), detector, claims, held);
     List<InFlightMessage> completed = new ArrayList<>();

@@ -26,6 +26,7 @@ import io.bowline.consumer.engine.failure.FailureHandler;
 import io.bowline.consumer.engine.failure.FailurePolicy;
 import io.bowline.consumer.engine.failure.FailureRules;
 import io.bowline.consumer.engine.failure.ParkedKeys;
+import io.bowline.consumer.engine.gap.NeededGapStore;
 import io.bowline.consumer.engine.handling.Diversion;
 import io.bowline.consumer.engine.handling.Diversions;
 import io.bowline.consumer.engine.handling.HandleObservations;
@@ -98,7 +99,8 @@ public final class ConsumerAssembly {
             settings.retry(), settings.failures(), settings.deadLetterTopic() != null);
     Gate gate = gate(clock, threads);
     ConsumerHold hold = hold(checks);
-    HealthMonitor monitor = monitor(clock, gate, stored, hold);
+    StoreWatch stores = new StoreWatch(who(), settings.group(), broker.machine());
+    HealthMonitor monitor = monitor(clock, gate, stored, hold, stores);
     ConsumerMeters meters = meters(monitor);
     meters.age(clock);
     meters.waitingLanes(monitor::fencedLanes);
@@ -122,6 +124,7 @@ public final class ConsumerAssembly {
                 gate,
                 meters,
                 monitor);
+    watch(stores, retries, checks);
     EarlyMessages early = new EarlyMessages(broker, settings.group(), steps);
     KeyQueueRunner worker =
         new KeyQueueRunner(
@@ -141,6 +144,7 @@ public final class ConsumerAssembly {
             parked,
             copies,
             early,
+            stores,
             gate,
             monitor,
             meters,
@@ -215,6 +219,14 @@ public final class ConsumerAssembly {
     return new KeyQueueRunner.Stages(diversions, batching, hooks, failures);
   }
 
+  private void watch(StoreWatch watch, @Nullable LongRetries retries, HandlerChecks checks) {
+    NeededGapStore.of(settings.gaps()).ifPresent(watch::add);
+    if (retries != null) {
+      watch.add(retries.needed());
+    }
+    checks.forEachDatabase(watch::add);
+  }
+
   private Gate gate(SteadyClock clock, HandlerThreads threads) {
     double perSecond = settings.perSecond();
     CircuitBreaker breaker = settings.breaker();
@@ -228,13 +240,18 @@ public final class ConsumerAssembly {
   }
 
   private HealthMonitor monitor(
-      SteadyClock clock, Gate gate, @Nullable StoreAssembly stored, ConsumerHold hold) {
+      SteadyClock clock,
+      Gate gate,
+      @Nullable StoreAssembly stored,
+      ConsumerHold hold,
+      StoreWatch stores) {
     long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.perSecond())));
     long stuck = SteadyClock.nanos(settings.stuckAfter());
     Supplier<List<String>> outside =
         () -> {
           List<String> reasons = new ArrayList<>(lostConnections());
           hold.reason().ifPresent(reasons::add);
+          stores.reason().ifPresent(reasons::add);
           if (stored != null) {
             reasons.addAll(stored.reasons(HealthMonitor.standstill(stuck)));
           }

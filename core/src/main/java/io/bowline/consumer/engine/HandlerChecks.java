@@ -5,6 +5,7 @@ import io.bowline.consumer.Postponed;
 import io.bowline.consumer.engine.held.Call;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.CurrentCall;
+import io.bowline.engine.NeededStore;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.move.engine.PlacementStore;
@@ -12,6 +13,7 @@ import io.bowline.transport.Connected;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +37,7 @@ public final class HandlerChecks {
   private final Map<Object, Runnable> served = new ConcurrentHashMap<>();
 
   private final OncePerMinute warnings = new OncePerMinute();
+  private Consumer<NeededStore> databases = store -> {};
   private boolean closed;
 
   /**
@@ -57,6 +60,14 @@ public final class HandlerChecks {
 
   Optional<PlacementStore> placements() {
     return PlacementStore.of(handler);
+  }
+
+  /** Reports the database of each inbox or version guard, as soon as it is known. */
+  synchronized void forEachDatabase(Consumer<NeededStore> listener) {
+    databases = listener;
+    if (handler instanceof OfOneGroup bound) {
+      listener.accept(bound.database());
+    }
   }
 
   private String who() {
@@ -103,6 +114,7 @@ public final class HandlerChecks {
               + " another group",
           shared);
     }
+    databases.accept(hidden.database());
     mismatch(hidden)
         .filter(why -> warnings.allows("hidden"))
         .ifPresent(

@@ -10,6 +10,7 @@ import io.bowline.consumer.engine.failure.EarlyMessages;
 import io.bowline.consumer.engine.failure.ParkedKeys;
 import io.bowline.consumer.engine.gap.ConsumerGaps;
 import io.bowline.consumer.engine.gap.GapTracker;
+import io.bowline.consumer.engine.gap.NeededGapStore;
 import io.bowline.consumer.engine.gap.WatermarkLog;
 import io.bowline.consumer.engine.handling.HandlerThreads;
 import io.bowline.consumer.engine.health.ConsumerMeters;
@@ -24,6 +25,7 @@ import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.consumer.engine.held.LaneRooms;
 import io.bowline.consumer.engine.held.RunnableMessages;
 import io.bowline.consumer.engine.held.UnfinishedMessages;
+import io.bowline.engine.NeededStore;
 import io.bowline.machine.Machine;
 import io.bowline.report.SentLog;
 import io.bowline.retry.SteadyClock;
@@ -42,7 +44,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,10 +73,12 @@ final class PollLoop implements LaneAssignments.Settler {
   private final LaneRooms rooms;
   private final EarlierDeliveries earlier;
   private final GapTracker gaps;
+  private final Optional<NeededStore> gapStore;
 
   private final LaneAssignments lanes;
   private final KeyQueueRunner worker;
   private final Gate gate;
+  private final StoreWatch stores;
   private final HealthMonitor monitor;
   private final ConsumerMeters meters;
   private final HeldBacklog heldBacklog;
@@ -97,6 +103,14 @@ final class PollLoop implements LaneAssignments.Settler {
   private boolean abandoned;
   private long settled;
 
+  /** Whether a message that was wanted has been acknowledged in this iteration. */
+  private boolean moved;
+
+  /**
+   * The deliveries that are being passed to their {@link Arrival}, or for which that has failed.
+   */
+  private List<Delivery> arriving = List.of();
+
   /** Every wait for handlers ends by then. */
   private Instant leaveBy = Instant.MAX;
 
@@ -108,6 +122,7 @@ final class PollLoop implements LaneAssignments.Settler {
       @Nullable ParkedKeys parked,
       List<DeadLetterSender> copies,
       EarlyMessages early,
+      StoreWatch stores,
       Gate gate,
       HealthMonitor monitor,
       ConsumerMeters meters,
@@ -128,12 +143,15 @@ final class PollLoop implements LaneAssignments.Settler {
             settings.maxBytes(),
             settings.concurrency(),
             shared.worker.largestBatch());
-    this.gaps = new GapTracker(lost, held);
+    this.gapStore = NeededGapStore.of(settings.gaps());
+    this.gaps =
+        new GapTracker(lost, held, () -> gapStore.filter(shared.stores::isSilent).isPresent());
     MisplacedMessages misplaced = new MisplacedMessages(shared.meters);
     this.lanes = new LaneAssignments(settings, held, gaps, misplaced, this);
     this.runnable = new RunnableMessages(settings.concurrency());
     this.worker = shared.worker;
     this.gate = shared.gate;
+    this.stores = shared.stores;
     this.monitor = shared.monitor;
     this.meters = shared.meters;
     this.heldBacklog = shared.backlog.heldBacklog();
@@ -185,8 +203,12 @@ final class PollLoop implements LaneAssignments.Settler {
     }
   }
 
-  /** One iteration: acknowledges finished messages, polls as many as fit, reports gaps. */
-  void turn() {
+  /**
+   * One iteration: acknowledges finished messages, polls as many as fit, reports gaps.
+   *
+   * @return a store that this member is cut off from, if it should leave its lanes to others
+   */
+  Optional<NeededStore> turn() {
     settle(finished.takeAll(), savesLater());
     int room = room();
     boolean allPaused = room == 0 || rooms.areAllPaused(lanes.owned());
@@ -204,10 +226,37 @@ final class PollLoop implements LaneAssignments.Settler {
     }
     take(deliveries);
     gaps.report();
-    if (monitor.turned(held, settled, subscription)) {
-      meters.seen(held);
-      heldBacklog.update(held, holdsLanesAlone ? lanes.owned() : 0, settled);
+    if (moved || held.messages() == 0 || gate.isPaused()) {
+      moved = false;
+      stores.moved();
     }
+    if (!monitor.turned(held, settled, subscription)) {
+      return Optional.empty();
+    }
+    meters.seen(held);
+    heldBacklog.update(held, holdsLanesAlone ? lanes.owned() : 0, settled);
+    return stores.lost(this::standstill).filter(lost -> mayReturnMessages() && mayStayAway());
+  }
+
+  private NeededStore.Standstill standstill() {
+    return new NeededStore.Standstill(
+        held.list().stream().anyMatch(InFlightMessage::isRunning),
+        held.unsavedLanes(),
+        lane -> rooms.applyAsInt(lane) == 0 || pausing.laneLimit(lane).isPresent());
+  }
+
+  /**
+   * Where a broker may limit deliveries, an outage returns a message only once. Otherwise it would
+   * pass from member to member if all are cut off.
+   */
+  private boolean mayReturnMessages() {
+    return (holdsLanesAlone && prefetching.isEmpty())
+        || Stream.concat(arriving.stream(), held.list().stream().map(one -> one.delivery))
+            .allMatch(delivery -> delivery.attempt() == 1);
+  }
+
+  private boolean mayStayAway() {
+    return prefetching.map(Prefetching::mayStayAway).orElse(true);
   }
 
   private int room() {
@@ -300,7 +349,9 @@ final class PollLoop implements LaneAssignments.Settler {
   private void take(List<Delivery> deliveries) {
     if (!deliveries.isEmpty()) {
       pollWait.delivered();
+      arriving = deliveries;
       arrival.take(deliveries, subscription);
+      arriving = List.of();
     }
   }
 
@@ -335,6 +386,7 @@ final class PollLoop implements LaneAssignments.Settler {
     } else if (acknowledge(inFlight)) {
       inFlight.acknowledged = true;
       settled++;
+      moved |= inFlight.ending() != Ending.FILTERED;
       meters.acknowledged(inFlight);
     } else {
       meters.lost();
@@ -367,7 +419,9 @@ final class PollLoop implements LaneAssignments.Settler {
 
   @Override
   public void lostLanes() {
-    monitor.lostLanes();
+    if (stores.reason().isEmpty()) { // otherwise it gave them up, and health says why
+      monitor.lostLanes();
+    }
   }
 
   @Override
@@ -436,15 +490,52 @@ final class PollLoop implements LaneAssignments.Settler {
     }
   }
 
-  /** Abandons the subscription after this failure. */
-  void abandon(Throwable broken) {
+  /**
+   * Abandons the subscription after this failure.
+   *
+   * @param rest waits a moment, and returns false if the consumer is being closed
+   */
+  void abandon(Throwable broken, BooleanSupplier rest) {
+    boolean mayReturn = mayReturnMessages();
+    Optional<NeededStore> failed = gapStore.filter(store -> gaps.couldNotClaim());
+    failed.ifPresent(stores::await);
+    dropAll();
+    monitor.broke(broken, held);
+    failed.ifPresent(store -> whileClosing(() -> awaitClaim(store, mayReturn, rest)));
+    close();
+  }
+
+  /**
+   * Stays in the group until the claim succeeds, or the store counts as lost. Joining anew before
+   * that would only cost a rebalance and a delivery of each message.
+   */
+  private void awaitClaim(NeededStore store, boolean mayReturn, BooleanSupplier rest) {
+    do {
+      stores.await(store);
+      while (stores.isSilent(store)) {
+        monitor.standsBy();
+        if ((stores.isLost(store) && mayReturn && mayStayAway()) || !rest.getAsBoolean()) {
+          return;
+        }
+        subscription.poll(0, Duration.ZERO);
+      }
+    } while (gaps.stillCannotClaim());
+  }
+
+  /** Leaves the group at once, since nothing can be finished without this store. */
+  void leaveWithout(NeededStore lost) {
+    stores.await(lost);
+    dropAll();
+    monitor.standsBy();
+    close();
+  }
+
+  private void dropAll() {
     closed = true;
     abandoned = true;
     lanes.lost(Set.copyOf(held.lanes()));
-    monitor.broke(broken, held);
     meters.seen(held);
     heldBacklog.update(held, 0, settled);
-    close();
   }
 
   private void close() {

@@ -11,6 +11,7 @@ import io.bowline.consumer.engine.gap.ConsumerGaps;
 import io.bowline.consumer.engine.stored.LongRetries;
 import io.bowline.engine.FilteringConsumer;
 import io.bowline.engine.Names;
+import io.bowline.engine.NeededStore;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.move.engine.ConsumerHold;
@@ -121,7 +122,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       if (loop == null) {
         suspendRetries(true);
       }
-      shared.threads().every(shared.monitor().period(), shared.monitor()::check);
+      shared.threads().every(shared.monitor().period(), this::check);
       if (shared.backlog().isWanted() || shared.meters().on()) {
         shared.backlog().begin(closing);
       }
@@ -134,6 +135,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       started.completeExceptionally(failure);
       return null;
     }
+  }
+
+  private void check() {
+    shared.stores().probe();
+    shared.monitor().check();
   }
 
   private PollLoop join() {
@@ -149,9 +155,12 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     return loop;
   }
 
-  /** Waits while the topic is on another broker; false if the consumer is closed meanwhile. */
+  /**
+   * Waits while a store is cut off or the topic is on another broker; false if the consumer is
+   * closed meanwhile.
+   */
   private boolean awaitRelease() {
-    while (hold.holds(true)) {
+    while (shared.stores().waits() || hold.holds(true)) {
       suspendRetries(true);
       shared.monitor().standsBy();
       if (awaitClosing(STAND_BY)) {
@@ -194,7 +203,12 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   private @Nullable PollLoop turn(PollLoop loop) {
     try {
-      loop.turn();
+      Optional<NeededStore> lost = loop.turn();
+      if (lost.isPresent()) {
+        loop.leaveWithout(lost.get());
+        settledEarlier.addAndGet(loop.settled());
+        return rejoined();
+      }
       if (!hold.holds(shared.monitor().heldMessages() == 0)) {
         return loop;
       }
@@ -208,7 +222,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
                   + " the group is joined anew",
               settings.group(),
               settings.topic());
-      loop.abandon(broken);
+      loop.abandon(broken, () -> !awaitClosing(REJOIN.first()));
       settledEarlier.addAndGet(loop.settled());
       return rejoined();
     }
@@ -281,6 +295,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       shared.copies().forEach(DeadLetterSender::close);
       shared.early().close();
       hold.close();
+      shared.stores().close();
       log.info("Consumer {} of {} closed: {}", settings.group(), settings.topic(), report);
       shared.monitor().closed();
       shared.meters().close();

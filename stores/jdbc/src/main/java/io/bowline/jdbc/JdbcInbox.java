@@ -6,6 +6,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.CurrentCall;
+import io.bowline.engine.NeededStore;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.jdbc.engine.inbox.InboxPurge;
 import io.bowline.jdbc.engine.inbox.InboxRows;
@@ -144,6 +145,11 @@ public final class JdbcInbox implements AutoCloseable {
     @Override
     public Optional<PlacementStore> placements() {
       return Optional.of(inbox.placements);
+    }
+
+    @Override
+    public NeededStore database() {
+      return inbox.run;
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.CurrentCall;
 import io.bowline.engine.Durations;
+import io.bowline.engine.NeededStore;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
@@ -134,6 +135,11 @@ public final class JdbcVersionGuard {
     @Override
     public Optional<PlacementStore> placements() {
       return Optional.of(placements);
+    }
+
+    @Override
+    public NeededStore database() {
+      return run;
     }
 
     @Override

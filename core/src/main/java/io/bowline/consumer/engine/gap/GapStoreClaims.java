@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +39,7 @@ public final class GapStoreClaims {
   private final String topic;
   private final String group;
   private final SteadyClock clock;
+  private final BooleanSupplier silent;
   private final Map<Integer, Claim> claims = new HashMap<>();
   private final Map<Integer, List<ChainState>> unsaved = new HashMap<>();
   private final Set<Integer> refused = new HashSet<>();
@@ -46,7 +48,16 @@ public final class GapStoreClaims {
   private long failedAt;
   private boolean failed;
 
-  public GapStoreClaims(GapStore store, String topic, String group, SteadyClock clock) {
+  /** The lane of the last call for a single lane, if that has thrown. */
+  @Nullable Integer unanswered;
+
+  /**
+   * @param silent whether the store has not answered its last probe. After a failed save it is not
+   *     called meanwhile, since each call could block the polling thread for a connection timeout
+   */
+  public GapStoreClaims(
+      GapStore store, String topic, String group, SteadyClock clock, BooleanSupplier silent) {
+    this.silent = silent;
     this.store = store;
     this.topic = topic;
     this.group = group;
@@ -68,11 +79,21 @@ public final class GapStoreClaims {
    * @throws RuntimeException if the store fails
    */
   Claim take(int lane) {
+    asks(lane);
     Claim claim = store.claim(new GroupLane(topic, group, lane));
+    unanswered = null;
     claims.put(lane, claim);
     unsaved.remove(lane);
     refused.remove(lane);
     return claim;
+  }
+
+  private void asks(int lane) {
+    unanswered = lane;
+    if (failed && silent.getAsBoolean()) {
+      throw new IllegalStateException(
+          "Lane " + lane + " of " + topic + " cannot be claimed: the gap store does not answer");
+    }
   }
 
   /** Adds states that are to be saved. */
@@ -91,7 +112,7 @@ public final class GapStoreClaims {
 
   /** Saves everything; whether nothing is left. */
   public boolean save() {
-    if (failed && clock.nanos() - failedAt < SAVE_AGAIN_NANOS) {
+    if (failed && (clock.nanos() - failedAt < SAVE_AGAIN_NANOS || silent.getAsBoolean())) {
       return false;
     }
     if (unsaved.isEmpty()) {
@@ -144,11 +165,13 @@ public final class GapStoreClaims {
   public boolean save(Integer lane) {
     Claim claim = claims.get(lane);
     List<ChainState> chains = unsaved.get(lane);
-    if (claim == null || chains == null || store.save(claim, chains)) {
+    asks(lane);
+    boolean saved = claim == null || chains == null || store.save(claim, chains);
+    unanswered = null;
+    if (saved) {
       unsaved.remove(lane);
-      return true;
     }
-    return false;
+    return saved;
   }
 
   /** Whether no other member has claimed the lane since; also true if the store does not answer. */

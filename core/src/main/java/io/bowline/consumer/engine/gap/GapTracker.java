@@ -76,7 +76,7 @@ public final class GapTracker {
   private long ownersCheckedAt;
   private long dismissalsDue;
 
-  public GapTracker(ConsumerGaps gaps, HeldMessages held) {
+  public GapTracker(ConsumerGaps gaps, HeldMessages held, BooleanSupplier storeIsSilent) {
     this.settings = gaps.settings;
     this.clock = gaps.clock;
     this.view = gaps.view;
@@ -88,7 +88,9 @@ public final class GapTracker {
     this.awaited = new LossesAwaitingNumbers(losses, 0);
     GapStore store = settings.store();
     this.claims =
-        store == null ? null : new GapStoreClaims(store, settings.topic(), settings.group(), clock);
+        store == null
+            ? null
+            : new GapStoreClaims(store, settings.topic(), settings.group(), clock, storeIsSilent);
   }
 
   /** Starts as the subscription allows. */
@@ -133,6 +135,25 @@ public final class GapTracker {
   /** Whether processed messages are saved before they are acknowledged. */
   public boolean saves() {
     return saves;
+  }
+
+  /** Whether a failure of the store has kept it from claiming a lane. */
+  public boolean couldNotClaim() {
+    return claims != null && claims.unanswered != null;
+  }
+
+  /** Repeats the claim that has failed, unless its lane has moved on; whether it failed again. */
+  public boolean stillCannotClaim() {
+    Integer lane = claims == null ? null : claims.unanswered;
+    try {
+      if (claims != null && lane != null && (turns != null || ours.contains(lane))) {
+        var unused = claims.take(lane);
+      }
+      return false;
+    } catch (RuntimeException failure) {
+      log.debug("Lane {} of {} still cannot be claimed", lane, settings.topic(), failure);
+      return true;
+    }
   }
 
   public void assigned(Set<Integer> lanes) {

@@ -132,6 +132,11 @@ public final class HeldMessages {
     }
   }
 
+  /** The lanes with finished messages that wait for the gap store. */
+  public List<Integer> unsavedLanes() {
+    return all().stream().filter(lane -> lane.unsaved > 0).map(lane -> lane.lane).toList();
+  }
+
   /** The messages that are still work for handlers. */
   public int unfinished() {
     return messages - unsaved;

@@ -72,6 +72,11 @@ final class KnownLanes {
     known.claimAfterArrival = known.arrived;
   }
 
+  /** For any thread. */
+  List<KnownKeys> all() {
+    return List.copyOf(lanes.values());
+  }
+
   void forgetRevoked() {
     lanes.keySet().removeIf(lane -> !lane.isOpen());
   }

@@ -13,6 +13,7 @@ import io.bowline.consumer.engine.held.ArrivalListener;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.engine.NeededStore;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredKey;
@@ -185,6 +186,11 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   /** The stored messages that are being handled. */
   public List<InFlightMessage> current() {
     return runner.current();
+  }
+
+  /** The store, as something that this member can be cut off from. */
+  public NeededStore needed() {
+    return new NeededRetryStore(parts.state(), lanes);
   }
 
   /** What this member knows of the store. */

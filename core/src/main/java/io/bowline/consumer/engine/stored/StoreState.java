@@ -119,6 +119,10 @@ public final class StoreState {
     }
   }
 
+  boolean answers() {
+    return outage == null && clock.nanos() - SLOW_CALL < callingSince;
+  }
+
   /** The store cannot be reached. */
   void isAway(Throwable failure) {
     Failure before = outage;

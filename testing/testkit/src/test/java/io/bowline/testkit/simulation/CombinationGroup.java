@@ -56,6 +56,10 @@ final class CombinationGroup {
   static final String PARKING = "orders.parked";
   static final int BATCH = 20;
   static final Retry RETRY = Retry.attempts(30).backoff(ofMillis(200), ofSeconds(2));
+
+  /** In place of the name of a method. */
+  private static final String ALL = "*";
+
   private static final int PER_SECOND = 50;
 
   final List<Member> members = new ArrayList<>();
@@ -112,7 +116,7 @@ final class CombinationGroup {
         (proxy, method, values) -> {
           Callable<Object> original = () -> method.invoke(target, values);
           try {
-            return method.getName().equals(name)
+            return name.equals(ALL) || method.getName().equals(name)
                 ? replacement.call(values, original)
                 : original.call();
           } catch (InvocationTargetException thrown) {
@@ -167,7 +171,7 @@ final class CombinationGroup {
     return poll.call();
   }
 
-  private ConsumerBuilder with(Feature feature, ConsumerBuilder builder) {
+  private ConsumerBuilder with(Feature feature, ConsumerBuilder builder, Member member) {
     return switch (feature) {
       case ONE_HANDLER -> builder.concurrency(1);
       case SMALL_MEMORY -> builder.maxInMemory(240, 64 << 20);
@@ -179,11 +183,14 @@ final class CombinationGroup {
       case DEAD_LETTERS -> builder.deadLetters(SimulatedBroker.DEAD);
       case PARK_KEY -> builder.parkKey();
       case ATTEMPT_STORE -> builder.attempts(attempts);
-      case RETRY_STORE -> builder.retryStore(retries, ofMillis(500));
+      case RETRY_STORE -> builder.retryStore(member.retryStore(), ofMillis(500));
       case SMALL_RETRY_STORE -> builder.maxStored(5, 10);
-      case DRAIN_RETRY_STORE -> builder.drainRetryStore(retries);
+      case DRAIN_RETRY_STORE -> builder.drainRetryStore(member.retryStore());
       case DEDUPE -> builder.dedupe(dedupe);
-      case GAP_STORE -> builder.gapStore(gaps).onGap(gap -> ledger.wrong("a false alarm: " + gap));
+      case GAP_STORE ->
+          builder
+              .gapStore(member.linked(GapStore.class, gaps))
+              .onGap(gap -> ledger.wrong("a false alarm: " + gap));
       case RATE_LIMIT -> builder.rateLimit(PER_SECOND);
       case CIRCUIT_BREAKER ->
           builder.circuitBreaker(CircuitBreaker.after(6).backoff(ofMillis(300), ofSeconds(8)));
@@ -227,7 +234,7 @@ final class CombinationGroup {
   final class Member {
     final SimulatedMachine machine = scenario.machine("c" + starts++);
     private final ModelInbox inbox =
-        new ModelInbox(scenario.has(Feature.VERSION_GUARD), this::handle);
+        new ModelInbox(scenario.has(Feature.VERSION_GUARD), this::handle, () -> this.cutOff);
     private final Set<String> runningKeys = new HashSet<>();
 
     /** When the calls of the last 200 ms began. */
@@ -235,12 +242,51 @@ final class CombinationGroup {
 
     private @Nullable ReliableConsumer consumer;
 
+    /** Whether it cannot reach its inbox, its gap store and its retry store. */
+    boolean cutOff;
+
+    int joins;
+
+    /** A store as this member reaches it. */
+    private <T> T linked(Class<T> type, T store) {
+      return replacing(
+          type,
+          store,
+          ALL,
+          (values, original) -> {
+            if (cutOff) {
+              throw new IllegalStateException("The database is cut off");
+            }
+            return original.call();
+          });
+    }
+
+    private RetryStore retryStore() {
+      RetryStore linked =
+          replacing(
+              RetryStore.class,
+              retries,
+              "queues",
+              (values, original) -> linked(RetryQueues.class, (RetryQueues) original.call()));
+      return replacing(
+          RetryStore.class, linked, "keys", (values, original) -> linked(StoredKeys.class, stored));
+    }
+
     ReliableConsumer consumer() {
       return Objects.requireNonNull(consumer);
     }
 
     private void join() {
-      Connected connected = scenario.connected(client(machine), machine).telemetry(telemetry());
+      Transport counted =
+          replacing(
+              Transport.class,
+              client(machine),
+              "subscribe",
+              (values, original) -> {
+                joins++;
+                return original.call();
+              });
+      Connected connected = scenario.connected(counted, machine).telemetry(telemetry());
       ConsumerBuilder builder =
           new ConsumerBuilder(connected, SimulatedBroker.TOPIC, NAME)
               .concurrency(4)
@@ -248,7 +294,7 @@ final class CombinationGroup {
               .stuckAfter(ofSeconds(5))
               .lagEvery(ofSeconds(1));
       for (Feature feature : scenario.features) {
-        builder = with(feature, builder);
+        builder = with(feature, builder, this);
       }
       BatchHandler batches = partner.skipsDuplicates ? inbox : this::handle;
       if (scenario.has(Feature.ASYNC)) {

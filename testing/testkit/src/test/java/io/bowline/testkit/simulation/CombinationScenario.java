@@ -146,6 +146,9 @@ final class CombinationScenario {
       }
       checkMetrics();
       changeOfMembers();
+      if (has(Feature.TWO_MEMBERS)) {
+        lostDatabase();
+      }
       runOn(shop, producer::close);
       group.members.forEach(member -> runOn(member.machine, member.consumer()::close));
       checkDeadLettersAndReport();
@@ -350,6 +353,42 @@ final class CombinationScenario {
     }
     partner.outage = null;
     drain();
+  }
+
+  /** A new member is cut off before it has claimed its lanes, and then all members are. */
+  private void lostDatabase() {
+    ledger.episode("lost databases");
+    CombinationGroup.Member leaving = group.members.remove(0);
+    runOn(leaving.machine, leaving.consumer()::close);
+    group.start();
+    CombinationGroup.Member newest = group.members.get(1);
+    pass(ofSeconds(time.chance(0.5) ? 3 : 0));
+    newest.cutOff = true;
+    sendBurst(12, 12);
+    check(
+        time.run(() -> partner.count(job -> !job.isDone()) == 0, ofSeconds(45)),
+        "a member without its database keeps its lanes");
+    newest.cutOff = false;
+    ordinaryTraffic();
+    pass(ofSeconds(3));
+    check(newest.joins <= 2, "a member without its database joins again and again");
+    ordinaryTraffic();
+
+    group.members.forEach(
+        member -> {
+          member.cutOff = true;
+          member.joins = 0;
+        });
+    sendBurst(12, 12);
+    pass(ofSeconds(45));
+    for (CombinationGroup.Member member : group.members) {
+      check(member.joins == 0, "a member joins during an outage of the database");
+      check(
+          member.consumer().health().status() != Health.Status.STUCK,
+          "an outage of the database asks for a restart");
+      member.cutOff = false;
+    }
+    ordinaryTraffic();
   }
 
   private void checkMetrics() {

@@ -3,8 +3,10 @@ package io.bowline.testkit.simulation;
 
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
+import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.CurrentCall;
+import io.bowline.engine.NeededStore;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
@@ -12,16 +14,19 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * A member's inbox or version guard, as its consumer sees it. The real ones take their time from a
  * database, so they cannot run in virtual time. What they record is kept by the {@link Partner}.
  */
-final class ModelInbox implements Handler, BatchHandler, OfOneGroup {
+final class ModelInbox implements Handler, BatchHandler, OfOneGroup, NeededStore {
   private final boolean guard;
   private final BatchHandler work;
+  private final BooleanSupplier cutOff;
 
-  ModelInbox(boolean guard, BatchHandler work) {
+  ModelInbox(boolean guard, BatchHandler work, BooleanSupplier cutOff) {
+    this.cutOff = cutOff;
     this.guard = guard;
     this.work = work;
   }
@@ -34,6 +39,7 @@ final class ModelInbox implements Handler, BatchHandler, OfOneGroup {
   @Override
   public void handle(List<Received> messages) throws Exception {
     CurrentCall.announce(this, this);
+    probe();
     if (guard) {
       requireNumberOfSender(messages.get(0));
     }
@@ -56,5 +62,27 @@ final class ModelInbox implements Handler, BatchHandler, OfOneGroup {
   @Override
   public Runnable serve(String topic, String group) {
     return () -> {};
+  }
+
+  @Override
+  public NeededStore database() {
+    return this;
+  }
+
+  @Override
+  public String name() {
+    return "database";
+  }
+
+  @Override
+  public void probe() {
+    if (cutOff.getAsBoolean()) {
+      throw new Postponed("The database is cut off");
+    }
+  }
+
+  @Override
+  public boolean explains(Standstill standstill) {
+    return true;
   }
 }

@@ -5,10 +5,12 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.AlreadyClosedException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.rabbitmq.engine.connect.Channels;
 import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
 import io.bowline.rabbitmq.engine.connect.Signal;
 import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
+import io.bowline.transport.TransportException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -49,6 +51,20 @@ final class GroupMembers {
       members = asking.consumerCount(queue);
     }
     return members == 1;
+  }
+
+  /** Whether this queue is known to have several consumers; waits for the answer. */
+  static boolean areSeveral(Connection connection, String queue) {
+    try {
+      Channel asking = Channels.open(connection);
+      try {
+        return asking.consumerCount(queue) > 1;
+      } finally {
+        Channels.abort(asking);
+      }
+    } catch (IOException | ShutdownSignalException | TransportException unknown) {
+      return false;
+    }
   }
 
   /** Whether it has not joined, and may do so now. */

@@ -11,6 +11,7 @@ import io.bowline.rabbitmq.engine.connect.Signal;
 import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
 import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
+import io.bowline.rabbitmq.engine.topology.QueueKind;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.DryRunning;
 import io.bowline.transport.LaneListener;
@@ -132,6 +133,15 @@ public final class RabbitSubscription
   public void beginDryRun() {
     dryRun.enforce();
     letters.beginLook();
+  }
+
+  /** The last member stays: nobody would take over, and a policy may delete unused queues. */
+  @Override
+  public boolean mayStayAway() {
+    Connection connection = consuming.awaitOpen(Duration.ZERO).orElse(null);
+    return connection != null
+        && target.queues().stream().allMatch(QueueKind::outlastsConsumers)
+        && GroupMembers.areSeveral(connection, exclusive ? target.members() : target.queue(0));
   }
 
   private void openAll(Connection connection) throws IOException {

@@ -12,13 +12,18 @@ import java.util.OptionalLong;
  *
  * @param single whether it is known to have a single active consumer
  * @param deadLetters empty unless it is known to have a dead-letter exchange
+ * @param temporary whether it is known to be deleted when it has no consumer
  * @param declaredLimit its argument {@code x-delivery-limit}
  */
 public record QueueKind(
-    Type type, boolean single, Optional<DeadLetterRoute> deadLetters, OptionalLong declaredLimit) {
+    Type type,
+    boolean single,
+    Optional<DeadLetterRoute> deadLetters,
+    boolean temporary,
+    OptionalLong declaredLimit) {
   /** A queue whose arguments cannot be read. */
   static final QueueKind UNKNOWN =
-      new QueueKind(Type.UNKNOWN, false, Optional.empty(), OptionalLong.empty());
+      new QueueKind(Type.UNKNOWN, false, Optional.empty(), false, OptionalLong.empty());
 
   private static final Version V4 = new Version(4, 0, 0);
   private static final Version V4_3 = new Version(4, 3, 0);
@@ -56,6 +61,7 @@ public record QueueKind(
         type,
         Boolean.TRUE.equals(arguments.get("x-single-active-consumer")),
         DeadLetterRoute.of(arguments),
+        arguments.containsKey(ExistingQueue.AUTO_DELETE) || arguments.containsKey("x-expires"),
         arguments.get("x-delivery-limit") instanceof Number limit
             ? OptionalLong.of(limit.longValue())
             : OptionalLong.empty());
@@ -76,6 +82,11 @@ public record QueueKind(
   /** Whether the queue may count the deliveries of a message, and limit them. */
   public boolean counts() {
     return type == Type.QUORUM || type == Type.UNKNOWN;
+  }
+
+  /** Whether its declaration lets it keep messages that a leaving consumer returns once. */
+  public boolean outlastsConsumers() {
+    return type != Type.UNKNOWN && !temporary && declaredLimit.orElse(-1) != 0;
   }
 
   /** Whether its order is promised, and returns can change it: see {@code LaneWindow}. */

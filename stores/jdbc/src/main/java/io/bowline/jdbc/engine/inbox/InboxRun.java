@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.consumer.Postponed;
+import io.bowline.engine.NeededStore;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.inbox.InboxVerdict.Phase;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
@@ -24,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * Calls the handler in the transaction that records the message, by its id or by the number of its
  * key. {@link InboxVerdict} decides what happens after a failure. Thread-safe.
  */
-public final class InboxRun {
+public final class InboxRun implements NeededStore {
   private static final Logger log = LoggerFactory.getLogger(InboxRun.class);
 
   private final Transactions known;
@@ -42,6 +44,9 @@ public final class InboxRun {
   private final TimeLimits limits;
   private final @Nullable ManagedTransactions manager;
   private final LongAdder duplicates = new LongAdder();
+
+  /** How many handlers are running inside their transactions. */
+  private final AtomicInteger working = new AtomicInteger();
 
   /** Records messages in the transaction of their effects. */
   public interface Claim {
@@ -96,6 +101,22 @@ public final class InboxRun {
     this.manager = manager;
     this.timeout = timeout;
     this.limits = TimeLimits.ofHandler(timeout);
+  }
+
+  @Override
+  public String name() {
+    return "database";
+  }
+
+  @Override
+  public void probe() {
+    known.run("Asking for the time", Transaction::now);
+  }
+
+  /** Calls that only wait for a connection count as running for the consumer, but not here. */
+  @Override
+  public boolean explains(Standstill standstill) {
+    return working.get() == 0;
   }
 
   /** How many duplicates were received. */
@@ -386,6 +407,7 @@ public final class InboxRun {
     }
 
     @Nullable Failure handle() {
+      working.incrementAndGet();
       try {
         if (manager != null) {
           check.unobserved();
@@ -399,6 +421,7 @@ public final class InboxRun {
         took = elapsed();
         return threw(thrown);
       } finally {
+        working.decrementAndGet();
         lent.end();
       }
     }

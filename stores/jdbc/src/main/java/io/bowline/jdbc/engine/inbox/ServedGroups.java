@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The running consumers of one inbox or version guard: of each topic, those of one group. */
-public final class ServedGroups implements OfOneGroup {
+public final class ServedGroups {
   private static final Logger log = LoggerFactory.getLogger(ServedGroups.class);
 
   private final String memory;
@@ -35,7 +35,7 @@ public final class ServedGroups implements OfOneGroup {
     this.own = own;
   }
 
-  @Override
+  /** See {@link OfOneGroup#serve}. */
   public synchronized Runnable serve(String topic, String group) {
     for (Served other : running) {
       if (other.topic.equals(topic) && !other.group.equals(group)) {

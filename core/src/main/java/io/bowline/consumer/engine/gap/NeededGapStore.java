@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.gap;
+
+import io.bowline.engine.NeededStore;
+import io.bowline.gap.GapStore;
+import java.util.Optional;
+
+/** The gap store of a consumer, which acknowledges nothing without it. */
+public record NeededGapStore(GapStore store, String topic, String group) implements NeededStore {
+  /** Empty without a gap store. */
+  public static Optional<NeededStore> of(GapSettings settings) {
+    return Optional.ofNullable(settings.store())
+        .map(store -> new NeededGapStore(store, settings.topic(), settings.group()));
+  }
+
+  @Override
+  public String name() {
+    return "gap store";
+  }
+
+  /** Reads a group that has no state. A claim would take a lane from its owner. */
+  @Override
+  public void probe() {
+    var unused = store.read(topic, group + ".probe");
+  }
+
+  /** Handlers work without it until a lane is full, and would stop if all members left before. */
+  @Override
+  public boolean explains(Standstill standstill) {
+    return !standstill.handling()
+        && standstill.unsaved().stream().anyMatch(standstill.full()::test);
+  }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.stored;
+
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.NeededStore;
+
+/**
+ * The retry store of a consumer. Healthy keys do not need it, and would stop if all members left
+ * during an outage. So it explains a standstill only if a whole lane waits for it.
+ */
+record NeededRetryStore(StoreState state, KnownLanes lanes) implements NeededStore {
+  @Override
+  public String name() {
+    return "retry store";
+  }
+
+  /** The store's own thread asks it all the time. */
+  @Override
+  public void probe() {
+    if (!state.answers()) {
+      throw new IllegalStateException("The retry store has not answered its last call");
+    }
+  }
+
+  @Override
+  public boolean explains(Standstill standstill) {
+    return !standstill.handling()
+        && lanes.all().stream()
+            .anyMatch(known -> waits(known, standstill.full().test(known.lane.lane)));
+  }
+
+  private static boolean waits(KnownKeys known, boolean full) {
+    for (InFlightMessage message = known.lane.oldest(); message != null; message = message.next) {
+      if (message.awaitsStore && (full || !known.cover(message))) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

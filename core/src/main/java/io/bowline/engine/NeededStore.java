@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine;
+
+import java.util.List;
+import java.util.function.IntPredicate;
+
+/** A store without which a consumer cannot finish its messages. Thread-safe. */
+public interface NeededStore {
+  /** What it is, as in "cannot use its gap store". */
+  String name();
+
+  /**
+   * Makes a request that changes nothing. It may wait for as long as the store's other calls do.
+   *
+   * @throws RuntimeException if the store did not answer
+   */
+  void probe();
+
+  /**
+   * Whether an outage of this store explains why the consumer finishes nothing. Running handlers
+   * speak against that: they may be slow, and hold all connections. For the polling thread.
+   */
+  boolean explains(Standstill standstill);
+
+  /**
+   * The state of a consumer that finishes nothing.
+   *
+   * @param handling whether a handler is running
+   * @param unsaved the lanes whose finished messages wait for the gap store
+   * @param full which lanes can take no more messages
+   */
+  record Standstill(boolean handling, List<Integer> unsaved, IntPredicate full) {}
+}
