@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
@@ -374,6 +375,32 @@ class ConsumerRetryStoreTest {
         () ->
             registry.get("bowline.consumer.acknowledged").counter().count() == 2
                 && registry.get("bowline.retrystore.keys").gauge().value() == 0);
+  }
+
+  @Test
+  void lanesThatAreClaimedTogetherShareOneSearchForMovedKeys() {
+    CompletableFuture<Void> arrived = new CompletableFuture<>();
+    fixture.store.before =
+        (method, arguments) -> {
+          if (method.equals("claim")) {
+            arrived.join();
+          }
+        };
+    Member member = fixture.start();
+    member
+        .broker()
+        .inPoll(
+            () -> {
+              for (int lane = 0; lane < 20; lane++) {
+                member.broker().deliver(lane, "k" + lane, "m" + lane, Map.of());
+              }
+            })
+        .join();
+    member.broker().inPoll(() -> arrived.complete(null)).join();
+    member.awaitAccepted(20);
+    assertEquals(20, fixture.store.calls("claim"));
+    // The store's thread may have begun a round while the lanes were being added.
+    assertTrue(fixture.store.calls("entered") <= 2, fixture.store.calls("entered") + " searches");
   }
 
   @Test

@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static io.bowline.jdbc.RetryFixture.DUE;
 import static io.bowline.jdbc.RetryFixture.messages;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,6 +15,7 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
+import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.testkit.Patience;
@@ -21,7 +23,11 @@ import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -62,6 +68,23 @@ final class JdbcRetryStoreTest {
     assertEquals(List.of("2"), store.ids("a"));
     store.finish(store.lease(2));
     assertEquals(0, store.keys.summary().keys());
+  }
+
+  @Test
+  void theKeysOfManyLanesAreReadWithFewStatements() {
+    RetryQueues queues = JdbcRetryStore.in(fixture.database).queues(fixture.topic, "billing");
+    Map<Integer, Long> versions = new HashMap<>();
+    for (int lane = 0; lane < 40; lane++) {
+      queues.claim(lane);
+      queues.append(lane, OptionalLong.empty(), List.of(messages("k" + lane, DUE, "1")));
+      versions.put(lane, RetryQueues.NO_VERSION);
+    }
+    SteppedSource twentieth = new SteppedSource(fixture.database, 20, connection -> {});
+    var read =
+        JdbcRetryStore.in(twentieth.source()).queues(fixture.topic, "billing").entered(versions);
+    assertFalse(twentieth.wasReached());
+    assertEquals(versions.keySet(), read.keySet());
+    read.forEach((lane, stored) -> assertEquals(Set.of("k" + lane), stored.keys()));
   }
 
   /** The rows come back, as if their member had died before it deleted them. */

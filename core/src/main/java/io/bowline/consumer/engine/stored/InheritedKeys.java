@@ -4,6 +4,7 @@ package io.bowline.consumer.engine.stored;
 import io.bowline.message.Lanes;
 import io.bowline.message.engine.KeyBytes;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -47,24 +48,37 @@ final class InheritedKeys {
     return loadedAfter != fences.get();
   }
 
-  void load(StrayKeys strays) {
-    int asked = fences.get();
-    int count = lanes > lane ? lanes : 0;
+  /** Loads the keys of several lanes with one request. */
+  static void load(List<InheritedKeys> all, StrayKeys strays) {
+    // Noted first: a fence that is passed during the request needs another one.
+    int[] asked = all.stream().mapToInt(one -> one.fences.get()).toArray();
+    Map<Integer, Set<String>> stored = Map.of();
+    int loadedFor = -1;
+    for (int i = 0; i < asked.length; i++) {
+      InheritedKeys one = all.get(i);
+      int count = one.lanes > one.lane ? one.lanes : 0;
+      if (count != loadedFor) {
+        stored = strays.load(count);
+        loadedFor = count;
+      }
+      one.take(stored, count, asked[i]);
+    }
+  }
+
+  private void take(Map<Integer, Set<String>> strays, int count, int asked) {
     Map<Integer, Set<String>> loaded = new TreeMap<>(Comparator.reverseOrder());
-    strays
-        .load(count)
-        .forEach(
-            (other, stored) -> {
-              // Another client's partitioner may have moved any key of a parent here.
-              boolean any = count == 0 || descendsFrom(other, count);
-              Set<String> moved = ConcurrentHashMap.newKeySet();
-              stored.stream()
-                  .filter(key -> any || KeyBytes.mayBeBinary(key) || Lanes.of(key, count) == lane)
-                  .forEach(moved::add);
-              if (other != lane && !moved.isEmpty()) {
-                loaded.put(other, moved);
-              }
-            });
+    strays.forEach(
+        (other, stored) -> {
+          // Another client's partitioner may have moved any key of a parent here.
+          boolean any = count == 0 || descendsFrom(other, count);
+          Set<String> moved = ConcurrentHashMap.newKeySet();
+          stored.stream()
+              .filter(key -> any || KeyBytes.mayBeBinary(key) || Lanes.of(key, count) == lane)
+              .forEach(moved::add);
+          if (other != lane && !moved.isEmpty()) {
+            loaded.put(other, moved);
+          }
+        });
     keys = loaded.isEmpty() ? Map.of() : loaded;
     loadedAfter = asked;
   }

@@ -100,10 +100,10 @@ final class KnownLanes {
     List<KnownKeys> claimed =
         all.stream().filter(known -> known.claimed && known.lane.isOpen()).toList();
     refresh(claimed.stream().filter(KnownKeys::isOutdated).toList(), false);
-    for (KnownKeys known : claimed) {
-      if (known.inherited.isOutdated()) {
-        state.attempt("load the keys of the retry store", () -> known.inherited.load(strays));
-      }
+    List<InheritedKeys> outdated =
+        claimed.stream().map(known -> known.inherited).filter(InheritedKeys::isOutdated).toList();
+    if (!outdated.isEmpty()) {
+      state.attempt("load the keys of the retry store", () -> InheritedKeys.load(outdated, strays));
     }
     if (clock.nanos() - prunedAt >= PRUNE_INTERVAL) {
       prunedAt = clock.nanos();

@@ -11,6 +11,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +50,9 @@ public final class KeyRows {
   private static final String ENTERED =
       "select whole_key from bowline_retry_key where lane_key = ? and entered > ?"
           + " and whole_key is not null";
+  private static final String OF_LANES =
+      "select lane, whole_key from bowline_retry_key where lane_key in (%s) and whole_key is not"
+          + " null";
   private static final String INSERT =
       "insert into bowline_retry_key (" + TABLE.columns() + ") values (?" + ", ?".repeat(13) + ")";
   private static final String UPDATE =
@@ -109,6 +114,21 @@ public final class KeyRows {
     return Set.copyOf(
         transaction.list(
             ENTERED, row -> WholeText.read(row.getBytes(1)), group.laneKey(lane), after));
+  }
+
+  /** All keys of these lanes, by lane. */
+  static Map<Integer, Set<String>> ofLanes(
+      Transaction transaction, Group group, List<Integer> lanes) throws SQLException {
+    Map<Integer, Set<String>> keys = new HashMap<>();
+    List<byte[]> laneKeys = lanes.stream().map(group::laneKey).toList();
+    IdList.list(
+            transaction,
+            OF_LANES,
+            row -> Map.entry(row.getInt(1), WholeText.read(row.getBytes(2))),
+            laneKeys)
+        .forEach(
+            row -> keys.computeIfAbsent(row.getKey(), lane -> new HashSet<>()).add(row.getValue()));
+    return keys;
   }
 
   static void insert(Transaction transaction, Group group, int lane, List<Created> created)

@@ -62,14 +62,33 @@ public final class MemberCalls implements RetryQueues {
         "Reading the new keys of " + group,
         transaction -> {
           Map<Integer, LaneKeys> newer = new HashMap<>();
+          List<Lane> whole = new ArrayList<>();
           for (Lane lane : LaneRows.all(transaction, group)) {
             long known = versions.getOrDefault(lane.number(), Long.MAX_VALUE);
-            if (lane.version() > known) {
+            if (known == NO_VERSION) {
+              whole.add(lane);
+            } else if (lane.version() > known) {
               newer.put(lane.number(), keys(transaction, lane, known));
             }
           }
+          if (!whole.isEmpty()) {
+            newer.putAll(allKeys(transaction, whole));
+          }
           return newer;
         });
+  }
+
+  private Map<Integer, LaneKeys> allKeys(Transaction transaction, List<Lane> lanes)
+      throws SQLException {
+    transaction.useIndexes();
+    Map<Integer, Set<String>> keys =
+        KeyRows.ofLanes(transaction, group, lanes.stream().map(Lane::number).toList());
+    Map<Integer, LaneKeys> all = new HashMap<>();
+    for (Lane lane : lanes) {
+      Set<String> ofLane = keys.getOrDefault(lane.number(), Set.of());
+      all.put(lane.number(), new LaneKeys(lane.claim(), lane.version(), ofLane));
+    }
+    return all;
   }
 
   @Override
