@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import io.bowline.engine.CurrentCall;
 import io.bowline.message.Received;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +26,8 @@ record MessageFilter(@Nullable Predicate<Received> wanted) {
     return message -> {
       if (test.test(message)) {
         handler.handle(message);
+      } else {
+        CurrentCall.skipped();
       }
     };
   }
@@ -34,8 +37,13 @@ record MessageFilter(@Nullable Predicate<Received> wanted) {
     if (test == null) {
       return handler;
     }
-    return message ->
-        test.test(message) ? handler.handle(message) : CompletableFuture.completedFuture(null);
+    return message -> {
+      if (test.test(message)) {
+        return handler.handle(message);
+      }
+      CurrentCall.skipped();
+      return CompletableFuture.completedFuture(null);
+    };
   }
 
   BatchHandler beforeBatches(BatchHandler handler) {
@@ -47,6 +55,8 @@ record MessageFilter(@Nullable Predicate<Received> wanted) {
       List<Received> passed = messages.stream().filter(test).toList();
       if (!passed.isEmpty()) {
         handler.handle(passed);
+      } else {
+        CurrentCall.skipped();
       }
     };
   }

@@ -14,6 +14,8 @@ public final class CurrentCall {
   public interface Checks {
     void announce(OfOneGroup handler, Object owner);
 
+    void skipped();
+
     boolean wouldSkip(String topic, String id, @Nullable String tag);
 
     boolean readsFrom(String address);
@@ -36,6 +38,14 @@ public final class CurrentCall {
     Checks checks = CURRENT.get();
     if (checks != null) {
       checks.announce(handler, owner);
+    }
+  }
+
+  /** No message has reached the user's handler, so a success says nothing about an outage. */
+  public static void skipped() {
+    Checks checks = CURRENT.get();
+    if (checks != null) {
+      checks.skipped();
     }
   }
 

@@ -45,13 +45,13 @@ record CallHooks(
    * @throws AttemptsExhausted if the store has counted enough attempts
    */
   boolean mayCall(Call call) {
-    call.duplicate =
+    call.skipped =
         (call.size() == 1 && earlier.wasHandled(call.first.delivery))
             || (claims != null && !claims.mayCall(call.first));
-    if (attempts != null && !call.duplicate) {
+    if (attempts != null && !call.skipped) {
       attempts.begin(call);
     }
-    return !call.duplicate;
+    return !call.skipped;
   }
 
   /**

@@ -136,6 +136,11 @@ public final class HandlerChecks {
       }
 
       @Override
+      public void skipped() {
+        call.skipped = true;
+      }
+
+      @Override
       public boolean readsFrom(String address) {
         return broker.config().address().toString().equals(address);
       }

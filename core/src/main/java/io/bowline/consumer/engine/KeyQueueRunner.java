@@ -268,7 +268,7 @@ final class KeyQueueRunner {
     call.queue.failing = failure != null;
     if (failure == null) {
       call.finish();
-      if (batching != null && !call.duplicate) {
+      if (batching != null && !call.skipped) {
         batching.succeeded();
       }
     } else if (call.first.lane.isOpen()) {

@@ -270,7 +270,7 @@ public final class Gate {
       boolean closed = circuit.isClosed();
       if (failure != null) {
         counts = failed(circuit, call, failure);
-      } else if (!call.duplicate) {
+      } else if (!call.skipped) {
         failures.succeeded(call);
         circuit.succeeded(probe == call);
       }

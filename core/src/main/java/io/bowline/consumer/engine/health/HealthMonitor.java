@@ -332,11 +332,18 @@ public final class HealthMonitor {
             new HealthSnapshot.Loop(phase, turned, triedToJoin, settledAt, trouble),
             held,
             new HealthSnapshot.Calls(failures.get(), latest.type, latest.store, postponed),
-            gate.state(),
+            gateState(),
             outside.get(),
             flow,
             (int) recent);
     return diagnosis.of(snapshot, now);
+  }
+
+  /** A circuit stays open without messages to probe with, but then it holds nothing back. */
+  private Gate.State gateState() {
+    Gate.State state = gate.state();
+    boolean idle = failures.get() == 0 && heldMessages == 0 && !anyWaitsOutside.getAsBoolean();
+    return idle ? new Gate.State(state.paused(), null, state.open()) : state;
   }
 
   private boolean isNews(Status status) {

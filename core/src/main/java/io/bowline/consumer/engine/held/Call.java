@@ -20,8 +20,8 @@ public final class Call {
   private List<InFlightMessage> messages;
   private List<KeyQueue> joined = List.of();
 
-  /** Whether the handler was not needed, since the message had been processed before. */
-  public boolean duplicate;
+  /** Whether the handler was not needed, since the messages were duplicates or unwanted. */
+  public boolean skipped;
 
   /** How many failures the circuit breaker had seen when the call was admitted. */
   public long failuresBefore;

@@ -292,7 +292,7 @@ class GateTest {
     now = 10 * SECOND;
     Call skipped = call(lane);
     assertTrue(asks(gate, skipped, "skipped"));
-    skipped.duplicate = true;
+    skipped.skipped = true;
     gate.ended(skipped, null);
     assertTrue(asks(gate, "the next probe"));
     assertFalse(asks(gate, "another"));

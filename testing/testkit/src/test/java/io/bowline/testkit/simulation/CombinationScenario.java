@@ -161,7 +161,10 @@ final class CombinationScenario {
   private void ordinaryTraffic() {
     sendBurst(8, 8);
     drain();
-    await(() -> group.consumers().stream().allMatch(CombinationScenario::isUp), "health is UP");
+    check(
+        time.run(
+            () -> group.consumers().stream().allMatch(CombinationScenario::isUp), ofMinutes(1)),
+        "health stays " + group.consumers().stream().map(ReliableConsumer::health).toList());
   }
 
   private static boolean isUp(ReliableConsumer consumer) {

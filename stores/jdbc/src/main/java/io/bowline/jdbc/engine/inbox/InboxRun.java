@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.consumer.Postponed;
+import io.bowline.engine.CurrentCall;
 import io.bowline.engine.NeededStore;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.inbox.InboxVerdict.Phase;
@@ -253,6 +254,7 @@ public final class InboxRun implements NeededStore {
     }
     int skipped = task.messages.size() - fresh.size();
     if (fresh.isEmpty()) {
+      CurrentCall.skipped();
       return commit(connection, kind, skipped);
     }
     Call call = new Call(connection, kind, fresh, task);
@@ -306,6 +308,9 @@ public final class InboxRun implements NeededStore {
     try {
       by.run(limits.network(), work);
       duplicates.add((long) task.messages.size() - work.fresh.size());
+      if (work.fresh.isEmpty()) {
+        CurrentCall.skipped();
+      }
       return null;
     } catch (Throwable thrown) { // as from a handler
       Failure failure = work.failure(thrown);
