@@ -169,7 +169,7 @@ public final class GroupLetters {
 
   private Ending writeBack(ReplayRun.Start start, ReplayTally tally) {
     try (LetterSender sender = new LetterSender(broker, selection, tally)) {
-      return new ReplayRun(broker, limits, selection, sender, start, tally, progress)
+      return new ReplayRun(broker, limits, time, selection, sender, start, tally, progress)
           .run(time.left());
     }
   }

@@ -30,7 +30,7 @@ final class MemberCursor implements BacklogCursor, LaneListener {
   private static final int BATCH = 8;
 
   private final ReplayLimits limits;
-  private final RunTime time;
+  private final GroupReader reader;
   private final Countdown countdown;
   private final Subscription subscription;
   private final List<Loss> losses = new ArrayList<>();
@@ -40,8 +40,6 @@ final class MemberCursor implements BacklogCursor, LaneListener {
   private final Map<InLane, Integer> returned = new HashMap<>();
 
   private final Map<InLane, Integer> repeats = new HashMap<>();
-  private long lastHeard;
-  private boolean polled;
 
   private record InLane(int lane, String id) {}
 
@@ -52,13 +50,12 @@ final class MemberCursor implements BacklogCursor, LaneListener {
       RunTime time,
       Countdown countdown) {
     this.limits = limits;
-    this.time = time;
     this.countdown = countdown;
     this.subscription =
         transport.subscribe(
             new SubscriptionSpec(selection.topic(), selection.reader(), limits.maxUnacknowledged()),
             this);
-    this.lastHeard = time.now();
+    this.reader = new GroupReader(subscription, limits, time, countdown);
     try {
       subscription.capability(DryRunning.class).ifPresent(DryRunning::beginDryRun);
     } catch (RuntimeException refused) {
@@ -83,8 +80,8 @@ final class MemberCursor implements BacklogCursor, LaneListener {
     requireMore(room);
     prefetching.ifPresent(ahead -> ahead.reportDemand(true, Set.copyOf(lanes)));
     List<Delivery> fresh = new ArrayList<>();
-    for (Delivery delivery : subscription.poll(room, wait)) {
-      lastHeard = time.now();
+    for (Delivery delivery : reader.poll(room, wait)) {
+      reader.progressed();
       InLane letter = new InLane(delivery.lane(), delivery.asReceived().id());
       if (repeats.getOrDefault(letter, 0) > 0) {
         repeats.merge(letter, -1, Integer::sum);
@@ -94,7 +91,6 @@ final class MemberCursor implements BacklogCursor, LaneListener {
         fresh.add(delivery);
       }
     }
-    polled = true;
     return fresh;
   }
 
@@ -102,7 +98,7 @@ final class MemberCursor implements BacklogCursor, LaneListener {
     if (room == 0) {
       throw incomplete("no more are read without acknowledging them");
     }
-    if (countdown.isKnown() && time.hasPassed(lastHeard, limits.quiet())) {
+    if (countdown.isKnown() && reader.isSilentFor(limits.quiet())) {
       Optional<String> limit =
           lanes.stream()
               .map(Capabilities.lanePausing(subscription)::laneLimit)
@@ -111,7 +107,7 @@ final class MemberCursor implements BacklogCursor, LaneListener {
       if (limit.isPresent()) {
         throw incomplete("a lane delivers no more without acknowledgements, as " + limit.get());
       }
-      if (time.hasPassed(lastHeard, limits.takeoverTimeout())) {
+      if (reader.isOverdue()) {
         throw incomplete(subscription.readFailure().orElse("another reader may hold the rest"));
       }
     }
@@ -125,13 +121,11 @@ final class MemberCursor implements BacklogCursor, LaneListener {
             .formatted(countdown.passed(), of, why));
   }
 
-  /** A queue that cannot be read may be counted as empty, so at least one poll must work. */
   @Override
   public boolean isAtEnd() {
-    if (countdown.isKnown()) {
-      return polled && countdown.isReached(lane -> false) && subscription.readFailure().isEmpty();
-    }
-    return time.hasPassed(lastHeard, lanes.isEmpty() ? limits.arrivalTimeout() : limits.quiet());
+    return countdown.isKnown()
+        ? reader.isCountedOut(lane -> false)
+        : reader.isQuiet(lanes.isEmpty());
   }
 
   @Override
@@ -147,7 +141,7 @@ final class MemberCursor implements BacklogCursor, LaneListener {
   @Override
   public void assigned(Set<Integer> fresh) {
     lanes.addAll(fresh);
-    lastHeard = time.now();
+    reader.progressed();
   }
 
   @Override

@@ -52,9 +52,6 @@ final class ReplayRun implements LaneListener {
   /** After this silence the broker is assumed to deliver no more without acknowledgements. */
   private static final Duration READ_AHEAD_PAUSE = Duration.ofSeconds(3);
 
-  /** A poll asks for about so many bytes, by the largest letter so far. */
-  private static final int POLL_BYTES = 4 << 20;
-
   private static final Duration RECOUNT_PAUSE = Duration.ofSeconds(1);
   private static final Duration IDLE_WAIT = RunTime.IDLE_WAIT;
   private static final Duration BUSY_WAIT = Duration.ofMillis(10);
@@ -76,14 +73,12 @@ final class ReplayRun implements LaneListener {
   private final Rotation rotation = new Rotation();
   private final int readAhead;
   private final Subscription subscription;
-  private long lastProgress;
-  private boolean heard;
+  private final GroupReader reader;
   private boolean completing;
   private boolean givenUp;
   private boolean interrupted;
   private boolean closing;
   private int chosen;
-  private int largest;
   private long writtenBack;
   private long countedAt;
   private @Nullable End end;
@@ -104,6 +99,7 @@ final class ReplayRun implements LaneListener {
   ReplayRun(
       Connected broker,
       ReplayLimits limits,
+      RunTime time,
       Selection selection,
       LetterSender sender,
       Start start,
@@ -128,8 +124,8 @@ final class ReplayRun implements LaneListener {
             .transport()
             .subscribe(
                 new SubscriptionSpec(selection.topic(), selection.reader(), unsettled), this);
-    this.lastProgress = clock.nanos();
-    this.countedAt = lastProgress;
+    this.reader = new GroupReader(subscription, limits, time, countdown);
+    this.countedAt = clock.nanos();
   }
 
   Ending run(Duration timeout) {
@@ -156,13 +152,13 @@ final class ReplayRun implements LaneListener {
   private void readAhead(long until) {
     while (unread.size() < readAhead
         && unread.bytes() < READ_AHEAD_BYTES
-        && !(unread.isEmpty() ? isQuiet() : isSilentFor(READ_AHEAD_PAUSE))
+        && !(unread.isEmpty() ? isQuiet() : reader.isSilentFor(READ_AHEAD_PAUSE))
         && mayWait(until)
         && end == null) {
       int before = unread.size();
       poll(Math.min(WINDOW, readAhead - before), IDLE_WAIT);
       if (unread.size() > before) {
-        progressed();
+        reader.progressed();
       }
     }
     rotation.begin(unread.sort());
@@ -187,11 +183,7 @@ final class ReplayRun implements LaneListener {
   }
 
   private void poll(int most, Duration wait) {
-    int fitting = largest == 0 ? 1 : Math.max(1, POLL_BYTES / largest);
-    for (Delivery delivery : subscription.poll(Math.min(most, fitting), wait)) {
-      largest = Math.max(largest, delivery.size());
-      unread.add(delivery);
-    }
+    reader.poll(most, wait).forEach(unread::add);
   }
 
   private @Nullable End over(long deadline) {
@@ -210,7 +202,7 @@ final class ReplayRun implements LaneListener {
     if (!countdown.isKnown() || isCountedOut() || isEmptyAtBroker()) {
       return End.DONE;
     }
-    if (isSilentFor(limits.takeoverTimeout())) {
+    if (reader.isOverdue()) {
       String why = subscription.readFailure().orElse("another replay may hold them; try again");
       stop(
           "the broker has more dead letters than the %d that arrived: %s"
@@ -224,9 +216,8 @@ final class ReplayRun implements LaneListener {
     return rotation.lanesAtEnd() >= start.lanes;
   }
 
-  /** A queue that cannot be read may be counted as empty. */
   private boolean isCountedOut() {
-    return countdown.isReached(rotation::isAtEnd) && subscription.readFailure().isEmpty();
+    return reader.isCountedOut(rotation::isAtEnd);
   }
 
   /** Counts again, since lanes may have been lost, or letters removed. */
@@ -248,15 +239,11 @@ final class ReplayRun implements LaneListener {
   }
 
   private boolean isQuiet() {
-    return isSilentFor(heard && !awaitsOwnCopy() ? limits.quiet() : limits.arrivalTimeout());
+    return reader.isQuiet(awaitsOwnCopy());
   }
 
   private boolean awaitsOwnCopy() {
     return rotation.awaitsOwnCopy(Capabilities.lanePausing(subscription).deliversAfterSettling());
-  }
-
-  private boolean isSilentFor(Duration span) {
-    return clock.nanos() - lastProgress >= SteadyClock.nanos(span);
   }
 
   private void takeFirst() {
@@ -270,7 +257,7 @@ final class ReplayRun implements LaneListener {
       unread.removeFirst(); // left as it is, for a later run
       return;
     }
-    progressed();
+    reader.progressed();
     if (!start.marks.isLetter(first.received())) {
       unread.removeFirst();
       var unused = accept(first.delivery());
@@ -322,11 +309,6 @@ final class ReplayRun implements LaneListener {
     return chosen >= limits.limit();
   }
 
-  private void progressed() {
-    heard = true;
-    lastProgress = clock.nanos();
-  }
-
   /** Sends the next letters, unless the run is ending. */
   private void begin(Letter letter) {
     if (letter.lost) {
@@ -355,7 +337,7 @@ final class ReplayRun implements LaneListener {
         continue; // too late: it is being written back
       }
       next.letter.begun = false;
-      progressed();
+      reader.progressed();
       if (next.receipt == null) {
         failed(next.letter, next.failure);
       } else {
@@ -448,9 +430,9 @@ final class ReplayRun implements LaneListener {
     }
     log.info("The replay of {} writes back the rest, to keep the order of keys", selection.topic());
     completing = true;
-    progressed();
+    reader.progressed();
     keepHeldLetters();
-    while (!givenUp && !isRotated() && !isSilentFor(limits.arrivalTimeout())) {
+    while (!givenUp && !isRotated() && !reader.isSilentFor(limits.arrivalTimeout())) {
       turn();
     }
     if (!isRotated() || awaitsOwnCopy()) {
@@ -519,7 +501,7 @@ final class ReplayRun implements LaneListener {
 
   @Override
   public void assigned(Set<Integer> fresh) {
-    progressed();
+    reader.progressed();
   }
 
   @Override
