@@ -64,7 +64,6 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class Bowline implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Bowline.class);
-  private static final int MOST_CLOSING_THREADS = 64;
 
   private final Connected broker;
   private final Optional<BrokerMeters> meters;
@@ -269,7 +268,7 @@ public final class Bowline implements AutoCloseable {
   }
 
   private void endAll(List<? extends AutoCloseable> all) {
-    AtOnce.each("bowline-closing", MOST_CLOSING_THREADS, all, this::end);
+    AtOnce.close(all, this::end);
   }
 
   private void end(AutoCloseable one) {

@@ -7,12 +7,16 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs steps that mostly wait for the broker at the same time, so that round trips do not add up.
  */
 public final class AtOnce {
+  private static final Logger log = LoggerFactory.getLogger(AtOnce.class);
   private static final int MOST_REQUESTS = 8;
+  private static final int MOST_CLOSING = 256;
 
   private AtOnce() {}
 
@@ -21,11 +25,26 @@ public final class AtOnce {
     each("bowline-request", MOST_REQUESTS, all, request);
   }
 
+  /** For closing, which may wait for handlers. A failure is logged, and stops no other step. */
+  public static <T> void close(List<T> all, Consumer<T> closing) {
+    each(
+        "bowline-closing",
+        MOST_CLOSING,
+        all,
+        one -> {
+          try {
+            closing.accept(one);
+          } catch (RuntimeException | Error failure) {
+            log.warn("Closing {} failed; the others are closed all the same", one, failure);
+          }
+        });
+  }
+
   /**
    * Returns when no step runs any more. After a failure no further step begins, and the first
    * failure is thrown. An interrupt is passed on to the steps.
    */
-  public static <T> void each(String threadName, int mostThreads, List<T> all, Consumer<T> step) {
+  private static <T> void each(String threadName, int mostThreads, List<T> all, Consumer<T> step) {
     if (all.size() <= 1) {
       all.forEach(step);
       return;

@@ -2,13 +2,13 @@
 package io.bowline.spring;
 
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.AtOnce;
 import io.bowline.engine.LateStart;
 import io.bowline.spring.engine.listener.Listener;
 import io.bowline.spring.engine.listener.ListenerConsumers;
 import io.bowline.spring.engine.listener.ListenerMethod;
 import io.bowline.spring.engine.listener.ListenerRun;
 import io.bowline.spring.engine.listener.ListenerScan;
-import io.bowline.spring.engine.listener.ParallelStop;
 import io.bowline.spring.engine.listener.RunningListener;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -79,7 +79,7 @@ public final class ListenerRegistry implements SmartLifecycle {
    * a listener should {@link #pause} itself instead.
    */
   public void stop(String id) {
-    ParallelStop.of(with(id), ListenerRun::stop);
+    AtOnce.close(with(id), ListenerRun::stop);
   }
 
   private List<ListenerRun> with(String id) {
@@ -157,7 +157,7 @@ public final class ListenerRegistry implements SmartLifecycle {
   @Override
   public void stop() {
     started = false;
-    ParallelStop.of(runs, ListenerRun::stop);
+    AtOnce.close(runs, ListenerRun::stop);
   }
 
   @Override

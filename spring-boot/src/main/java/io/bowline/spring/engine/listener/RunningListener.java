@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.AtOnce;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.JdbcInbox;
 import java.time.Duration;
@@ -163,7 +164,7 @@ public final class RunningListener implements AutoCloseable {
   }
 
   private void close(List<String> some) {
-    ParallelStop.of(
+    AtOnce.close(
         some,
         topic ->
             Optional.ofNullable(consumers.remove(topic))
