@@ -3,7 +3,7 @@ package io.bowline.engine;
 
 import java.time.Duration;
 
-/** The part of a lease that its holder may use. */
+/** The part of a lease that its holder may use, and when it renews it. */
 public final class LeaseMargin {
   private static final int UNUSED = 6;
 
@@ -16,5 +16,15 @@ public final class LeaseMargin {
    */
   public static long usableNanos(Duration lease) {
     return lease.minus(lease.dividedBy(UNUSED)).toNanos();
+  }
+
+  /** A third, so that the lease outlasts a renewal that gets no answer for as long. */
+  public static Duration renewAfter(Duration lease) {
+    return lease.dividedBy(3);
+  }
+
+  /** How soon a failed renewal is repeated. */
+  public static Duration retryAfter(Duration lease) {
+    return lease.dividedBy(30);
   }
 }

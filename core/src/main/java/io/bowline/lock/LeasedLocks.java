@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.lock;
 
+import io.bowline.engine.Backoff;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.Names;
 import io.bowline.engine.Threads;
@@ -35,11 +36,6 @@ public final class LeasedLocks implements KeyLock {
 
   private static final Logger log = LoggerFactory.getLogger(LeasedLocks.class);
 
-  private static final int RENEWED_AFTER = 3;
-
-  /** How often leases are checked and failed renewals are repeated. */
-  private static final int SWEPT_AFTER = 30;
-
   /** The pauses between attempts to take a lock that others hold; they grow. */
   private static final Duration FIRST_WAIT = Duration.ofMillis(10);
 
@@ -66,7 +62,7 @@ public final class LeasedLocks implements KeyLock {
     this.store = store;
     this.length = length;
     this.nanos = nanos;
-    renewedWithLeft = LeaseMargin.usableNanos(length) - length.dividedBy(RENEWED_AFTER).toNanos();
+    renewedWithLeft = LeaseMargin.usableNanos(length) - LeaseMargin.renewAfter(length).toNanos();
     stopListening = store.tellWhatIsOver(this::over);
   }
 
@@ -88,7 +84,7 @@ public final class LeasedLocks implements KeyLock {
   }
 
   private void start() {
-    long every = length.dividedBy(SWEPT_AFTER).toNanos();
+    long every = LeaseMargin.retryAfter(length).toNanos();
     var unused = keeper.scheduleWithFixedDelay(this::sweep, every, every, TimeUnit.NANOSECONDS);
   }
 
@@ -106,7 +102,7 @@ public final class LeasedLocks implements KeyLock {
     String checked = Names.required("name of a lock", name);
     String owner = UUID.randomUUID().toString();
     long until = nanos() + SteadyClock.nanos(longest);
-    long wait = FIRST_WAIT.toNanos();
+    Backoff waits = Backoff.doubling(FIRST_WAIT, LONGEST_WAIT);
     while (true) {
       demandOpen(checked);
       long end = endIfGrantedNow();
@@ -118,8 +114,7 @@ public final class LeasedLocks implements KeyLock {
       if (left <= 0) {
         return Optional.empty();
       }
-      closed.await(Math.min(left, wait), TimeUnit.NANOSECONDS);
-      wait = Math.min(2 * wait, LONGEST_WAIT.toNanos());
+      closed.await(Math.min(left, waits.failed(nanos())), TimeUnit.NANOSECONDS);
     }
   }
 

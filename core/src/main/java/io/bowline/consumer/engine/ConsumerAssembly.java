@@ -42,6 +42,7 @@ import io.bowline.consumer.engine.stored.LongRetries;
 import io.bowline.consumer.engine.stored.StoreAssembly;
 import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.engine.LeaseMargin;
 import io.bowline.move.engine.ConsumerHold;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.producer.ProducerBuilder;
@@ -67,9 +68,6 @@ import org.jspecify.annotations.Nullable;
 public final class ConsumerAssembly {
   /** The most threads that call asynchronous handlers. */
   public static final int MAX_CALLING_THREADS = 16;
-
-  /** How often claims are extended within their lease. */
-  private static final int EXTENSIONS = 3;
 
   private final Connected broker;
   private final ConsumerSettings settings;
@@ -356,7 +354,7 @@ public final class ConsumerAssembly {
     }
     DedupeClaims claims =
         new DedupeClaims(store, settings.group(), meters.claims(), threads::isStopped);
-    threads.everyApart(store.lease().dividedBy(EXTENSIONS), claims::extend);
+    threads.everyApart(LeaseMargin.renewAfter(store.lease()), claims::extend);
     return claims;
   }
 

@@ -26,12 +26,6 @@ import org.slf4j.LoggerFactory;
 public final class LeasedWorker implements Worker {
   private static final Logger log = LoggerFactory.getLogger(LeasedWorker.class);
 
-  /** A lease is renewed after its length divided by this. */
-  private static final int RENEWED_AFTER = 3;
-
-  /** A failed operation is retried after the length of a lease divided by this. */
-  private static final int RETRIED_AFTER = 30;
-
   private static final Duration LONGEST_CLOSE = Duration.ofSeconds(5);
 
   private final WorkerLeases store;
@@ -93,7 +87,7 @@ public final class LeasedWorker implements Worker {
             + " is held, since "
             + seen.why
             + ". After the cause is fixed, a worker id is taken automatically within "
-            + settings.length.dividedBy(RETRIED_AFTER),
+            + LeaseMargin.retryAfter(settings.length),
         seen.cause);
   }
 
@@ -129,7 +123,9 @@ public final class LeasedWorker implements Worker {
    * failure.
    */
   private boolean rest(boolean well) {
-    long nanos = settings.length.dividedBy(well ? RENEWED_AFTER : RETRIED_AFTER).toNanos();
+    long nanos =
+        (well ? LeaseMargin.renewAfter(settings.length) : LeaseMargin.retryAfter(settings.length))
+            .toNanos();
     try {
       if (well) {
         wake.poll(nanos, TimeUnit.NANOSECONDS);

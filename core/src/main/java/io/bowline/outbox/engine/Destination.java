@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.Backoff;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import java.util.concurrent.TimeUnit;
@@ -49,8 +50,7 @@ final class Destination {
 
   private boolean paused;
   private long pausedSince;
-  private int failedProbes;
-  private long probeAt;
+  private final Backoff probes;
   private @Nullable Object probe;
   private @Nullable Object lastFailed;
 
@@ -64,6 +64,7 @@ final class Destination {
     this.lanes = lanes;
     this.retry = retry;
     this.random = random;
+    this.probes = new Backoff(retry, random);
     this.handOvers = handOvers;
   }
 
@@ -91,11 +92,11 @@ final class Destination {
   /** Whether a message of this key may be sent now; if so, it counts as in flight. */
   synchronized boolean admit(Object line, long now) {
     if (paused) {
-      if (now - probeAt < 0 || handOvers.isBusy()) {
+      if (!probes.isOver(now) || handOvers.isBusy()) {
         return false;
       }
       probe = line;
-      probeAt = now + SteadyClock.nanos(retry.longest()); // for a probe that is not answered
+      probes.endAt(now + SteadyClock.nanos(retry.longest())); // for a probe that is not answered
     }
     if (inFlight++ == 0) {
       progress = now;
@@ -138,7 +139,7 @@ final class Destination {
     progress = now;
     proven = true;
     paused = false;
-    failedProbes = 0;
+    probes.reset();
     probe = null;
     lastFailed = null;
     cause = null;
@@ -160,7 +161,7 @@ final class Destination {
     inFlight--;
     if (line.equals(probe)) {
       probe = null;
-      probeAt = now;
+      probes.endAt(now);
     }
   }
 
@@ -168,8 +169,7 @@ final class Destination {
     pausedSince = paused ? pausedSince : now - silence(now);
     paused = true;
     probe = null;
-    failedProbes = Math.min(failedProbes, Integer.MAX_VALUE - 1) + 1;
-    probeAt = now + backOff(failedProbes);
+    probes.failed(now);
   }
 
   /** The wait after this many failures. */
@@ -181,7 +181,7 @@ final class Destination {
   synchronized boolean isStalled(long now) {
     if (!paused && silence(now) > STALLED_AFTER && (inFlight >= SATURATED || handOvers.isBusy())) {
       pause(now);
-      probeAt = now; // nothing has failed that a back-off could follow
+      probes.endAt(now); // nothing has failed that a back-off could follow
     }
     return paused;
   }
@@ -198,7 +198,7 @@ final class Destination {
 
   /** Ends the back-off. */
   synchronized void retryNow(long now) {
-    probeAt = now;
+    probes.endAt(now);
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.engine.handling.ClaimBusy;
 import io.bowline.consumer.engine.handling.FailureClasses;
+import io.bowline.engine.Backoff;
 import io.bowline.retry.Retry;
 import java.util.random.RandomGenerator;
 
@@ -29,21 +30,18 @@ public final class Circuit {
 
   private final CircuitBreaker rule;
   private final FailureClasses classes;
-  private final Retry waits;
-  private final RandomGenerator random;
+  private final Backoff ofFailed;
+  private final Backoff ofFresh;
   private State state = State.CLOSED;
   private int failures;
-  private int probes;
-  private long openUntil;
-  private int freshProbes;
-  private long openForFreshUntil;
   private boolean probeIsFresh;
 
   public Circuit(CircuitBreaker rule, FailureClasses classes, RandomGenerator random) {
     this.rule = rule;
     this.classes = classes;
-    this.waits = Retry.forever().backoff(rule.first(), rule.longest());
-    this.random = random;
+    Retry waits = Retry.forever().backoff(rule.first(), rule.longest());
+    this.ofFailed = new Backoff(waits, random);
+    this.ofFresh = new Backoff(waits, random);
   }
 
   /** Whether a failure counts towards the opening. */
@@ -79,7 +77,7 @@ public final class Circuit {
   long untilNext(long now, boolean fresh) {
     return switch (state) {
       case CLOSED -> 0;
-      case OPEN -> Math.max(0, (fresh ? openForFreshUntil : openUntil) - now);
+      case OPEN -> (fresh ? ofFresh : ofFailed).left(now);
       case PROBING -> UNKNOWN_WAIT;
     };
   }
@@ -99,8 +97,8 @@ public final class Circuit {
     if (probe || state == State.CLOSED) {
       state = State.CLOSED;
       failures = 0;
-      probes = 0;
-      freshProbes = 0;
+      ofFailed.reset();
+      ofFresh.reset();
     }
   }
 
@@ -116,15 +114,13 @@ public final class Circuit {
       failures++;
     }
     if (probe || (wasClosed && failures >= rule.failures())) {
-      probes++;
       state = State.OPEN;
-      openUntil = now + waits.delayAfter(probes, random).toNanos();
+      long wait = ofFailed.failed(now);
       if (!probe || probeIsFresh) {
-        freshProbes++;
-        openForFreshUntil =
-            freshProbes == probes
-                ? openUntil
-                : now + waits.delayAfter(freshProbes, random).toNanos();
+        ofFresh.failed(now);
+        if (ofFresh.failures() == ofFailed.failures()) {
+          ofFresh.endAt(now + wait); // the same jitter
+        }
       }
     }
     return wasClosed;

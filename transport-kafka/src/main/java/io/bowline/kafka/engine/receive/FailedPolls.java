@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.receive;
 
+import io.bowline.engine.Backoff;
 import io.bowline.engine.Causes;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +27,7 @@ final class FailedPolls {
   /** The first rest of a lane; it doubles with each failure. */
   static final long FIRST_REST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final long LONGEST_REST_NANOS = TimeUnit.SECONDS.toNanos(16);
+  private static final Duration LONGEST_REST = Duration.ofSeconds(16);
 
   /** A failure that was not repeated for so long is over, although no record has arrived. */
   static final long OVER_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -40,12 +42,10 @@ final class FailedPolls {
   private static final class Failure {
     final String why;
     final boolean named;
-    long rest;
+    final Backoff rest = Backoff.doubling(Duration.ofNanos(FIRST_REST_NANOS), LONGEST_REST);
 
     /** The end of the rest, or the last time that the lane was seen paused. */
     long triedSince;
-
-    long restsUntil;
 
     Failure(String why, boolean named) {
       this.named = named;
@@ -134,9 +134,7 @@ final class FailedPolls {
     Failure failure =
         lanes.computeIfAbsent(
             lane, any -> new Failure(at(offset, cause), named(cause).isPresent()));
-    failure.rest = Math.max(FIRST_REST_NANOS, Math.min(LONGEST_REST_NANOS, 2 * failure.rest));
-    failure.restsUntil = now + failure.rest;
-    failure.triedSince = failure.restsUntil;
+    failure.triedSince = now + failure.rest.failed(now);
     return failure.why;
   }
 
@@ -165,7 +163,7 @@ final class FailedPolls {
       suspects = List.of();
     }
     Failure failure = lanes.isEmpty() ? null : lanes.get(lane);
-    return failure != null && now - failure.restsUntil < 0;
+    return failure != null && !failure.rest.isOver(now);
   }
 
   /** A lane has moved on. */

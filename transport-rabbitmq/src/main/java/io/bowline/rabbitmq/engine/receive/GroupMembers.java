@@ -6,6 +6,7 @@ import com.rabbitmq.client.AlreadyClosedException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.Backoff;
 import io.bowline.rabbitmq.engine.connect.Channels;
 import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
 import io.bowline.rabbitmq.engine.connect.Signal;
@@ -29,7 +30,7 @@ final class GroupMembers {
 
   private final String queue;
   private final QueueProbe probe;
-  private final ConsumeBackoff backoff = new ConsumeBackoff();
+  private final Backoff backoff = LaneShare.consumeBackoff();
   private @Nullable Channel channel;
   private @Nullable CompletableFuture<Integer> answer;
   private @Nullable String failure;
@@ -70,7 +71,7 @@ final class GroupMembers {
   /** Whether it has not joined, and may do so now. */
   boolean isWaiting() {
     Channel last = channel;
-    return (last == null || !last.isOpen()) && backoff.isOver() && probe.isOver();
+    return (last == null || !last.isOpen()) && backoff.isOver(System.nanoTime()) && probe.isOver();
   }
 
   /** Why the last attempt to join was refused; null if it was not. */
@@ -96,10 +97,10 @@ final class GroupMembers {
         return;
       }
       failure = RabbitVerdicts.describe(e);
-      backoff.failed();
+      backoff.failed(System.nanoTime());
       throw e;
     }
-    backoff.succeeded();
+    backoff.reset();
     answer = null;
     channel = joining;
   }

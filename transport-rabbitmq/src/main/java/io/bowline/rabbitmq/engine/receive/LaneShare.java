@@ -3,11 +3,13 @@ package io.bowline.rabbitmq.engine.receive;
 
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.Backoff;
 import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
 import io.bowline.rabbitmq.engine.connect.Signal;
 import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
 import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,7 +28,7 @@ final class LaneShare {
   private final DeliveryLimits deliveryLimits;
   private final QueueProbe probe;
   private final Set<Integer> assigned = new TreeSet<>();
-  private final ConsumeBackoff backoff = new ConsumeBackoff();
+  private final Backoff backoff = consumeBackoff();
   private @Nullable ConsumeChannel channel;
 
   /** Why the last channel ended or could not be opened; null once one is open. */
@@ -72,18 +74,18 @@ final class LaneShare {
    * first: it may still be open at the broker, where it keeps the queue from every other consumer.
    */
   boolean isWaiting() {
-    return channel == null && backoff.isOver() && probe.isOver();
+    return channel == null && backoff.isOver(System.nanoTime()) && probe.isOver();
   }
 
   void open(Connection connection) throws IOException {
     try {
       channel = ConsumeChannel.open(connection, target, lanes, signal, limit);
       failure = null;
-      backoff.succeeded();
+      backoff.reset();
     } catch (IOException | ShutdownSignalException e) {
       failure = RabbitVerdicts.describe(e);
       if (!probe.failed(e)) {
-        backoff.failed();
+        backoff.failed(System.nanoTime());
         throw e;
       }
     }
@@ -184,5 +186,10 @@ final class LaneShare {
   boolean isHeld() {
     ConsumeChannel current = channel();
     return current != null && (!assigned.isEmpty() || current.cameFirst());
+  }
+
+  /** An attempt to consume may wait for an answer, during which no lane is polled. */
+  static Backoff consumeBackoff() {
+    return Backoff.doubling(Duration.ofMillis(500), Duration.ofSeconds(32));
   }
 }

@@ -2,7 +2,7 @@
 package io.bowline.rocketmq.engine.receive;
 
 import apache.rocketmq.v2.MessageQueue;
-import io.bowline.engine.Durations;
+import io.bowline.engine.Backoff;
 import io.bowline.rocketmq.engine.connect.RocketVerdicts;
 import io.bowline.rocketmq.engine.connect.Workers;
 import io.bowline.rocketmq.engine.group.RocketMember;
@@ -63,7 +63,7 @@ public final class Receivers {
     private int asked;
 
     private boolean paused;
-    private Duration pause = FIRST_PAUSE;
+    private final Backoff pauses = Backoff.doubling(FIRST_PAUSE, LONGEST_PAUSE);
     private int failures;
     private @Nullable String failure;
   }
@@ -234,7 +234,7 @@ public final class Receivers {
   private void answered(Master master, List<MessageView> views) {
     master.failure = null;
     master.failures = 0;
-    master.pause = FIRST_PAUSE;
+    master.pauses.reset();
     master.width = views.isEmpty() ? Math.max(1, master.width - 1) : plan.receives;
     connection.answered(this);
     if (!views.isEmpty()) {
@@ -269,8 +269,7 @@ public final class Receivers {
     member.warn("receive", "Cannot receive for {} from {}, retrying: {}", member.who(), name, what);
     master.width = 1;
     master.paused = true;
-    workers.after(master.pause, () -> resume(master));
-    master.pause = Durations.min(master.pause.multipliedBy(2), LONGEST_PAUSE);
+    workers.after(Duration.ofNanos(master.pauses.failed(System.nanoTime())), () -> resume(master));
   }
 
   private synchronized void resume(Master master) {
