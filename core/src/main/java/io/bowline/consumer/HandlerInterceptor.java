@@ -27,7 +27,8 @@ public interface HandlerInterceptor {
    * interceptor cannot acknowledge a message: the attempt fails if it returns without proceeding,
    * or after it has caught a failure of the handler.
    *
-   * @throws Exception which is treated as if the handler had thrown it
+   * @throws Exception which is treated as if the handler had thrown it. If it only wraps the
+   *     handler's {@link Postponed} or {@link OutOfTurn}, that one counts
    */
   void intercept(Invocation call) throws Exception;
 
@@ -55,7 +56,8 @@ public interface HandlerInterceptor {
    * attempt}; for a batch, those of its first message. It leaves out the key, which may be personal
    * data. Values are escaped, and cut after 200 characters.
    *
-   * @param headers the names of headers that are set too, each under its own name
+   * @param headers the names of headers that are set too, each under its own name; for a batch,
+   *     only if all its messages have the same value
    */
   static HandlerInterceptor mdc(String... headers) {
     return new MdcInterceptor(List.of(headers));

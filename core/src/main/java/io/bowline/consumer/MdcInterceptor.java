@@ -5,6 +5,7 @@ import io.bowline.engine.UserText;
 import io.bowline.message.Received;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
@@ -17,7 +18,7 @@ record MdcInterceptor(List<String> headers) implements HandlerInterceptor {
     Received message = call.messages().get(0);
     Map<String, String> before = MDC.getCopyOfContextMap();
     try {
-      headers.forEach(name -> put(name, message.headers().get(name)));
+      headers.forEach(name -> put(name, shared(call.messages(), name)));
       put("topic", message.topic());
       put("group", call.group());
       put("lane", Integer.toString(message.origin().lane()));
@@ -31,6 +32,13 @@ record MdcInterceptor(List<String> headers) implements HandlerInterceptor {
         MDC.setContextMap(before);
       }
     }
+  }
+
+  private static @Nullable String shared(List<Received> messages, String header) {
+    String first = messages.get(0).headers().get(header);
+    return messages.stream().allMatch(one -> Objects.equals(first, one.headers().get(header)))
+        ? first
+        : null;
   }
 
   private static void put(String name, @Nullable String value) {

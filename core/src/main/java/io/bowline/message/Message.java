@@ -143,7 +143,9 @@ public final class Message {
    *     spaces, or is the one that Bowline writes itself ({@value StampCodec#HEADER})
    */
   public Message header(String name, String value) {
-    return headers(Collections.singletonMap(name, Objects.requireNonNull(value, "value")));
+    return headers(
+        Collections.singletonMap(
+            name, Objects.requireNonNull(value, () -> "value of header " + name)));
   }
 
   /**

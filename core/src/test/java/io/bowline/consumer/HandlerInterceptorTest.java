@@ -97,6 +97,50 @@ class HandlerInterceptorTest {
   }
 
   @Test
+  void aPostponementThatAnInterceptorWrapsUsesNoAttempt() throws InterruptedException {
+    fixture
+        .builder
+        .deadLetters("dead")
+        .retry(Retry.attempts(1))
+        .intercept(
+            call -> {
+              try {
+                call.proceed();
+              } catch (Exception failure) {
+                throw new IllegalStateException(failure);
+              }
+            });
+    consumer =
+        fixture.builder.start(
+            message -> {
+              events.add("call");
+              if (events.size() == 1) {
+                throw new Postponed("on purpose");
+              }
+            });
+    fixture.broker.nextSubscription().deliver("k", "a");
+    Await.until("it is decided", () -> events.size() == 2 || fixture.broker.sendsWaiting() > 0);
+    assertEquals(0, fixture.broker.sendsWaiting());
+  }
+
+  @Test
+  void theMdcOfABatchHasOnlyTheHeadersThatItsMessagesShare() throws InterruptedException {
+    consumer =
+        fixture
+            .builder
+            .intercept(HandlerInterceptor.mdc("tenant", "shop"))
+            .startBatches(2, messages -> events.add(MDC.get("tenant") + " " + MDC.get("shop")));
+    ScriptedSubscription member = fixture.broker.nextSubscription();
+    consumer.pause();
+    ConsumerFixture.turns(member, 2);
+    member.deliver(0, "k", "a", Map.of("tenant", "us", "shop", "web"));
+    member.deliver(0, "k", "b", Map.of("tenant", "eu", "shop", "web"));
+    consumer.resume();
+    Await.until("both are accepted", () -> member.accepted().size() == 2);
+    assertEquals(List.of("null web"), events);
+  }
+
+  @Test
   void theHandlerCannotBeCalledTwice() throws InterruptedException {
     String reason =
         reasonOfDeadLetter(

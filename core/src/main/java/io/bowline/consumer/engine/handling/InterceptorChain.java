@@ -5,6 +5,7 @@ import io.bowline.consumer.AsyncHandler;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.HandlerInterceptor;
+import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Received;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,6 +89,10 @@ public record InterceptorChain(
               "Interceptor %s returned without calling proceed(), so the message was not handled. To skip a message, return from the handler"
                   .formatted(interceptor.getClass().getName()));
         }
+      } catch (Exception thrown) {
+        if (!hidesDeferral(thrown)) {
+          throw thrown;
+        }
       } finally {
         used = true;
       }
@@ -97,6 +102,15 @@ public record InterceptorChain(
       if (failure != null) {
         throw failure instanceof Exception exception ? exception : new CompletionException(failure);
       }
+    }
+
+    /** Wrapping every exception is a habit, and must not turn a wait into a dead letter. */
+    private boolean hidesDeferral(Exception thrown) {
+      return failure != null
+          && Deferral.isPostponed(failure)
+          && failure.equals(thrown.getCause())
+          && !Deferral.isPostponed(thrown)
+          && !(thrown instanceof Unprocessable);
     }
 
     @Override
@@ -113,7 +127,8 @@ public record InterceptorChain(
     public void proceed() throws Exception {
       if (!Thread.currentThread().equals(thread) || used) {
         throw new IllegalStateException(
-            "An interceptor may call proceed() only once, on its own thread, before it returns");
+            "An interceptor may call proceed() only once, on its own thread, before it returns",
+            failure);
       }
       used = true;
       try {
