@@ -22,6 +22,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a group has completed, kept in a store before it is acknowledged. */
@@ -38,6 +39,8 @@ class ConsumerGapStoreTest {
     final AtomicInteger refusedSaves = new AtomicInteger();
     volatile BooleanSupplier claims = () -> true;
     volatile BooleanSupplier saves = () -> true;
+    final AtomicInteger refusedReads = new AtomicInteger();
+    volatile boolean reads = true;
     volatile long watermark;
 
     @Override
@@ -51,6 +54,10 @@ class ConsumerGapStoreTest {
 
     @Override
     public Map<Integer, List<ChainState>> read(String topic, String group) {
+      if (!reads) {
+        refusedReads.incrementAndGet();
+        throw new IllegalStateException("the store is down");
+      }
       return kept.read(topic, group);
     }
 
@@ -215,5 +222,24 @@ class ConsumerGapStoreTest {
     ScriptedSubscription next = fixture.broker.nextSubscription();
     deliver(next, 1);
     awaitAccepted(next, "1");
+  }
+
+  /** Probes are a second apart, and a member gives up its store after at most 25 of them. */
+  @Test
+  @Tag("long")
+  void anOutageDoesNotReturnARedeliveredMessageToABrokerThatCountsDeliveries()
+      throws InterruptedException {
+    fixture.broker.shareLanesInTurns();
+    store.claims = () -> false;
+    store.reads = false;
+    ScriptedSubscription member = fixture.start();
+    member.redeliver("a", "a1", 0);
+    Await.until(
+        "the store counts as lost", () -> store.refusedReads.get() >= 40 || member.isClosed());
+    assertFalse(member.isClosed());
+
+    store.claims = () -> true;
+    store.reads = true;
+    Await.until("it starts anew", member::isClosed);
   }
 }
