@@ -178,7 +178,8 @@ final class CombinationGroup {
       case SMALL_SPAN -> builder.maxSpan(100);
       case INTERCEPTOR -> builder.intercept(HandlerInterceptor.mdc());
       case ORDER_PER_LANE -> builder.orderPerLane();
-      case TAGS -> builder.tags("wanted");
+      case TAGS -> builder.tags("wanted", "unwanted");
+      case FILTER -> builder.filter(message -> !message.tag().orElseThrow().equals("unwanted"));
       case FATAL_CLASSES -> builder.fatal(IllegalArgumentException.class);
       case DEAD_LETTERS -> builder.deadLetters(SimulatedBroker.DEAD);
       case PARK_KEY -> builder.parkKey();

@@ -146,7 +146,9 @@ final class CombinationScenario {
       }
       checkMetrics();
       changeOfMembers();
-      if (has(Feature.TWO_MEMBERS)) {
+      boolean database =
+          partner.skipsDuplicates || has(Feature.GAP_STORE) || has(Feature.RETRY_STORE);
+      if (database && has(Feature.TWO_MEMBERS)) {
         lostDatabase();
       }
       runOn(shop, producer::close);
@@ -396,9 +398,9 @@ final class CombinationScenario {
 
   private void checkMetrics() {
     if (has(Feature.METRICS)) {
-      checkCounter("acknowledged", job -> job.effects > 0);
+      checkCounter("acknowledged", job -> job.effects > 0 || (job.unwanted && !job.shed));
       checkCounter("deadlettered", job -> job.deadLettered);
-      checkCounter("filtered", job -> job.filtered);
+      checkCounter("filtered", job -> job.filtered && !job.unwanted);
       checkCounter("shed", job -> job.shed);
     }
   }
@@ -443,7 +445,8 @@ final class CombinationScenario {
     List<Job> jobs = new ArrayList<>();
     for (int i = 0; i < messages; i++) {
       Job job = partner.newJob(i % 10 == 9 ? null : "k" + i % keys);
-      if (has(Feature.TAGS) && i % 10 == 8) {
+      job.unwanted = has(Feature.FILTER) && i % 10 == 3;
+      if (job.unwanted || (has(Feature.TAGS) && i % 10 == 8)) {
         job.filtered = true;
         ledger.excuse(job.id);
       }
@@ -461,7 +464,7 @@ final class CombinationScenario {
     Message message =
         Message.to(SimulatedBroker.TOPIC)
             .id(job.id)
-            .tag(job.filtered ? "other" : "wanted")
+            .tag(job.unwanted ? "unwanted" : job.filtered ? "other" : "wanted")
             .text("work");
     var unused =
         producer

@@ -37,6 +37,10 @@ final class Partner {
     int effects;
     long doneAt;
     boolean filtered;
+
+    /** Whether it is filtered by the predicate, not by its tag. */
+    boolean unwanted;
+
     boolean shed;
     boolean stored;
     boolean deadLettered;

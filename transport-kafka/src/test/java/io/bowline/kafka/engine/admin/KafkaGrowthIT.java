@@ -6,7 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.OutOfTurn;
 import io.bowline.kafka.PlainKafka;
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.retrystore.InMemoryRetryStore;
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.GrowthConformance;
 import io.bowline.testkit.Patience;
@@ -20,7 +25,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Topics grow on a real Kafka. */
 final class KafkaGrowthIT extends GrowthConformance {
@@ -70,5 +80,40 @@ final class KafkaGrowthIT extends GrowthConformance {
       PlainKafka.get(kafka.admin.alterConsumerGroupOffsets(group, record).all());
       assertEquals(Optional.empty(), admin.growable().orElseThrow().growth(topic.topic()));
     }
+  }
+
+  @ParameterizedTest(name = "with a retry store: {0}")
+  @ValueSource(booleans = {false, true})
+  @Tag("long")
+  void aMessageOutOfTurnDoesNotBlockTheNewLaneOfItsKey(boolean stores) {
+    String topic = PlainKafka.name();
+    String key =
+        Stream.iterate("k", last -> last + "k")
+            .filter(one -> Lanes.of(one, 2) == 1)
+            .findFirst()
+            .orElseThrow();
+    Message message = Message.to(topic).key(key);
+    List<String> handled = new CopyOnWriteArrayList<>();
+    try (Bowline before = Patience.connect(address)) {
+      before.admin().ensure(TopicSpec.of(topic).lanes(1));
+      before.producer("payments").open().send(message.text("paid")).join();
+      before.admin().grow(topic, 2, Duration.ZERO, (growth, left) -> {});
+    }
+    try (Bowline bowline = Patience.connect(address)) {
+      assertEquals(1, bowline.producer("shop").open().send(message.text("placed")).join().lane());
+      ConsumerBuilder consumer = bowline.consumer(topic, topic + "-g");
+      if (stores) {
+        consumer.retryStore(new InMemoryRetryStore(), Duration.ofMillis(500));
+      }
+      consumer.start(
+          one -> {
+            if (one.text().equals("paid") && handled.isEmpty()) {
+              throw new OutOfTurn("The order is not known yet");
+            }
+            handled.add(one.text());
+          });
+      Patience.until("both are handled", () -> handled.size() == 2, () -> handled);
+    }
+    assertEquals(List.of("placed", "paid"), handled);
   }
 }
