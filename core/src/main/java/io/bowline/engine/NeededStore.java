@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
-import java.util.List;
 import java.util.function.IntPredicate;
 
 /** A store without which a consumer cannot finish its messages. Thread-safe. */
@@ -26,8 +25,8 @@ public interface NeededStore {
    * The state of a consumer that finishes nothing.
    *
    * @param handling whether a handler is running
-   * @param unsaved the lanes whose finished messages wait for the gap store
+   * @param unsaved whether a lane takes no more messages until the gap store has saved it
    * @param full which lanes can take no more messages
    */
-  record Standstill(boolean handling, List<Integer> unsaved, IntPredicate full) {}
+  record Standstill(boolean handling, boolean unsaved, IntPredicate full) {}
 }

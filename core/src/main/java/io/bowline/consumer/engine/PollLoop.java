@@ -239,10 +239,12 @@ final class PollLoop implements LaneAssignments.Settler {
   }
 
   private NeededStore.Standstill standstill() {
+    IntPredicate full = lane -> rooms.applyAsInt(lane) == 0 || pausing.laneLimit(lane).isPresent();
+    // A prefetch does not grow for finished messages, so a few of them stop their lane.
+    boolean unsaved =
+        held.unsavedLanes().stream().anyMatch(lane -> prefetching.isPresent() || full.test(lane));
     return new NeededStore.Standstill(
-        held.list().stream().anyMatch(InFlightMessage::isRunning),
-        held.unsavedLanes(),
-        lane -> rooms.applyAsInt(lane) == 0 || pausing.laneLimit(lane).isPresent());
+        held.list().stream().anyMatch(InFlightMessage::isRunning), unsaved, full);
   }
 
   /**

@@ -27,7 +27,6 @@ public record NeededGapStore(GapStore store, String topic, String group) impleme
   /** Handlers work without it until a lane is full, and would stop if all members left before. */
   @Override
   public boolean explains(Standstill standstill) {
-    return !standstill.handling()
-        && standstill.unsaved().stream().anyMatch(standstill.full()::test);
+    return !standstill.handling() && standstill.unsaved();
   }
 }

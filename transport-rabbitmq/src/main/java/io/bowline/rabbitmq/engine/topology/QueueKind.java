@@ -25,6 +25,9 @@ public record QueueKind(
   static final QueueKind UNKNOWN =
       new QueueKind(Type.UNKNOWN, false, Optional.empty(), false, OptionalLong.empty());
 
+  /** Leaving and joining again can cost a message several deliveries. */
+  private static final int AMPLE_DELIVERIES = 10;
+
   private static final Version V4 = new Version(4, 0, 0);
   private static final Version V4_3 = new Version(4, 3, 0);
 
@@ -84,9 +87,10 @@ public record QueueKind(
     return type == Type.QUORUM || type == Type.UNKNOWN;
   }
 
-  /** Whether its declaration lets it keep messages that a leaving consumer returns once. */
+  /** Whether its declaration lets it keep messages that consumers return in an outage. */
   public boolean outlastsConsumers() {
-    return type != Type.UNKNOWN && !temporary && declaredLimit.orElse(-1) != 0;
+    long limit = declaredLimit.orElse(-1);
+    return type != Type.UNKNOWN && !temporary && (limit < 0 || limit >= AMPLE_DELIVERIES);
   }
 
   /** Whether its order is promised, and returns can change it: see {@code LaneWindow}. */
