@@ -80,7 +80,7 @@ final class ConsoleProxyIT {
       browser.await("//*[@role='status'][.='1 message replayed.']");
 
       assertEquals(1, broker.stored("beans").size());
-      assertEquals(1, log.all().size());
+      assertEquals(2, log.all().size(), "the start and the end of the replay");
       assertEquals(List.of(), browser.errors());
     }
   }
