@@ -81,16 +81,6 @@ public final class ProducerBuilder {
   }
 
   /**
-   * The source of the producer's clocks, threads and randomness.
-   *
-   * @hidden for the outbox relay
-   */
-  @SuppressWarnings("InvalidBlockTag")
-  public Machine machine() {
-    return broker.machine();
-  }
-
-  /**
    * The producer's connection.
    *
    * @hidden for the outbox relay

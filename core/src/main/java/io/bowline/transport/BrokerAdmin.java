@@ -165,7 +165,9 @@ public interface BrokerAdmin {
    * @param topic the exchange that feeds the queue, or the queue's own name
    * @throws TransportException REFUSED if the broker has no named queues, or another queue is named
    *     for this topic and group
+   * @hidden for the listeners of Spring
    */
+  @SuppressWarnings("InvalidBlockTag")
   default void useQueue(String topic, String group, String queue) {
     throw new TransportException(
         Verdict.REFUSED,

@@ -110,7 +110,7 @@ public final class RelayEngine {
     this.lease = settings.lease();
     this.warnAfter = settings.warnAfter();
     this.leastPause = settings.leastPause();
-    this.machine = settings.producer().machine();
+    this.machine = settings.producer().broker().machine();
     this.clock = machine.clock();
     this.relay = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
     this.turns = machine.pool(settings.threads(), named("lane"), new DiscardPolicy());

@@ -112,7 +112,7 @@ final class RelayWork {
               return settings.producer().lanesOf(topic);
             },
             settings.retry(),
-            settings.producer().machine().random(),
+            settings.producer().broker().machine().random(),
             blocking,
             this::sendNow,
             clock::nanos);
