@@ -4,7 +4,6 @@ package io.bowline.producer;
 import io.bowline.engine.Names;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
-import io.bowline.machine.Machine;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.message.engine.MessageInterceptors;
 import io.bowline.producer.engine.SendEngine;
