@@ -4,6 +4,7 @@ package io.bowline.gap.engine;
 import io.bowline.Seed;
 import io.bowline.gap.engine.GapModel.Kind;
 import java.util.Random;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -25,7 +26,7 @@ final class GapPropertiesTest {
     for (int size = 0; size < SIZES; size++) {
       int steps = 16 << (2 * size);
       for (long seed : Seed.series(histories / SIZES, FOUND)) {
-        GapModel played = new GapModel(new Random(seed), kind);
+        GapModel played = new GapModel(random(seed), kind);
         try {
           played.play(steps);
         } catch (RuntimeException | AssertionError broken) {
@@ -34,6 +35,11 @@ final class GapPropertiesTest {
         }
       }
     }
+  }
+
+  /** Random's first choice is the same for all small seeds, so those are mixed. */
+  private static Random random(long seed) {
+    return new Random(seed == (int) seed ? new SplittableRandom(seed).nextLong() : seed);
   }
 
   private static int histories() {

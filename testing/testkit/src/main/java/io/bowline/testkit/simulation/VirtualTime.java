@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +37,8 @@ final class VirtualTime {
   private record Event(long at, long number, SimulatedMachine machine, Runnable task) {}
 
   VirtualTime(long seed) {
-    random = new Random(seed);
+    // Random's first number is nearly the same for neighbouring seeds, so the seed is mixed.
+    random = new Random(new SplittableRandom(seed).nextLong());
   }
 
   /** Whether the caller is a simulated thread, and not a task of a timer. */

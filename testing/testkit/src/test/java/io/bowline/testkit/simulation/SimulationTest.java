@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,10 +79,30 @@ final class SimulationTest {
 
   @Test
   void noSeedMakesRelaysLoseOrReorderAMessage() {
-    for (long seed : Seed.series(Integer.getInteger("bowline.seeds", LONG ? 500 : 20))) {
+    for (long seed : Seed.series(Integer.getInteger("bowline.seeds", LONG ? 500 : 15))) {
       assertEquals(List.of(), relays(Simulation.of(seed)).wrongs(), "seed " + seed);
     }
     assertEquals(relays(Simulation.of(1)).events(), relays(Simulation.of(1)).events());
+  }
+
+  /** Relays send runs only to a broker whose sends do not fail one by one. */
+  @Test
+  void noSeedLetsARowOfARunPassARefusedOne() {
+    LongStream.iterate(Seed.value(), seed -> seed + 1)
+        .filter(SimulationTest::hasOnlyCuts)
+        .limit(Integer.getInteger("bowline.seeds", LONG ? 200 : 10))
+        .forEach(
+            seed -> assertEquals(List.of(), relays(Simulation.of(seed)).wrongs(), "seed " + seed));
+  }
+
+  private static boolean hasOnlyCuts(long seed) {
+    return new FaultRates(new VirtualTime(seed)).onlyCuts();
+  }
+
+  @Test
+  void smallSeedsChooseBothKindsOfFaults() {
+    long onlyCuts = LongStream.rangeClosed(1, 100).filter(SimulationTest::hasOnlyCuts).count();
+    assertTrue(onlyCuts >= 15 && onlyCuts <= 50, onlyCuts + " of 100 have only cuts");
   }
 
   @Test

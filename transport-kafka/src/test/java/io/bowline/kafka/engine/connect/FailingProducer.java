@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
@@ -33,7 +34,7 @@ final class FailingProducer extends MockProducer<byte[], byte[]> {
 
   private FailingProducer(long seed, Consumer<ProducerRecord<byte[], byte[]>> store) {
     super(false, null, new ByteArraySerializer(), new ByteArraySerializer());
-    this.random = new Random(seed);
+    this.random = new Random(new SplittableRandom(seed).nextLong()); // small seeds begin alike
     this.store = store;
   }
 
