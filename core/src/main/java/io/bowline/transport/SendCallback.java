@@ -16,11 +16,12 @@ public interface SendCallback {
   void failed(TransportException failure);
 
   /**
-   * Whether later sends of the lane must fail if this one is refused. The answer never changes, and
-   * matters only to a transport that {@linkplain Transport#keepsOrderAfterRefusal offers that}. The
-   * default is false.
+   * Whether the message is part of a run: messages of one key, of which none may be stored unless
+   * all earlier ones are. No other message of the key is in flight meanwhile, so a run need not
+   * keep its order with sends outside runs. The answer never changes, and matters only to a
+   * transport that {@linkplain Transport#keepsOrderAfterRefusal offers runs}. The default is false.
    */
-  default boolean hasDependents() {
+  default boolean isInRun() {
     return false;
   }
 }

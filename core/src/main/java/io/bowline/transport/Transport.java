@@ -85,13 +85,20 @@ public interface Transport extends AutoCloseable {
 
   /**
    * Whether {@link #keepsStrictOrder} holds, and also after the refusal of a send that {@linkplain
-   * SendCallback#hasDependents has dependents}: no send of its lane that was handed over after it,
-   * and before the refusal was reported, is stored. Then an outbox relay has several messages of a
-   * key in flight. The default is false.
+   * SendCallback#isInRun is in a run}: no send of that run that was handed over after it, and
+   * before the refusal was reported, is stored. Then an outbox relay has several messages of a key
+   * in flight. The default is false.
    */
   default boolean keepsOrderAfterRefusal() {
     return false;
   }
+
+  /**
+   * Opens what the {@linkplain SendCallback#isInRun runs} of a lane need, so that the first one
+   * does not wait in {@link #handOver}. May wait for the broker, and never throws. Runs must also
+   * work without this call. The default does nothing.
+   */
+  default void prepareRuns(String topic, int lane) {}
 
   /**
    * Joins a group. Several subscriptions of one transport are independent members.

@@ -21,6 +21,7 @@ import io.bowline.kafka.engine.send.CompressedCopies;
 import io.bowline.kafka.engine.send.KafkaSender;
 import io.bowline.kafka.engine.send.KafkaSenders;
 import io.bowline.kafka.engine.send.ProducerOpener;
+import io.bowline.kafka.engine.send.RunSenders;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
@@ -116,12 +117,20 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     this.senders =
         new KafkaSenders(
             events -> sender(producers::usual, config.events(events), copies()),
-            events -> sender(producers::large, config.events(events), copies()),
-            topic ->
-                settings.allowsLargeBatches()
-                    && admin.acceptsBatchesOf(topic, SafeSettings.LARGE_BATCH_BYTES),
+            events -> sender(producers.large(), config.events(events), copies()),
+            topic -> takesBatchesOf(topic, SafeSettings.LARGE_BATCH_BYTES),
+            // Without events: their trouble must not stop the connection's other producers.
+            new RunSenders(
+                (number, large) ->
+                    sender(
+                        producers.runs(number, large), config.events(BrokerEvents.NONE), copies()),
+                topic -> takesBatchesOf(topic, SafeSettings.RUN_BATCH_BYTES)),
             config.events());
     this.consuming = new ConsumingConnection(config.events());
+  }
+
+  private boolean takesBatchesOf(String topic, int bytes) {
+    return settings.allowsBatchesOf(bytes) && admin.acceptsBatchesOf(topic, bytes);
   }
 
   private Producer<byte[], byte[]> producer(Map<String, Object> chosen) {
@@ -275,7 +284,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   @Override
   public void handOver(Outgoing message, SendCallback callback) {
-    senders.of(message).handOver(message, callback);
+    senders.handOver(message, callback);
   }
 
   /**
@@ -294,6 +303,11 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   @Override
   public boolean keepsOrderAfterRefusal() {
     return true;
+  }
+
+  @Override
+  public void prepareRuns(String topic, int lane) {
+    senders.prepareRuns(topic, lane);
   }
 
   @Override

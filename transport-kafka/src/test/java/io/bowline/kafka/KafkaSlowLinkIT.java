@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.Bowline;
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import io.bowline.testkit.servers.Servers;
@@ -13,6 +16,7 @@ import io.bowline.transport.Receipt;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,5 +57,30 @@ final class KafkaSlowLinkIT {
     } finally {
       link.proxy().forward();
     }
+  }
+
+  /** Full batches of all lanes then need more than twice the time limit of a request. */
+  @Test
+  void sendsAreConfirmedAfterAFastLinkBecomesTooSlowForTheirBatches() {
+    Optional<Proxied> proxied = Servers.kafka().proxied();
+    assumeTrue(proxied.isPresent(), "this broker has no proxy");
+    Proxied link = proxied.orElseThrow();
+    try (Bowline bowline = Patience.connect(link.address());
+        ReliableProducer producer =
+            bowline.producer("shop").deadline(Duration.ofMinutes(4)).open()) {
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(8));
+      link.proxy().latency(Duration.ofMillis(25)); // so that much is in flight
+      burst(producer, 40_000).forEach(CompletableFuture::join);
+      link.proxy().bandwidth(30 << 10);
+
+      burst(producer, 1_500).forEach(CompletableFuture::join);
+    } finally {
+      link.proxy().forward();
+    }
+  }
+
+  private List<CompletableFuture<Receipt>> burst(ReliableProducer producer, int messages) {
+    Message message = Message.to(topic).body(new byte[1 << 10]);
+    return IntStream.range(0, messages).mapToObj(i -> producer.send(message.key("k" + i))).toList();
   }
 }

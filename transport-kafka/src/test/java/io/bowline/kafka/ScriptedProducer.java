@@ -29,6 +29,7 @@ public final class ScriptedProducer extends MockProducer<byte[], byte[]> {
   public volatile double retries;
 
   public volatile double splits;
+  public volatile double closes;
   public volatile double roomInBuffer = 1000;
 
   /** What a lookup of partitions throws. */
@@ -40,6 +41,7 @@ public final class ScriptedProducer extends MockProducer<byte[], byte[]> {
   public ScriptedProducer() {
     super(false, null, new ByteArraySerializer(), new ByteArraySerializer());
     metric("record-retry-total", () -> retries);
+    metric("connection-close-total", () -> closes);
     metric("batch-split-total", () -> splits);
     metric("buffer-available-bytes", () -> roomInBuffer);
     metric("buffer-total-bytes", () -> 1000);
@@ -65,14 +67,19 @@ public final class ScriptedProducer extends MockProducer<byte[], byte[]> {
         });
   }
 
-  /** One for each topic: without any, the sender would wait for them. */
+  /** Two on different brokers: without any, the sender would wait for them. */
   @Override
   public List<PartitionInfo> partitionsFor(String topic) {
     RuntimeException failure = lookupFailure;
     if (failure != null) {
       throw failure;
     }
-    return List.of(new PartitionInfo(topic, 0, null, new Node[0], new Node[0]));
+    return List.of(partition(topic, 0), partition(topic, 1));
+  }
+
+  private static PartitionInfo partition(String topic, int lane) {
+    Node[] replicas = {new Node(lane, "localhost", 0)};
+    return new PartitionInfo(topic, lane, replicas[0], replicas, replicas);
   }
 
   /** Confirms one message, whatever was sent before it. */

@@ -5,6 +5,7 @@ import io.bowline.engine.Backoff;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,11 @@ final class Destination {
 
   /** The largest size that it has stored since its last refusal; -1 if it gets no runs. */
   private long largestStored = -1;
+
+  /** Not the lock of the other fields, since its holder may wait for the broker. */
+  private final Object preparing = new Object();
+
+  private boolean prepared;
 
   private boolean paused;
   private long pausedSince;
@@ -116,12 +122,22 @@ final class Destination {
 
   /**
    * Whether a message may follow one of this size in a run; if so, it counts as in flight. Nothing
-   * follows a message that is likely to be refused, since stopping a run disturbs other sends.
+   * follows a message that is likely to be refused, since stopping a run delays other runs.
    */
   synchronized boolean admitAfter(long size) {
     boolean admitted = proven && !paused && size <= largestStored;
     inFlight += admitted ? 1 : 0;
     return admitted;
+  }
+
+  /** Runs the action of the first call; other calls return after it. */
+  void beforeFirstRun(Consumer<Destination> action) {
+    synchronized (preparing) {
+      if (!prepared) {
+        prepared = true;
+        action.accept(this);
+      }
+    }
   }
 
   /** Whether an admitted message is still to be sent. */

@@ -33,6 +33,9 @@ final class LaneQueue {
   /** The most messages of a run: 500. */
   static final int LONGEST_RUN = 500;
 
+  /** Fewer rows of a key than 3 go one at a time, since runs may need another connection. */
+  private static final int FEWEST_FOR_RUNS = 3;
+
   /** A run ends once its bodies have 256 KiB. */
   private static final long RUN_BYTES = 256 << 10;
 
@@ -250,6 +253,7 @@ final class LaneQueue {
   /** A row with an old number goes alone, since the producer orders its retries by number. */
   private static boolean extendsRun(Line line, OutboxRow last) {
     return !line.waiting.isEmpty()
+        && line.rows() >= FEWEST_FOR_RUNS
         && line.run.size() < line.longestRun
         && !last.again()
         && !line.waiting.firstEntry().getValue().again()

@@ -371,6 +371,7 @@ final class RelayLane {
     OutboxRow first = run.get(0);
     Destination destination = queue.destination(first.id());
     if (run.size() > 1) {
+      destination.beforeFirstRun(work::prepareRuns);
       List<RunPlace> places = RunPlace.ofRun(run.size());
       for (int i = 0; i < run.size(); i++) {
         destination.handOvers().add(new Attempt(mine, run.get(i), places.get(i), destination));

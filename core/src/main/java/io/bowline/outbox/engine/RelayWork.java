@@ -163,6 +163,10 @@ final class RelayWork {
     destinations.lookUp(unknown, nanos(), failure -> notSent(lane, unknown, failure), lookedUp);
   }
 
+  LanePolls polls() {
+    return polls;
+  }
+
   QueryCounter queries() {
     return queries;
   }
@@ -313,6 +317,31 @@ final class RelayWork {
     return place == null
         ? producer.send(row.message())
         : ((ImmediateSends) producer).send(row.message(), place);
+  }
+
+  /** Prepares the transport on the destination's thread, ahead of its first run. */
+  void prepareRuns(Destination destination) {
+    destination.handOvers().add(new Preparation((ImmediateSends) producer, destination));
+  }
+
+  private record Preparation(ImmediateSends producer, Destination destination)
+      implements HandOvers.HandOver {
+    @Override
+    public boolean isWanted() {
+      return true;
+    }
+
+    @Override
+    public void send() {
+      try {
+        producer.prepareRuns(destination.topic(), destination.lane());
+      } catch (RuntimeException | Error failure) {
+        log.debug("Runs to {} are sent without preparation", destination, failure);
+      }
+    }
+
+    @Override
+    public void giveBack() {}
   }
 
   boolean sendsRuns() {

@@ -31,6 +31,9 @@ public interface ImmediateSends {
   /** The sequence in which this producer numbers the messages of a lane. */
   SentChain chain(String topic, int lane);
 
+  /** Called before the first run of a lane. May wait for the broker. */
+  void prepareRuns(String topic, int lane);
+
   /** Sends a message of a run. Unlike the batch path, it waits for room. */
   CompletableFuture<Receipt> send(Message message, RunPlace place);
 

@@ -123,6 +123,11 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
     return new SentChain(topic, lane, instance.source(), instance.epoch());
   }
 
+  @Override
+  public void prepareRuns(String topic, int lane) {
+    broker.transport().prepareRuns(topic, lane);
+  }
+
   private CompletableFuture<Receipt> enter(LaneSend send) {
     if (!send.hasFailed()) {
       entrance.enter(send);

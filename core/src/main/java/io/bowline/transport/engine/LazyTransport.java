@@ -131,6 +131,14 @@ public final class LazyTransport implements Transport {
   }
 
   @Override
+  public void prepareRuns(String topic, int lane) {
+    Transport known = open;
+    if (known != null) {
+      known.prepareRuns(topic, lane);
+    }
+  }
+
+  @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
     return opened().subscribe(spec, lanes);
   }

@@ -182,7 +182,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
   }
 
   @Override
-  public boolean hasDependents() {
-    return place != null && place.isFollowed();
+  public boolean isInRun() {
+    return place != null;
   }
 }

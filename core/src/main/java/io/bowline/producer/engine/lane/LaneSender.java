@@ -446,8 +446,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
 
     @Override
-    public boolean hasDependents() {
-      return send.hasDependents();
+    public boolean isInRun() {
+      return send.isInRun();
     }
   }
 

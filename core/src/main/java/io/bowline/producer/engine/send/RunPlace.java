@@ -13,12 +13,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class RunPlace {
   private final AtomicInteger firstFailed;
   private final int index;
-  private final boolean followed;
 
-  private RunPlace(AtomicInteger firstFailed, int index, boolean followed) {
+  private RunPlace(AtomicInteger firstFailed, int index) {
     this.firstFailed = firstFailed;
     this.index = index;
-    this.followed = followed;
   }
 
   /** The places of a new run, in order. */
@@ -26,13 +24,9 @@ public final class RunPlace {
     AtomicInteger firstFailed = new AtomicInteger(length);
     List<RunPlace> places = new ArrayList<>(length);
     for (int index = 0; index < length; index++) {
-      places.add(new RunPlace(firstFailed, index, index < length - 1));
+      places.add(new RunPlace(firstFailed, index));
     }
     return places;
-  }
-
-  public boolean isFollowed() {
-    return followed;
   }
 
   /** This message will not be confirmed, so later ones must not be sent. */

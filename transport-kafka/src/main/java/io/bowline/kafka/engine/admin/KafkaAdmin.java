@@ -29,12 +29,9 @@ import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
-import org.apache.kafka.clients.admin.Config;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -233,10 +230,7 @@ public final class KafkaAdmin implements BrokerAdmin {
 
   @Override
   public OptionalLong maxMessageBytes(String topic) {
-    Optional<Long> ofTopic =
-        topics().contains(topic)
-            ? audit.settings(topic).value().flatMap(all -> all.number("max.message.bytes"))
-            : Optional.empty();
+    Optional<Long> ofTopic = topics().contains(topic) ? limitOf(topic) : Optional.empty();
     return OptionalLong.of(Math.min(largestRequest.getAsInt(), ofTopic.orElse(Long.MAX_VALUE)));
   }
 
@@ -295,16 +289,15 @@ public final class KafkaAdmin implements BrokerAdmin {
    * Whether a topic is known to accept batches of this size; false without the permission to ask.
    */
   public boolean acceptsBatchesOf(String topic, int bytes) {
-    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
     try {
-      var answer = admin.get().describeConfigs(List.of(resource)).all();
-      Config settings =
-          KafkaAnswers.await(answer, patience, "Reading the settings of " + topic).get(resource);
-      ConfigEntry limit = settings == null ? null : settings.get("max.message.bytes");
       // With room to spare, since the client only estimates the size of a compressed batch.
-      return limit != null && Long.parseLong(limit.value()) >= 2L * bytes;
+      return limitOf(topic).orElse(0L) >= 2L * bytes;
     } catch (TransportException | NumberFormatException unknown) {
       return false;
     }
+  }
+
+  private Optional<Long> limitOf(String topic) {
+    return audit.settings(topic).value().flatMap(all -> all.number("max.message.bytes"));
   }
 }

@@ -25,6 +25,8 @@ public final class ClientMetrics {
   private final @Nullable Metric retries;
   private final @Nullable Metric available;
   private final @Nullable Metric total;
+  private final @Nullable Metric closes;
+  private final Count ofCloses = new Count();
   private final Count ofAll = new Count();
   private final Map<String, Count> ofTopics = new HashMap<>();
   private boolean changedBefore;
@@ -43,6 +45,10 @@ public final class ClientMetrics {
       return changed;
     }
 
+    boolean hasGrownSince(long time) {
+      return steady > 0 && steadySince - time > 0;
+    }
+
     boolean mayHaveGrownSince(double seen, long time) {
       return seen != 0 && (seen != steady || steadySince - time > 0);
     }
@@ -52,6 +58,7 @@ public final class ClientMetrics {
     this.producer = producer;
     Map<MetricName, ? extends Metric> all = producer.metrics();
     retries = find(all, RETRIES);
+    closes = find(all, "connection-close-total");
     available = find(all, "buffer-available-bytes");
     total = find(all, "buffer-total-bytes");
     update(now);
@@ -74,6 +81,15 @@ public final class ClientMetrics {
       retriesOfTopics().forEach((topic, seen) -> count(topic).update(seen, now));
     }
     changedBefore = changed;
+    ofCloses.update(read(closes), now);
+  }
+
+  /**
+   * Whether the client has closed a connection and repeated a batch since that time, as it does
+   * when a request times out. It repeats nothing while it reaches no leader.
+   */
+  public synchronized boolean showTimeoutSince(long time) {
+    return ofAll.hasGrownSince(time) && ofCloses.hasGrownSince(time);
   }
 
   /**

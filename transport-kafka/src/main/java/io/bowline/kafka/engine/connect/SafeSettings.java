@@ -66,6 +66,9 @@ public final class SafeSettings {
   /** The {@code batch.size} of lanes that can bear it; the client's default is 16 KiB. */
   public static final int LARGE_BATCH_BYTES = 128 << 10;
 
+  /** The {@code batch.size} that holds a whole run of an outbox relay, with its headers. */
+  public static final int RUN_BATCH_BYTES = 384 << 10;
+
   /** The client's default. */
   private static final int MAX_REQUEST_SIZE = 1 << 20;
 
@@ -192,10 +195,21 @@ public final class SafeSettings {
   }
 
   /** Whether the user has left the size of batches, and what bounds it, to Bowline. */
-  public boolean allowsLargeBatches() {
+  public boolean allowsBatchesOf(int bytes) {
     return !user.containsKey("batch.size")
         && !user.containsKey("buffer.memory")
-        && largestRequest() >= LARGE_BATCH_BYTES;
+        && largestRequest() >= bytes;
+  }
+
+  /** Of the producer with this number among those for the runs of outbox relays. */
+  public Map<String, Object> runs(int number) {
+    Map<String, Object> settings = producer();
+    settings.put("max.in.flight.requests.per.connection", 1);
+    if (!user.containsKey("linger.ms")) {
+      settings.put("linger.ms", 1); // or the first message of a run takes a round trip alone
+    }
+    settings.computeIfPresent("client.id", (name, id) -> id + "-outbox-" + number);
+    return settings;
   }
 
   /** Of a producer for large copies. The client compares its limits with the uncompressed size. */

@@ -32,7 +32,7 @@ final class KafkaSend implements Callback {
   private final String messageId;
   private final KafkaLane lane;
   private final long sentAt;
-  private final boolean hasDependents;
+  private final boolean inRun;
 
   /** The receiver of the result or, after the end, how the send ended. */
   private volatile SendCallback result;
@@ -74,7 +74,7 @@ final class KafkaSend implements Callback {
     this.lane = lane;
     this.sentAt = sentAt;
     this.result = result;
-    this.hasDependents = result.hasDependents();
+    this.inRun = result.isInRun();
   }
 
   /** An ended send, for the front of a lane's queue. */
@@ -212,12 +212,12 @@ final class KafkaSend implements Callback {
           }
           lane.settled(this, false);
         };
-    if (failure.isOfMessage() && !hasDependents) {
+    if (failure.isOfMessage() && !inRun) {
       report.run();
     } else {
       lane.fail(failure, report);
     }
-    return followed[0] && (hasDependents || failure.verdict() != Verdict.REFUSED);
+    return followed[0] && (inRun || failure.verdict() != Verdict.REFUSED);
   }
 
   /** Receives the result of a copy from another producer. Until then its lane waits. */

@@ -17,6 +17,7 @@ import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -42,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * <p>A send ends when it has seen no progress for the confirm timeout. The client itself gives up
  * nothing: it would do so on a slow link too, and would then store later messages first. So it
  * keeps the messages of a partition that is offline, and other partitions are not affected. It is
- * replaced to drop them only if no broker answers, or after {@link #MOST_STALLED_TIMEOUTS}.
- * Thread-safe.
+ * replaced to drop them only if no broker answers, if its batches are too large, or after {@link
+ * #MOST_STALLED_TIMEOUTS}. Thread-safe.
  */
 public final class KafkaSender implements AutoCloseable, ProducerClient.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSender.class);
@@ -188,6 +189,22 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     }
   }
 
+  /** The broker that leads a partition while all is well, if the open producer knows it. */
+  OptionalInt preferredLeader(String topic, int lane) {
+    ProducerClient current = instance;
+    try {
+      return current == null
+          ? OptionalInt.empty()
+          : current.producer().partitionsFor(topic).stream()
+              .filter(one -> one.partition() == lane && one.replicas().length > 0)
+              .mapToInt(one -> one.replicas()[0].id())
+              .findAny();
+    } catch (RuntimeException e) {
+      LOG.debug("The producer does not know the leaders of {}", topic, e);
+      return OptionalInt.empty();
+    }
+  }
+
   private @Nullable ProducerClient current() {
     ProducerClient current = instance;
     return current == null && !closed ? reopened() : current;
@@ -302,7 +319,17 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     }
     long timeout = config.confirmTimeout().toNanos();
     long waited = current.checkDeadlines(now, timeout, noAnswer);
-    if (current.areBrokersAway() && current.unansweredFor(now) >= timeout && current.isStalled()) {
+    if (givesUpLargeBatches(current, now, timeout)) {
+      LOG.warn(
+          "Large batches to {} have had {}: the link is too slow for them, or the limit of a topic"
+              + " was lowered. Batches have 16 KiB until the service restarts, and messages that"
+              + " were in flight may be stored twice",
+          config.address(),
+          noAnswer);
+      renew(current);
+    } else if (current.areBrokersAway()
+        && current.unansweredFor(now) >= timeout
+        && current.isStalled()) {
       current.end(new TimeoutException(noAnswer));
     } else if (current.stalledFor(now) / MOST_STALLED_TIMEOUTS >= timeout) {
       renew(current);
@@ -313,6 +340,14 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     } else {
       watch.checkIfDue(waited, now, trouble -> noticed(current, trouble, now));
     }
+  }
+
+  /** The client would repeat them for ever. Their sends have ended as UNKNOWN by now. */
+  private boolean givesUpLargeBatches(ProducerClient current, long now, long timeout) {
+    return opener instanceof LargeBatches batches
+        && current.isStalled()
+        && (batches.wereSplit() || current.metrics().showTimeoutSince(now - timeout / 2))
+        && batches.giveUp();
   }
 
   private void noticed(ProducerClient current, Throwable trouble, long askedAt) {

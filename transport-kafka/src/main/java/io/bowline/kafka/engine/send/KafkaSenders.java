@@ -3,6 +3,7 @@ package io.bowline.kafka.engine.send;
 
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.SendCallback;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,7 +15,8 @@ import java.util.function.Predicate;
  * client's {@code batch.size} applies to a whole producer, and does harm in two cases. A broker
  * refuses a batch above the topic's {@code max.message.bytes}, which clients before 4.2 repeat for
  * ever (KAFKA-8350). And each batch takes its full size of the client's buffer, which hundreds of
- * partitions would exhaust. A sender opens its producer only when it is used. Thread-safe.
+ * partitions would exhaust. The runs of outbox relays go to {@link RunSenders} instead. A sender
+ * opens its producer only when it is used. Thread-safe.
  */
 public final class KafkaSenders implements AutoCloseable {
   /** With five batches in flight and one open, they take three quarters of the client's buffer. */
@@ -22,6 +24,7 @@ public final class KafkaSenders implements AutoCloseable {
 
   private final KafkaSender usual;
   private final KafkaSender large;
+  private final RunSenders runs;
   private final Predicate<String> takesLargeBatches;
 
   /** For each topic, how many of its first lanes have large batches. */
@@ -38,7 +41,9 @@ public final class KafkaSenders implements AutoCloseable {
       Function<BrokerEvents, KafkaSender> usual,
       Function<BrokerEvents, KafkaSender> large,
       Predicate<String> takesLargeBatches,
+      RunSenders runs,
       BrokerEvents events) {
+    this.runs = runs;
     BrokerEvents merged = new MergedEvents(events);
     this.usual = usual.apply(merged);
     this.large = large.apply(merged);
@@ -71,10 +76,26 @@ public final class KafkaSenders implements AutoCloseable {
 
   /** The sender of a message's lane. */
   public KafkaSender of(Outgoing message) {
-    return message.lane() < largeLanes(message.topic()) ? large : usual;
+    return of(message.topic(), message.lane());
   }
 
-  /** Waits for the sends in flight of both, together at most the confirm timeout. */
+  private KafkaSender of(String topic, int lane) {
+    return lane < largeLanes(topic) ? large : usual;
+  }
+
+  public void handOver(Outgoing message, SendCallback result) {
+    (result.isInRun() ? runs.of(message) : of(message)).handOver(message, result);
+  }
+
+  /** Chooses the sender for the runs of a lane, and opens its producer. */
+  public void prepareRuns(String topic, int lane) {
+    runs.prepare(
+        topic,
+        lane,
+        of(topic, lane).preferredLeader(topic, lane).orElse(RunSenders.UNKNOWN_BROKER));
+  }
+
+  /** Waits for the sends in flight of all, together at most the confirm timeout. */
   @Override
   public void close() {
     long start = System.nanoTime();
@@ -82,6 +103,7 @@ public final class KafkaSenders implements AutoCloseable {
       large.close();
     } finally {
       usual.closeAfter(Duration.ofNanos(System.nanoTime() - start));
+      runs.end().forEach(sender -> sender.closeAfter(Duration.ofNanos(System.nanoTime() - start)));
     }
   }
 

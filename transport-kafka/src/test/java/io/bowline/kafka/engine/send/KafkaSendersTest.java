@@ -2,6 +2,8 @@
 package io.bowline.kafka.engine.send;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.kafka.ScriptedProducer;
 import io.bowline.kafka.engine.connect.LoginWatch;
@@ -9,15 +11,21 @@ import io.bowline.kafka.engine.connect.SafeSettings;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.SendCallback;
 import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.Producer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Which lanes get large batches. */
+/** Which producer a message gets. */
 final class KafkaSendersTest {
   private static final int LARGE = SafeSettings.LARGE_BATCH_BYTES;
   private static final String USUAL = "the client's default";
@@ -33,15 +41,25 @@ final class KafkaSendersTest {
             opened.put(producer, settings);
             return producer;
           });
+  private final Supplier<Producer<byte[], byte[]>> large = producers.large();
+  private final AtomicLong now = new AtomicLong();
   private final KafkaSenders senders =
       new KafkaSenders(
           events ->
               new KafkaSender(
                   producers::usual, config, LoginWatch.NONE, topic -> {}, null, System::nanoTime),
-          events ->
-              new KafkaSender(
-                  producers::large, config, LoginWatch.NONE, topic -> {}, null, System::nanoTime),
+          events -> new KafkaSender(large, config, LoginWatch.NONE, topic -> {}, null, now::get),
           topic -> !topic.equals("limited"),
+          new RunSenders(
+              (number, largeBatches) ->
+                  new KafkaSender(
+                      producers.runs(number, largeBatches),
+                      config,
+                      LoginWatch.NONE,
+                      topic -> {},
+                      null,
+                      System::nanoTime),
+              topic -> !topic.equals("limited")),
           BrokerEvents.NONE);
 
   @AfterEach
@@ -52,12 +70,16 @@ final class KafkaSendersTest {
   private Object batchSize(String topic, int lane) {
     Outgoing message = new Outgoing("m", topic, lane, "k", Map.of(), new byte[1]);
     var unused = senders.of(message).send(message);
+    return confirmedBy().getOrDefault("batch.size", USUAL);
+  }
+
+  /** Confirms the message in flight, and returns the settings of its producer. */
+  private Map<String, Object> confirmedBy() {
     return opened.entrySet().stream()
         .filter(one -> one.getKey().completeNext())
         .findAny()
         .orElseThrow()
-        .getValue()
-        .getOrDefault("batch.size", USUAL);
+        .getValue();
   }
 
   @Test
@@ -88,8 +110,66 @@ final class KafkaSendersTest {
 
   @Test
   void theSuccessorOfAProducerWhoseBatchesWereTooLargeHasSmallOnes() {
-    ((ScriptedProducer) producers.large()).splits = 1;
+    ((ScriptedProducer) large.get()).splits = 1;
     senders.warm("orders", 8);
     assertEquals(USUAL, batchSize("orders", 0));
+  }
+
+  @Test
+  void largeBatchesAreGivenUpOnlyIfTheirRequestsTimeOut() {
+    senders.warm("orders", 8);
+    ScriptedProducer first = opened.keySet().iterator().next();
+    Outgoing message = new Outgoing("m", "orders", 0, "k", Map.of(), new byte[1]);
+    KafkaSender sender = senders.of(message);
+    var unused = sender.send(message);
+    now.addAndGet(config.confirmTimeout().toNanos());
+    first.retries = 3; // as for a partition with too few replicas
+    sender.checkDeadlines();
+    assertFalse(sender.send(message).isDone());
+
+    first.closes = 3;
+    SenderFixture.await(first::closed);
+    SenderFixture.await(() -> !sender.send(message).isDone());
+    assertEquals(
+        List.of(LARGE, USUAL),
+        opened.values().stream().map(one -> one.getOrDefault("batch.size", USUAL)).toList());
+  }
+
+  @Test
+  void runsHaveAProducerForEachBrokerWithOneRequestInFlight() {
+    for (String topic : List.of("orders", "payments", "limited")) {
+      senders.warm(topic, 2);
+      senders.prepareRuns(topic, 0);
+    }
+    senders.prepareRuns("orders", 1);
+
+    assertEquals(List.of("shop-outbox-1", 1, SafeSettings.RUN_BATCH_BYTES), ofRun("orders", 0));
+    assertEquals(ofRun("orders", 0), ofRun("payments", 0));
+    assertEquals(List.of("shop-outbox-2", 1, USUAL), ofRun("limited", 0));
+    assertEquals(List.of("shop-outbox-3", 1, SafeSettings.RUN_BATCH_BYTES), ofRun("orders", 1));
+    assertEquals(List.of("shop-outbox-4", 1, USUAL), ofRun("unprepared", 0));
+    senders.close();
+    assertTrue(opened.keySet().stream().allMatch(ScriptedProducer::closed));
+  }
+
+  private List<Object> ofRun(String topic, int lane) {
+    senders.handOver(new Outgoing("m", topic, lane, "k", Map.of(), new byte[1]), new InRun());
+    Map<String, Object> settings = confirmedBy();
+    return Stream.of("client.id", "max.in.flight.requests.per.connection", "batch.size")
+        .map(name -> settings.getOrDefault(name, USUAL))
+        .toList();
+  }
+
+  private static final class InRun implements SendCallback {
+    @Override
+    public void confirmed(Receipt receipt) {}
+
+    @Override
+    public void failed(TransportException failure) {}
+
+    @Override
+    public boolean isInRun() {
+      return true;
+    }
   }
 }

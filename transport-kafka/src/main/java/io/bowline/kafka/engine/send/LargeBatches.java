@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.send;
+
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.common.Metric;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens the producers of one sender with large batches, until those have proved too large for a
+ * topic or for the link. Thread-safe.
+ */
+final class LargeBatches implements Supplier<Producer<byte[], byte[]>> {
+  private final int bytes;
+  private final Supplier<Map<String, Object>> settings;
+  private final Function<Map<String, Object>, Producer<byte[], byte[]>> clients;
+
+  /** How many batches of the last producer with large ones were too large for their topic. */
+  private @Nullable Metric splits;
+
+  private boolean givenUp;
+
+  LargeBatches(
+      int bytes,
+      Supplier<Map<String, Object>> settings,
+      Function<Map<String, Object>, Producer<byte[], byte[]>> clients) {
+    this.bytes = bytes;
+    this.settings = settings;
+    this.clients = clients;
+  }
+
+  @Override
+  public synchronized Producer<byte[], byte[]> get() {
+    Map<String, Object> chosen = settings.get();
+    givenUp |= wereSplit();
+    if (givenUp) {
+      return clients.apply(chosen);
+    }
+    chosen.put("batch.size", bytes);
+    Producer<byte[], byte[]> producer = clients.apply(chosen);
+    splits =
+        producer.metrics().values().stream()
+            .filter(metric -> metric.metricName().name().equals("batch-split-total"))
+            .findAny()
+            .orElse(null);
+    return producer;
+  }
+
+  synchronized boolean wereSplit() {
+    return splits != null && splits.metricValue() instanceof Double count && count > 0;
+  }
+
+  /** Later producers get the client's default; returns false if the last one had it already. */
+  synchronized boolean giveUp() {
+    boolean first = !givenUp;
+    givenUp = true;
+    return first;
+  }
+}
