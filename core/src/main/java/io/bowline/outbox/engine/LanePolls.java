@@ -29,7 +29,8 @@ final class LanePolls {
   /** The pause between two scans, as a multiple of the time by which they exceed that. */
   private static final int PAUSE_PER_EXCESS = 500;
 
-  private static final long LONGEST_PAUSE = TimeUnit.SECONDS.toNanos(10);
+  /** A late commit waits no longer than any row of an idle outbox may. */
+  private static final long LONGEST_PAUSE = TimeUnit.MILLISECONDS.toNanos(PollPace.LONGEST_MILLIS);
 
   /** The position stays 2 s behind the newest row, for transactions that are still open. */
   private static final long POSITION_LAG = TimeUnit.SECONDS.toNanos(2);
@@ -86,6 +87,12 @@ final class LanePolls {
   /** Whether the last poll found rows, and not just those of the poll before it. */
   boolean foundNewRows() {
     return changed;
+  }
+
+  /** Shortens a pause in milliseconds, so that it does not put off the next scan. */
+  long limit(long pause) {
+    long left = LONGEST_PAUSE - (nanos.getAsLong() - scannedAt);
+    return left > 0 ? Math.min(pause, TimeUnit.NANOSECONDS.toMillis(left) + 1) : pause;
   }
 
   private boolean isScanDue() {

@@ -12,6 +12,9 @@ final class PollPace {
   /** The longest while other instances append, since they cannot wake this relay: 80 ms. */
   static final long SHARED_MILLIS = 80;
 
+  /** The longest while an outbox with other relays is idle: 250 ms. */
+  static final long SHARED_IDLE_MILLIS = 250;
+
   /** After a minute without a message, an outbox counts as idle. */
   static final long IDLE_MILLIS = 60_000;
 
@@ -35,7 +38,8 @@ final class PollPace {
    */
   long after(boolean found, boolean shared) {
     quietFor = found ? 0 : quietFor + pause;
-    long longest = shared && !isIdle() ? SHARED_MILLIS : LONGEST_MILLIS;
+    long ifShared = isIdle() ? SHARED_IDLE_MILLIS : SHARED_MILLIS;
+    long longest = shared ? ifShared : LONGEST_MILLIS;
     pause = found ? SHORTEST_MILLIS : Math.min(2 * pause, longest);
     return pause;
   }

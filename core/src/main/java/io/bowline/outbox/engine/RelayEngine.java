@@ -308,7 +308,7 @@ public final class RelayEngine {
           log.warn("Outbox {} cannot be read; it is retried", store.name(), failure);
         }
       }
-      long pause = pace.after(found, shared);
+      long pause = work.polls().limit(pace.after(found, shared));
       boolean busy = lanes.stream().anyMatch(RelayLane::isBusy);
       idle = pace.isIdle() && !busy;
       if (awaitWakeUp(busy ? Math.min(BUSY_MILLIS, pause) : pause, begun + leastPause.toNanos())) {

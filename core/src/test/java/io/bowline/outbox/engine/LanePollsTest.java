@@ -85,11 +85,13 @@ final class LanePollsTest {
   }
 
   @Test
-  void aLateCommitIsFoundBeforeALaterRowOfItsLaneOrByTheNextScan() {
+  void aLateCommitIsFoundBeforeALaterRowOfItsLaneOrWithinASecond() {
     sendTwenty();
     laneOfRow.putAll(Map.of(1L, 5, 2L, 6, 200L, 5));
     assertEquals(List.of(1L, 200L), sent());
-    now += 10_000 * MILLI;
+    long pause = polls.limit(PollPace.LONGEST_MILLIS);
+    assertTrue(pause < 500, "most of a second has passed since the last scan");
+    now += pause * MILLI;
     assertEquals(List.of(2L), sent());
   }
 

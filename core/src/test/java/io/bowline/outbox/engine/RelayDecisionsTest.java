@@ -79,7 +79,7 @@ final class RelayDecisionsTest {
     for (int i = 0; i < 20; i++) {
       pace.after(false, true);
     }
-    assertEquals(PollPace.LONGEST_MILLIS, pace.after(false, true));
+    assertEquals(250, pace.after(false, true));
     pace.after(true, true);
     assertFalse(pace.isIdle());
   }
