@@ -368,6 +368,27 @@ final class MoveCommandTest {
     assertTrue(relay.health().toString().contains("another cluster"));
   }
 
+  @Test
+  void aClusterCanBeRenamedWhileTheCheckIsOff() {
+    billing(old).close();
+    assertSays(
+        Exit.FINE,
+        "on any broker",
+        Shell.run("move", from, from, "orders", "--store", store, "--keep-both"));
+    IdentifiedMemory.REPLACED.put("old" + run, "renamed");
+    try (ReliableConsumer restarted = billing(old)) {
+      assertEquals(Health.Status.UP, restarted.health().status());
+    }
+
+    assertSays(
+        Exit.FINE,
+        "continues",
+        Shell.run("move", from, from, "orders", "--store", store, "--old-is-gone"));
+
+    assertEquals(Health.Status.UP, billing(old).health().status());
+    assertEquals(Health.Status.DEGRADED, billing(fresh).health().status());
+  }
+
   /** With a data source of its own, as another process has. */
   private JdbcInbox separateInbox() {
     JdbcDataSource own = new JdbcDataSource();
