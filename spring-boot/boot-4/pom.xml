@@ -176,4 +176,39 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- The short tier runs these on Boot 3 only: they are slow, and the others use the same parts of Boot. -->
+      <id>short</id>
+      <activation>
+        <property>
+          <name>bowline.long</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <excludes>
+                <exclude>**/*$*</exclude>
+                <exclude>**/BowlineSenderTest.java</exclude>
+                <exclude>**/BrokerAwayTest.java</exclude>
+                <exclude>**/ListenerInboxTest.java</exclude>
+                <exclude>**/ListenerRegistryTest.java</exclude>
+                <exclude>**/ListenerRetryStoreTest.java</exclude>
+                <exclude>**/ListenerSelectionTest.java</exclude>
+                <exclude>**/ListenerTopicsTest.java</exclude>
+                <exclude>**/OutboxValuesTest.java</exclude>
+                <exclude>**/TypedKeysTest.java</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

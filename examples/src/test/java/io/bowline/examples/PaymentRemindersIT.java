@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Scheduled sends from the transaction to the handler, on each broker. */
 final class PaymentRemindersIT {
   @Test
+  @Tag("long")
   void onlyTheDueReminderArrivesOnKafka() throws Exception {
     play(Servers.kafka());
   }

@@ -8,8 +8,10 @@ import io.bowline.testkit.PlainClient;
 import io.bowline.testkit.ServerFixture;
 import io.bowline.testkit.servers.Servers;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 
 /** Keys that wait in a retry store, on a real broker. */
+@Tag("long")
 final class RabbitLongRetriesIT extends LongRetryConformance {
   @Override
   protected BrokerFixture broker() {

@@ -9,8 +9,10 @@ import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TransportConfig;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 
 /** Keys that wait in a retry store, on a real broker. */
+@Tag("long")
 final class RocketLongRetriesIT extends LongRetryConformance {
   @Override
   protected BrokerFixture broker() {

@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -193,6 +194,7 @@ final class RocketSendsTest {
   }
 
   @Test
+  @Tag("long")
   void aBurstOverASlowLinkIsConfirmedAndSentOnce() {
     try (Transport transport = open(Duration.ofSeconds(8))) {
       transport.send(message("k", "before")).join();

@@ -28,14 +28,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Members of one group that remember in a real database what took effect, and what fails there.
  * Each has a broker of its own in memory, which delivers the same message: so it comes twice.
  */
 @ParameterizedClass(name = "{0}")
-@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "H2")
+@MethodSource("io.bowline.jdbc.TestDatabases#toBreak")
 final class DedupeFailuresIT {
   private static final Duration LEASE = Duration.ofSeconds(2);
 

@@ -37,7 +37,7 @@ final class JdbcIdsIT extends IdsAcrossProcesses {
   static Stream<Kind> kinds() {
     return Boolean.getBoolean("bowline.long")
         ? Stream.of(Kind.values())
-        : Stream.of(Kind.LEASES_OF_POSTGRESQL, Kind.ROWS_OF_MARIADB);
+        : Stream.of(Kind.LEASES_OF_POSTGRESQL);
   }
 
   JdbcIdsIT(Kind kind) {

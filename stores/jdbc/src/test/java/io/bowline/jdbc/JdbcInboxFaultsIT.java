@@ -33,13 +33,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** What real databases and networks do to an inbox. */
 @ParameterizedClass(name = "{0}")
-@EnumSource(
-    value = TestDatabases.class,
-    names = {"POSTGRESQL", "MARIADB"})
+@MethodSource("io.bowline.jdbc.TestDatabases#toBreak")
 final class JdbcInboxFaultsIT {
   private static final Pattern PLACE = Pattern.compile("//127\\.0\\.0\\.1:(\\d+)/");
 

@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The database, and then the broker, are killed and started again while a relay is at work. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("io.bowline.jdbc.TestDatabases#toBreak")
+@Tag("long")
 final class OutboxOutagesIT {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
 

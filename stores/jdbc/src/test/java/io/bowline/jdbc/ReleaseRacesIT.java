@@ -34,14 +34,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Releases of scheduled messages against cancellations, other relays and failures. Afterwards each
  * message that was not withdrawn is in the outbox once, in order, with gapless key numbers.
  */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@MethodSource("io.bowline.jdbc.TestDatabases#forSlowTests")
 @ExtendWith(Seed.class)
 final class ReleaseRacesIT {
   private static final int ROUNDS = Boolean.getBoolean("bowline.long") ? 300 : 15;

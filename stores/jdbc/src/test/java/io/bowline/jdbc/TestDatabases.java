@@ -36,6 +36,11 @@ public enum TestDatabases {
         : Stream.of(POSTGRESQL);
   }
 
+  /** All databases in the long tier, and otherwise PostgreSQL. */
+  static Stream<TestDatabases> forSlowTests() {
+    return Boolean.getBoolean("bowline.long") ? Stream.of(values()) : Stream.of(POSTGRESQL);
+  }
+
   /** A source without a pool: each connection is a new one. */
   public DataSource source() {
     return this == H2 ? h2() : source(server());

@@ -85,6 +85,7 @@ public abstract class GapConformance extends FaultConformance {
   }
 
   @Test
+  @Tag("long")
   final void whatAnotherMemberDidIsNotNamedByAStore() {
     membersComeAndGo(byAStore());
   }

@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -226,6 +227,7 @@ public abstract class HandlerFaults extends Conformance {
   }
 
   @Test
+  @Tag("long")
   final void aDeadLetterTopicThatIsDeletedKeepsTheOriginalUntilItIsBack() {
     Place place = stored();
     Place dead = env().place(1);

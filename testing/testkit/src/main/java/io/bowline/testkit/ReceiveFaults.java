@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -135,6 +136,7 @@ public abstract class ReceiveFaults extends FaultConformance {
   }
 
   @Test
+  @Tag("long")
   final void connectionsCutBetweenEffectAndAcknowledgementCostNoMessage() {
     Assumptions.assumeTrue(fixture().proxied().isPresent(), "no way to cut connections");
     ReceiveScenario scenario = scenarioBehindTheProxy();

@@ -156,6 +156,7 @@ public abstract class SendFaults extends FaultConformance {
   }
 
   @Test
+  @Tag("long")
   final void aKilledBrokerCostsNoOutcome() {
     survives(FaultKind.KILLED, Order.STRICT);
   }

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests sending. */
@@ -35,6 +36,7 @@ abstract class SendingConformance extends Conformance {
   private static final int NEAR_ONE_MEBIBYTE = 1_000_000;
 
   @Test
+  @Tag("long")
   final void confirmedIsReadableByAnotherProcess() {
     Place place = env().place(2);
     env().store(place, 0, "one");

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the members of groups share messages, and how they poll. */
@@ -41,6 +42,7 @@ abstract class SharingConformance extends SettlingConformance {
   }
 
   @Test
+  @Tag("long")
   final void twoMembersShareWithoutLoss() {
     Place place = env().place(4);
     env().worker(place);
@@ -84,6 +86,7 @@ abstract class SharingConformance extends SettlingConformance {
   }
 
   @Test
+  @Tag("long")
   final void aSlowHandlerKeepsItsLanes() {
     Place place = env().place(2);
     env().store(place, 0, "a");

@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Dead letters that go back to their topic, through a broker in memory. */
@@ -120,6 +121,7 @@ class ReplayTest {
 
   /** More than a replay reads ahead, so only the first run can keep their order. */
   @Test
+  @Tag("long")
   void theOrderOfAKeySurvivesALimitAmongVeryManyLetters() {
     int count = ReplayBuilder.MAX_DRY_RUN_LETTERS + 500;
     fixture.send(

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Bursts that need longer than every timeout, over a link without a fault. */
+@Tag("long")
 final class RabbitSlowLinkIT {
   private static final Duration CONFIRM = Duration.ofSeconds(10);
 
@@ -48,7 +49,6 @@ final class RabbitSlowLinkIT {
 
   /** More than the socket's buffers hold, so that writes block and requests wait behind them. */
   @Test
-  @Tag("long")
   void heartbeatsAndNewChannelsMayWaitBehindMessages() {
     env.ensure(8);
     Map<String, String> hasty = Map.of("heartbeat", "4", "channel.rpc.timeout", "5000");
@@ -63,7 +63,6 @@ final class RabbitSlowLinkIT {
   }
 
   @Test
-  @Tag("long")
   void oneMessageMayTakeLongerThanTheTimeouts() {
     env.ensure(1);
     Duration confirm = Duration.ofSeconds(30);
