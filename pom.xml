@@ -72,6 +72,15 @@
     <!-- RocketMQ's client writes a stack trace to the home folder for each failed attempt to send. -->
     <rocketmq.log.level>off</rocketmq.log.level>
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
+    <!-- true in a module that is not published. -->
+    <maven.install.skip>false</maven.install.skip>
+    <bowline.packaging>${maven.multiModuleProjectDirectory}/packaging</bowline.packaging>
+    <!-- Libraries that Spring Boot manages, each with the oldest version that Gradle leaves as it is. -->
+    <bowline.oldest>
+      kafka-clients:3.9.2 amqp-client:5.22.0 lettuce-core:6.6.0.RELEASE micrometer-core:1.15.0
+      jackson-databind:3.1.0 spring-messaging:6.2.7 slf4j-api:2.0.17 jspecify:1.0.0 junit-jupiter:5.12.2
+      netty-handler:4.1.121.Final netty-handler-proxy:4.1.121.Final commons-codec:1.18.0
+    </bowline.oldest>
 
     <kafka.version>4.4.0</kafka.version>
     <amqp-client.version>5.37.0</amqp-client.version>
@@ -411,6 +420,30 @@
           </configuration>
         </plugin>
         <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.1.0</version>
+          <executions>
+            <execution>
+              <!-- A module that bundles libraries gives this a phase. -->
+              <id>notices</id>
+              <goals>
+                <goal>run</goal>
+              </goals>
+              <configuration>
+                <target>
+                  <java sourcefile="${bowline.packaging}/Notices.java" fork="true" failonerror="true">
+                    <jvmarg line="${bowline.jvm}" />
+                    <arg file="${bowline.packaging}/licenses" />
+                    <arg file="${project.build.outputDirectory}/META-INF/THIRD-PARTY-NOTICES.txt" />
+                    <arg pathref="maven.runtime.classpath" />
+                  </java>
+                </target>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
           <version>3.11.0</version>
@@ -443,10 +476,70 @@
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
       </plugin>
+      <plugin>
+        <!-- Users get POMs without a parent and without the dependencies of tests. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.7.3</version>
+        <executions>
+          <execution>
+            <id>flatten</id>
+            <phase>post-integration-test</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+            <configuration>
+              <skip>${maven.install.skip}</skip>
+              <flattenMode>ossrh</flattenMode>
+              <pomElements>
+                <profiles>remove</profiles>
+              </pomElements>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <!-- See packaging/gradle-module.xsl. Gradle reads its result only if the POM has this comment. -->
+      <id>gradle-metadata</id>
+      <activation>
+        <file>
+          <exists>src/main/java</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>gradle-metadata</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <skip>${maven.install.skip}</skip>
+                  <target>
+                    <xslt in="${project.build.directory}/.flattened-pom.xml" out="${project.build.directory}/module.json" style="${bowline.packaging}/gradle-module.xsl" force="true">
+                      <param name="oldest" expression="${bowline.oldest}" />
+                      <param name="java" expression="${maven.compiler.release}" />
+                    </xslt>
+                    <attachartifact file="${project.build.directory}/module.json" type="module" />
+                    <replace file="${project.build.directory}/.flattened-pom.xml" encoding="UTF-8" token="&lt;modelVersion>" value="&lt;!-- do_not_remove: published-with-gradle-metadata --> &lt;modelVersion>" />
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- google-java-format 1.28 does not run on JDK 25, and later ones do not on 17. Both accept the same sources. -->
       <id>jdk-21-and-later</id>
@@ -521,7 +614,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Adds sources, Javadoc and POMs without a parent to the artifacts. -->
+      <!-- Adds sources, Javadoc and an SBOM to the artifacts. -->
       <id>release</id>
       <build>
         <plugins>
@@ -551,19 +644,18 @@
             </executions>
           </plugin>
           <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>flatten-maven-plugin</artifactId>
-            <version>1.7.3</version>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.1</version>
             <executions>
               <execution>
-                <id>flatten</id>
-                <phase>process-resources</phase>
+                <id>sbom</id>
                 <goals>
-                  <goal>flatten</goal>
+                  <goal>makeBom</goal>
                 </goals>
                 <configuration>
-                  <flattenMode>ossrh</flattenMode>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <outputFormat>json</outputFormat>
+                  <includeProvidedScope>false</includeProvidedScope>
                 </configuration>
               </execution>
             </executions>
