@@ -3,11 +3,11 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.KeyBytes;
 import io.bowline.engine.Names;
 import io.bowline.engine.UserText;
 import io.bowline.message.engine.CarriedHeaders;
 import io.bowline.message.engine.HeaderBytes;
-import io.bowline.message.engine.KeyBytes;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;

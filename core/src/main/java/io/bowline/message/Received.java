@@ -3,10 +3,10 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.KeyBytes;
 import io.bowline.engine.UserText;
 import io.bowline.message.engine.DerivedId;
 import io.bowline.message.engine.Digest;
-import io.bowline.message.engine.KeyBytes;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;

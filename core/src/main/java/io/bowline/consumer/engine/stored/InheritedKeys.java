@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.stored;
 
+import io.bowline.engine.KeyBytes;
 import io.bowline.message.Lanes;
-import io.bowline.message.engine.KeyBytes;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.admin;
 
+import io.bowline.engine.KeyBytes;
 import io.bowline.kafka.engine.connect.KafkaVerdicts;
 import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
 import io.bowline.kafka.engine.message.KafkaDelivery;
@@ -83,8 +84,7 @@ final class KafkaCursor implements BacklogCursor {
   @Override
   public void rewind(@Nullable String key) {
     List<Range> all = unread.ranges;
-    // Such a text may stand for a binary key, whose bytes choose the partition.
-    if (key == null || key.startsWith("0x")) {
+    if (key == null || KeyBytes.mayBeBinary(key)) {
       start(all, Range::oldest);
       return;
     }

@@ -3,12 +3,11 @@ package io.bowline.kafka.engine.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.KeyBytes;
 import io.bowline.message.RawMessage;
 import io.bowline.transport.Outgoing;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KafkaRecords {
   private static final byte[] NOTHING = {};
-  private static final char REPLACEMENT = '\uFFFD';
 
   private KafkaRecords() {}
 
@@ -84,7 +82,7 @@ public final class KafkaRecords {
 
   static @Nullable String key(ConsumerRecord<byte[], byte[]> record) {
     byte[] key = record.key();
-    return key == null ? null : text(key);
+    return key == null ? null : KeyBytes.text(key);
   }
 
   /** Headers in their order, unmodifiable; of a repeated name the last value. */
@@ -102,22 +100,12 @@ public final class KafkaRecords {
 
   private static String value(Header header) {
     byte[] value = header.value();
-    return value == null ? "" : text(value);
+    return value == null ? "" : KeyBytes.text(value);
   }
 
   /** The body; empty for a tombstone. */
   static byte[] body(ConsumerRecord<byte[], byte[]> record) {
     byte[] body = record.value();
     return body == null ? NOTHING : body;
-  }
-
-  /**
-   * Decodes bytes as text, or as 0x and hex digits if they are not UTF-8: replacement characters
-   * could make different keys equal.
-   */
-  static String text(byte[] bytes) {
-    String text = new String(bytes, UTF_8);
-    boolean exact = text.indexOf(REPLACEMENT) < 0 || Arrays.equals(text.getBytes(UTF_8), bytes);
-    return exact ? text : "0x" + HexFormat.of().formatHex(bytes);
   }
 }

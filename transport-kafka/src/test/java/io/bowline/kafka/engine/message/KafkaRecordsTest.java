@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.bowline.engine.KeyBytes;
 import io.bowline.transport.Outgoing;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -68,7 +69,7 @@ final class KafkaRecordsTest {
 
   @Test
   void aReplacementCharacterThatWasSentIsText() {
-    assertEquals("a\uFFFDb", KafkaRecords.text(bytes("a\uFFFDb")));
+    assertEquals("a\uFFFDb", KeyBytes.text(bytes("a\uFFFDb")));
   }
 
   @Test

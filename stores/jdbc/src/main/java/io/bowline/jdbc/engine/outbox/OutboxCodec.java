@@ -3,10 +3,10 @@ package io.bowline.jdbc.engine.outbox;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.KeyBytes;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
 import io.bowline.message.engine.HeaderBytes;
-import io.bowline.message.engine.KeyBytes;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

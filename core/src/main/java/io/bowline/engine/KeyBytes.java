@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.message.engine;
+package io.bowline.engine;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
@@ -15,14 +16,15 @@ public final class KeyBytes {
   public static final String HEX = "hex";
 
   private static final String PREFIX = "0x";
+  private static final int REPLACEMENT = 0xfffd;
 
   private KeyBytes() {}
 
   /** The key as UTF-8, or else as 0x and hexadecimal digits. */
   public static String text(byte[] key) {
-    return HeaderBytes.isText(key)
-        ? new String(key, UTF_8)
-        : PREFIX + HexFormat.of().formatHex(key);
+    String text = new String(key, UTF_8);
+    boolean exact = text.indexOf(REPLACEMENT) < 0 || Arrays.equals(text.getBytes(UTF_8), key);
+    return exact ? text : PREFIX + HexFormat.of().formatHex(key);
   }
 
   /** The bytes that the key of a message with these headers stands for; empty if it is text. */
