@@ -210,5 +210,20 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <!-- The long tier also compares ported listeners with those of Boot 4, on real brokers. -->
+      <id>comparison</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <test>Ported*IT</test>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

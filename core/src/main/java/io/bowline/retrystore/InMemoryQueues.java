@@ -200,20 +200,26 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
   }
 
   @Override
-  public synchronized Set<String> update(Duration term, List<Progress> progress) {
+  public Set<String> update(Duration term, List<Progress> progress) {
+    return update(term, progress, Map.of());
+  }
+
+  @Override
+  public synchronized Set<String> update(
+      Duration term, List<Progress> progress, Map<String, Long> toFront) {
     Set<String> lost = new HashSet<>();
     for (Progress one : progress) {
       Queue queue = queues.get(one.id());
       if (queue == null || !queue.token.equals(OptionalLong.of(one.token()))) {
         lost.add(one.id());
       } else {
-        update(queue, one, term);
+        update(queue, one, toFront.get(one.id()), term);
       }
     }
     return lost;
   }
 
-  private void update(Queue queue, Progress progress, Duration term) {
+  private void update(Queue queue, Progress progress, @Nullable Long toFront, Duration term) {
     progress.done().forEach(queue.messages::remove);
     progress
         .tried()
@@ -222,7 +228,9 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
     if (deadLettered != null) {
       queue.change(deadLettered, InMemoryQueues::skipped);
     }
-    progress.toFront().ifPresent(queue::moveToFront);
+    if (toFront != null) {
+      queue.moveToFront(toFront);
+    }
     Wait release = progress.release();
     if (queue.messages.isEmpty()) {
       queues.remove(queue.id);

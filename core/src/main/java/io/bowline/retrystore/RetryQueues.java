@@ -134,8 +134,6 @@ public interface RetryQueues {
    * @param deadLettered the id of a message whose remaining duplicates in this queue are to be
    *     marked as skipped; or null
    * @param release ends the lease with this wait; null to renew it for another term
-   * @param toFront the row of a message that becomes the first of the queue, ahead of earlier ones
-   *     that wait for it; only with a release. Rows may get other numbers by that
    */
   record Progress(
       String id,
@@ -143,19 +141,7 @@ public interface RetryQueues {
       List<Long> done,
       List<Tried> tried,
       @Nullable String deadLettered,
-      @Nullable Wait release,
-      OptionalLong toFront) {
-    /** Progress that leaves the order of the queue as it is. */
-    public Progress(
-        String id,
-        long token,
-        List<Long> done,
-        List<Tried> tried,
-        @Nullable String deadLettered,
-        @Nullable Wait release) {
-      this(id, token, done, tried, deadLettered, release, OptionalLong.empty());
-    }
-  }
+      @Nullable Wait release) {}
 
   /**
    * Saves progress, and removes the queues that become empty. A lease that has expired still counts
@@ -165,4 +151,16 @@ public interface RetryQueues {
    * @return the ids of the queues that do not have that token any more: they were left unchanged
    */
   Set<String> update(Duration term, List<Progress> progress);
+
+  /**
+   * Saves progress as {@link #update(Duration, List)} does, and reorders queues in the same step.
+   * Consumers call this one. By default the order stays, so that a message which is out of turn may
+   * wait for ever for one far behind it.
+   *
+   * @param toFront by the id of a queue that is released, the row of the message that becomes its
+   *     first. Rows may get other numbers by that
+   */
+  default Set<String> update(Duration term, List<Progress> progress, Map<String, Long> toFront) {
+    return update(term, progress);
+  }
 }

@@ -29,7 +29,18 @@ public interface BrokerAdmin {
    *     the broker did not answer
    */
   default Provisioning ensure(TopicSpec topic) {
-    Provisioning made = provide(topic, Mode.MAKE);
+    return ensure(topic, TopicStorage.defaults());
+  }
+
+  /**
+   * Creates a topic as {@link #ensure(TopicSpec)} does, with this retention and these replicas.
+   * What the broker cannot apply is returned as a difference.
+   *
+   * @throws IllegalArgumentException if dead letters have a retention, but no topic
+   */
+  default Provisioning ensure(TopicSpec topic, TopicStorage storage) {
+    storage.requireFitting(topic);
+    Provisioning made = provide(topic, storage, Mode.MAKE);
     int lanes = made.lanes();
     if (lanes > topic.lanes() && growable().isPresent()) {
       made = grown(topic, made, Mode.MAKE);
@@ -42,7 +53,7 @@ public interface BrokerAdmin {
                   ? "For more lanes see bowline grow, or admin().grow"
                   : "It cannot change, because keys would move between lanes"));
     }
-    return withDeadLetters(topic, made, Mode.MAKE);
+    return withDeadLetters(topic, storage, made, Mode.MAKE);
   }
 
   /**
@@ -52,9 +63,20 @@ public interface BrokerAdmin {
    *     the question
    */
   default Provisioning plan(TopicSpec topic) {
-    Provisioning found = provide(topic, Mode.LOOK);
+    return plan(topic, TopicStorage.defaults());
+  }
+
+  /**
+   * Compares a topic as {@link #plan(TopicSpec)} does, and its retention and replicas too.
+   *
+   * @throws IllegalArgumentException if dead letters have a retention, but no topic
+   */
+  default Provisioning plan(TopicSpec topic, TopicStorage storage) {
+    storage.requireFitting(topic);
+    Provisioning found = provide(topic, storage, Mode.LOOK);
     boolean grown = found.lanes() > topic.lanes() && growable().isPresent();
-    return withDeadLetters(topic, grown ? grown(topic, found, Mode.LOOK) : found, Mode.LOOK);
+    return withDeadLetters(
+        topic, storage, grown ? grown(topic, found, Mode.LOOK) : found, Mode.LOOK);
   }
 
   /** The difference in lanes, and the other parts as for the lanes that the topic has. */
@@ -67,18 +89,20 @@ public interface BrokerAdmin {
     return new Provisioning(topic.topic(), different.lanes(), parts);
   }
 
-  private Provisioning withDeadLetters(TopicSpec topic, Provisioning own, Mode mode) {
-    Provisioning whole = own.withUnapplied(topic.storage());
+  private Provisioning withDeadLetters(
+      TopicSpec topic, TopicStorage storage, Provisioning own, Mode mode) {
     return topic
         .ofDeadLetters()
-        .map(dead -> whole.and(anyLanes(dead, mode).withUnapplied(dead.storage())))
-        .orElse(whole);
+        .map(dead -> own.and(anyLanes(dead, storage.ofDeadLetters(), mode)))
+        .orElse(own);
   }
 
   /** The dead-letter topic may exist with another number of lanes. */
-  private Provisioning anyLanes(TopicSpec topic, Mode mode) {
-    Provisioning found = provide(topic, mode);
-    return found.lanes() == topic.lanes() ? found : provide(topic.lanes(found.lanes()), mode);
+  private Provisioning anyLanes(TopicSpec topic, TopicStorage storage, Mode mode) {
+    Provisioning found = provide(topic, storage, mode);
+    return found.lanes() == topic.lanes()
+        ? found
+        : provide(topic.lanes(found.lanes()), storage, mode);
   }
 
   /**
@@ -90,6 +114,14 @@ public interface BrokerAdmin {
    *     not answer
    */
   Provisioning provide(TopicSpec topic, Mode mode);
+
+  /**
+   * For transports that can apply a retention or replicas; each requested one must be a part of the
+   * result. By default they are returned as differences.
+   */
+  default Provisioning provide(TopicSpec topic, TopicStorage storage, Mode mode) {
+    return storage.unapplied(provide(topic, mode));
+  }
 
   /**
    * Gives a topic more lanes while it is in use, and keeps the order of each key. It takes 2 min on

@@ -3,7 +3,6 @@ package io.bowline.transport;
 
 import io.bowline.transport.Provisioning.Part.State;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -90,25 +89,6 @@ public record Provisioning(String topic, int lanes, List<Part> parts) {
   Provisioning and(Provisioning other) {
     return new Provisioning(
         topic, lanes, Stream.concat(parts.stream(), other.parts.stream()).toList());
-  }
-
-  /** Adds a difference for each requested setting that the transport has not reported. */
-  Provisioning withUnapplied(TopicSpec.Storage storage) {
-    return withUnapplied("retention", storage.retention())
-        .withUnapplied("replication factor", storage.replicas());
-  }
-
-  private Provisioning withUnapplied(String setting, Optional<?> wanted) {
-    String what = setting + " of topic " + topic;
-    if (wanted.isEmpty() || parts.stream().anyMatch(part -> part.what.equals(what))) {
-      return this;
-    }
-    Part unapplied =
-        Part.compared(
-            what,
-            wanted.get().toString(),
-            "that this transport cannot set it: use the broker's tools");
-    return and(new Provisioning(topic, lanes, List.of(unapplied)));
   }
 
   /** For people: a line of each part. */

@@ -2,7 +2,6 @@
 package io.bowline.transport;
 
 import io.bowline.engine.Names;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,10 +14,9 @@ import java.util.Optional;
  * @param groups the groups that must receive every message from now on, even before their first
  *     member starts
  * @param deadLetters the topic for messages that the groups cannot process, created as well
- * @param storage retention and replicas, where they are not left to the transport
  */
 public record TopicSpec(
-    String topic, int lanes, List<String> groups, Optional<String> deadLetters, Storage storage) {
+    String topic, int lanes, List<String> groups, Optional<String> deadLetters) {
   /** The default number of lanes. */
   public static final int DEFAULT_LANES = 8;
 
@@ -40,60 +38,10 @@ public record TopicSpec(
           "A topic has 1 to " + MAX_LANES + " lanes, but " + lanes + " were requested");
     }
     deadLetters.ifPresent(dead -> Names.required("dead-letter topic", dead));
-    if (deadLetters.isEmpty() && storage.deadLetterRetention.isPresent()) {
-      throw new IllegalArgumentException(
-          "Topic " + topic + " has a retention for dead letters: name their topic first");
-    }
     if (deadLetters.filter(topic::equals).isPresent()) {
       throw new IllegalArgumentException(
           "Topic " + topic + " cannot keep its own dead letters: name another topic for them");
     }
-  }
-
-  /**
-   * How a topic is stored; each part is empty unless it was requested. A transport that applies one
-   * reports it as a {@link Provisioning.Part} named {@code retention of topic NAME} or {@code
-   * replication factor of topic NAME}.
-   *
-   * @param retention how long messages are kept
-   * @param deadLetterRetention how long dead letters are kept
-   * @param replicas the number of copies of each message
-   */
-  public record Storage(
-      Optional<Duration> retention,
-      Optional<Duration> deadLetterRetention,
-      Optional<Integer> replicas) {
-    /**
-     * Checks the parts.
-     *
-     * @throws IllegalArgumentException if a retention is below 1 min, or the replicas are not from
-     *     1 to 32,767
-     */
-    public Storage {
-      retention.ifPresent(Storage::requireUsable);
-      deadLetterRetention.ifPresent(Storage::requireUsable);
-      if (replicas.filter(count -> count < 1 || count > Short.MAX_VALUE).isPresent()) {
-        throw new IllegalArgumentException(
-            "A topic has 1 to 32,767 replicas, but " + replicas.orElseThrow() + " were requested");
-      }
-    }
-
-    private static void requireUsable(Duration retention) {
-      if (retention.compareTo(Duration.ofMinutes(1)) < 0) {
-        throw new IllegalArgumentException(
-            "A retention is at least 1 min, but it was " + retention + ": check its unit");
-      }
-    }
-  }
-
-  /** A topic with the default retention and replicas. */
-  public TopicSpec(String topic, int lanes, List<String> groups, Optional<String> deadLetters) {
-    this(
-        topic,
-        lanes,
-        groups,
-        deadLetters,
-        new Storage(Optional.empty(), Optional.empty(), Optional.empty()));
   }
 
   /** A topic without dead letters. */
@@ -111,7 +59,7 @@ public record TopicSpec(
    * such as a partition on Kafka. The default is 8.
    */
   public TopicSpec lanes(int lanes) {
-    return new TopicSpec(topic, lanes, groups, deadLetters, storage);
+    return new TopicSpec(topic, lanes, groups, deadLetters);
   }
 
   /**
@@ -119,7 +67,7 @@ public record TopicSpec(
    * before their first consumer starts. The default is none.
    */
   public TopicSpec groups(String... groups) {
-    return new TopicSpec(topic, lanes, List.of(groups), deadLetters, storage);
+    return new TopicSpec(topic, lanes, List.of(groups), deadLetters);
   }
 
   /**
@@ -129,37 +77,7 @@ public record TopicSpec(
    * one on. The default is none.
    */
   public TopicSpec deadLetters(String topic) {
-    return new TopicSpec(this.topic, lanes, groups, Optional.of(topic), storage);
-  }
-
-  /**
-   * Returns a copy whose messages are kept this long, at least 1 min, whether they were read or
-   * not. Only Kafka applies it; other brokers report it as a difference. The default is the
-   * broker's.
-   */
-  public TopicSpec retention(Duration time) {
-    return with(new Storage(Optional.of(time), storage.deadLetterRetention, storage.replicas));
-  }
-
-  /**
-   * Returns a copy with this {@link #retention} for its dead-letter topic, which must be named
-   * first. The default is the broker's.
-   */
-  public TopicSpec deadLetterRetention(Duration time) {
-    return with(new Storage(storage.retention, Optional.of(time), storage.replicas));
-  }
-
-  /**
-   * Returns a copy with this many replicas, also of its dead-letter topic. A cluster with fewer
-   * brokers refuses to create it. Only Kafka applies it; other brokers report it as a difference.
-   * The default is 3, or as many as the cluster allows.
-   */
-  public TopicSpec replicas(int count) {
-    return with(new Storage(storage.retention, storage.deadLetterRetention, Optional.of(count)));
-  }
-
-  private TopicSpec with(Storage other) {
-    return new TopicSpec(topic, lanes, groups, deadLetters, other);
+    return new TopicSpec(this.topic, lanes, groups, Optional.of(topic));
   }
 
   /**
@@ -174,7 +92,6 @@ public record TopicSpec(
   /** The topic of the dead letters, if there is to be one. */
   Optional<TopicSpec> ofDeadLetters() {
     List<String> readers = groups.stream().map(TopicSpec::replayGroup).toList();
-    Storage theirs = new Storage(storage.deadLetterRetention, Optional.empty(), storage.replicas);
-    return deadLetters.map(dead -> new TopicSpec(dead, 1, readers).with(theirs));
+    return deadLetters.map(dead -> new TopicSpec(dead, 1, readers));
   }
 }

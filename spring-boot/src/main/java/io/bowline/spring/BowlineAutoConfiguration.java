@@ -11,6 +11,7 @@ import io.bowline.spring.engine.lifecycle.BrokerConnection;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.KafkaLogging;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
+import io.bowline.spring.engine.lifecycle.TopicProperties;
 import io.bowline.spring.engine.listener.IgnoredProperties;
 import io.bowline.spring.engine.ported.Leftovers;
 import io.bowline.spring.engine.ported.Translation;
@@ -20,10 +21,9 @@ import io.bowline.transport.TopicSpec;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
@@ -33,22 +33,24 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 
 /**
  * The connection to the broker, by the properties {@code bowline.*}, {@code spring.kafka.*} and
  * {@code spring.rabbitmq.*}, or by a service connection.
  */
 @AutoConfiguration
-@EnableConfigurationProperties({BowlineProperties.class, ProducerProperties.class})
+@EnableConfigurationProperties({
+  BowlineProperties.class,
+  ProducerProperties.class,
+  TopicProperties.class
+})
 public final class BowlineAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineAutoConfiguration.class);
 
@@ -65,9 +67,17 @@ public final class BowlineAutoConfiguration {
 
   @Bean
   Translation bowlineTranslation(
-      Environment environment, BrokerConnection connection, ConfigurableListableBeanFactory beans) {
-    Translation translation = Translation.of(environment, connection.system());
-    Leftovers.report(translation, beans);
+      Environment environment,
+      ObjectProvider<Access> access,
+      ConfigurableListableBeanFactory beans) {
+    String system =
+        access.stream()
+            .flatMap(one -> one.found.stream())
+            .findAny()
+            .map(BrokerAccess::system)
+            .orElse("");
+    Translation translation = Translation.of(environment, system);
+    Leftovers.check(translation, environment, beans);
     return translation;
   }
 
@@ -84,15 +94,15 @@ public final class BowlineAutoConfiguration {
   @Bean(destroyMethod = "close")
   @ConditionalOnMissingBean
   BrokerConnection bowlineDeclaredConnection(
-      BowlineProperties settings, ObjectProvider<Bowline> declared, ApplicationContext context) {
+      BowlineProperties settings,
+      TopicProperties topics,
+      ObjectProvider<Bowline> declared,
+      ApplicationContext context) {
     IgnoredProperties.warnOfConnection(context.getEnvironment());
     Runnable connect =
         () -> {
           if (!settings.topics().isEmpty()) {
-            prepare(
-                declared.getIfUnique(BowlineAutoConfiguration::ambiguous),
-                settings,
-                context.getEnvironment());
+            prepare(declared.getIfUnique(BowlineAutoConfiguration::ambiguous), settings, topics);
           }
         };
     return new BrokerConnection(declared::getObject, "", connect, () -> {});
@@ -104,14 +114,29 @@ public final class BowlineAutoConfiguration {
             + " with @Primary, or remove the property and call admin().ensure on each");
   }
 
+  /** How to reach the broker, if there is an address. Closing it removes copies of key stores. */
+  record Access(Optional<BrokerAccess> found) implements AutoCloseable {
+    @Override
+    public void close() {
+      found.ifPresent(access -> access.release().run());
+    }
+  }
+
   /** Unless the application declares its own brokers. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnMissingBean(Bowline.class)
   static class ConnectionConfiguration {
 
+    @Bean
+    Access bowlineAccess(BowlineProperties settings, ApplicationContext context) {
+      return new Access(BrokerAccess.of(settings, context));
+    }
+
     @Bean(destroyMethod = "close")
-    BrokerConnection bowlineConnection(BowlineProperties settings, ApplicationContext context) {
-      return BrokerAccess.of(settings, context)
+    BrokerConnection bowlineConnection(
+        Access given, BowlineProperties settings, ApplicationContext context) {
+      return given
+          .found
           .map(access -> connection(access, settings, context))
           .orElseGet(() -> new BrokerConnection(null, "", () -> {}, () -> {}));
     }
@@ -131,8 +156,7 @@ public final class BowlineAutoConfiguration {
         Bowline.at(access.address())
             .connectTimeout(settings.connectTimeout())
             .confirmTimeout(settings.confirmTimeout());
-    Map<String, String> translated =
-        new HashMap<>(Translation.of(beans.getEnvironment(), access.system()).client());
+    Map<String, String> translated = new HashMap<>(beans.getBean(Translation.class).client());
     translated.keySet().removeAll(access.allProperties().keySet());
     translated.forEach(builder::property);
     access.properties().forEach(builder::property);
@@ -142,15 +166,19 @@ public final class BowlineAutoConfiguration {
         .<Supplier<Credentials>>getBeanProvider(
             ResolvableType.forClassWithGenerics(Supplier.class, Credentials.class))
         .ifAvailable(builder::credentials);
-    Bowline broker =
-        builder.connectLazily(reached -> prepare(reached, settings, beans.getEnvironment()));
+    TopicProperties topics = beans.getBean(TopicProperties.class);
+    Bowline broker = builder.connectLazily(reached -> prepare(reached, settings, topics));
     AmqpDeclarations declarations = beans.getBean(AmqpDeclarations.class);
     boolean declares =
         access.system().equals("rabbitmq")
             && (SpringProject.isPorted(beans.getEnvironment()) || !access.queues().isEmpty());
-    if (access.system().equals("kafka")) {
-      beans.getBeanProvider(LoggingSystem.class).ifUnique(KafkaLogging::omitSettings);
-    }
+    Runnable restoreLogging =
+        access.system().equals("kafka")
+                && ClassUtils.isPresent(
+                    "ch.qos.logback.classic.LoggerContext",
+                    BowlineAutoConfiguration.class.getClassLoader())
+            ? KafkaLogging.install()
+            : () -> {};
     return new BrokerConnection(
         () -> broker,
         access.system(),
@@ -162,26 +190,22 @@ public final class BowlineAutoConfiguration {
         },
         () -> {
           broker.close();
-          access.release().run();
+          restoreLogging.run();
         });
   }
 
-  /** Shows whether the lanes of a topic are set, which the default of {@link Topic} hides. */
-  record GivenLanes(String name, @Nullable Integer lanes) {}
-
-  private static void prepare(Bowline broker, BowlineProperties settings, Environment environment) {
-    List<GivenLanes> given =
-        Binder.get(environment)
-            .bind("bowline.topics", Bindable.listOf(GivenLanes.class))
-            .orElse(List.of());
+  private static void prepare(Bowline broker, BowlineProperties settings, TopicProperties given) {
     for (Topic topic : settings.topics()) {
       TopicSpec spec = topic.spec();
-      if (given.contains(new GivenLanes(topic.name(), null))) {
+      if (given.acceptsAnyLanes(topic.name())) {
         spec = spec.lanes(broker.admin().plan(spec).lanes());
       }
-      Provisioning found = broker.admin().ensure(spec);
+      Provisioning found = broker.admin().ensure(spec, given.storage(topic.name()));
       if (!found.isAsAsked()) {
-        log.warn("Topic {} is not as bowline.topics says, and was not changed:\n{}", topic, found);
+        log.warn(
+            "Topic {} is not as bowline.topics says, and was not changed:\n{}",
+            topic.name(),
+            found);
       }
     }
     if (settings.audit() != AuditMode.OFF) {

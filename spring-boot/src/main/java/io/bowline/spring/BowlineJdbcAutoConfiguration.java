@@ -17,6 +17,7 @@ import io.bowline.spring.engine.listener.ListenerInboxes;
 import io.bowline.spring.engine.listener.ListenerStores;
 import io.bowline.spring.engine.listener.ListenerTransactions;
 import io.bowline.spring.engine.listener.PoolShares;
+import io.bowline.spring.engine.ported.Translation;
 import io.bowline.spring.engine.transaction.BowlineTables;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
@@ -213,8 +214,13 @@ public final class BowlineJdbcAutoConfiguration {
         Environment environment,
         OutboxProperties relay,
         ProducerProperties producer,
+        Translation translation,
         ObjectProvider<SentLog> logs,
         ObjectProvider<MeterRegistry> meters) {
+      relay.requireOrder(
+          translation
+              .completed("bowline.producer", ProducerProperties.class, producer)
+              .orderPerLane());
       String source = settings.source(environment);
       return new RelayLifecycle(
           outbox,

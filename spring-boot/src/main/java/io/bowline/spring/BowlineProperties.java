@@ -60,39 +60,15 @@ public record BowlineProperties(
    *     topic may have any number.
    * @param groups Groups that receive every message, also before their first member starts.
    * @param deadLetters Topic for messages that a group cannot process; created as well.
-   * @param retention How long a new topic keeps messages; only on Kafka. Default: the broker's.
-   * @param deadLetterRetention How long a new dead-letter topic keeps messages; only on Kafka.
-   *     Default: the broker's.
-   * @param replicas Number of replicas of a new topic and its dead letters; only on Kafka. Default:
-   *     3, or as many as the cluster allows.
    */
   public record Topic(
       String name,
       @DefaultValue("8") int lanes,
       @DefaultValue List<String> groups,
-      @Nullable String deadLetters,
-      @Nullable Duration retention,
-      @Nullable Duration deadLetterRetention,
-      @Nullable Integer replicas) {
-    /** Takes the properties. */
-    @ConstructorBinding
-    public Topic {}
-
-    /** A topic with the default retention and replicas. */
-    public Topic(String name, int lanes, List<String> groups, @Nullable String deadLetters) {
-      this(name, lanes, groups, deadLetters, null, null, null);
-    }
+      @Nullable String deadLetters) {
 
     TopicSpec spec() {
-      return new TopicSpec(
-          name,
-          lanes,
-          groups,
-          Optional.ofNullable(deadLetters),
-          new TopicSpec.Storage(
-              Optional.ofNullable(retention),
-              Optional.ofNullable(deadLetterRetention),
-              Optional.ofNullable(replicas)));
+      return new TopicSpec(name, lanes, groups, Optional.ofNullable(deadLetters));
     }
 
     Audited audited() {

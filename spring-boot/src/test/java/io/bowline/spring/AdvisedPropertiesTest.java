@@ -4,7 +4,11 @@ package io.bowline.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.bowline.Bowline;
+import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Watermark;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.spring.engine.listener.IgnoredProperties;
 import io.bowline.testkit.Patience;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -120,6 +124,39 @@ final class AdvisedPropertiesTest {
       new Billing().with("bowline.topics[0].dead-letter-retention=30d").run(context -> {});
       assertThat(log.warnings(BowlineAutoConfiguration.class))
           .contains("retention of topic orders.dead");
+    }
+  }
+
+  @Test
+  void aPortedServiceMustAcceptTheOrderOfItsOutbox() {
+    Shop shop =
+        new Shop(false).property("bowline.ported", "true").property("bowline.ported-from", "kafka");
+    assertRefused(shop, "bowline.outbox.parallel-keys=true");
+    new Shop(false)
+        .property("bowline.ported", "true")
+        .property("bowline.ported-from", "kafka")
+        .property("bowline.outbox.parallel-keys", "true")
+        .run(
+            context -> {
+              append(context);
+              var relay =
+                  OutboxRelay.of(
+                      context.getBean(JdbcOutbox.class),
+                      context.getBean(Bowline.class).producer("shop").orderPerLane());
+              assertThat(assertThrows(IllegalStateException.class, relay::start))
+                  .hasMessageContaining("orderPerLane");
+            });
+  }
+
+  @Test
+  void storageThatTheBrokerCannotApplyIsReported() {
+    try (ConnectionLog log = new ConnectionLog()) {
+      new Billing()
+          .with("bowline.topics[0].retention=7d", "bowline.topics[0].replicas=2")
+          .run(context -> {});
+      assertThat(log.warnings(BowlineAutoConfiguration.class))
+          .contains("retention of topic", "replication factor of topic");
+      assertThat(log.warnings(IgnoredProperties.class)).doesNotContain("bowline.topics");
     }
   }
 }

@@ -65,7 +65,7 @@ final class OptionalDependenciesTest {
             "|",
             JDBC,
             ACTUATOR,
-            "kotlin-|reactor-core|reactive-streams|jackson-",
+            "logback-|kotlin-|reactor-core|reactive-streams|jackson-",
             "bowline-codec-kafka"));
   }
 

@@ -4,6 +4,8 @@ package io.bowline.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import io.bowline.Bowline;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Message;
@@ -13,9 +15,12 @@ import io.bowline.testkit.servers.Servers;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 import org.springframework.amqp.core.AmqpAdmin;
 import org.springframework.amqp.core.BindingBuilder;
 import org.springframework.amqp.core.Declarables;
@@ -200,5 +205,33 @@ final class PortedListenersIT {
                       context.getBean(Bowline.class).admin().backlog(topic, "mail").messages()
                           == 4);
             });
+  }
+
+  @Test
+  void onlyBowlinesOwnKafkaClientsAreQuiet() {
+    Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    Level usual = root.getLevel();
+    String hosts = Servers.kafka().address().replaceAll("kafka://|\\?.*", "");
+    root.setLevel(Level.INFO);
+    try (ConnectionLog log = new ConnectionLog()) {
+      service(OnKafka.class)
+          .withPropertyValues(
+              "spring.kafka.bootstrap-servers=" + hosts,
+              "spring.kafka.consumer.group-id=" + topic,
+              "bowline.topics[0].name=" + topic + "-a",
+              "bowline.topics[0].lanes=1")
+          .run(
+              context -> {
+                context.getBean(BowlineSender.class).send(topic + "-a", "7", "x").join();
+                Patience.until("it arrives", () -> !context.getBean(Noting.class).seen().isEmpty());
+                assertThat(log.all())
+                    .containsOnlyOnce("at-least-once")
+                    .doesNotContain("Config values", "joined group");
+                Admin.create(Map.of("bootstrap.servers", hosts)).close();
+                assertThat(log.all()).containsOnlyOnce("AdminClientConfig values");
+              });
+    } finally {
+      root.setLevel(usual);
+    }
   }
 }

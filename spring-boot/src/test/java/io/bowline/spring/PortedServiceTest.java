@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.message.Message;
 import io.bowline.spring.engine.access.BootProperties;
-import io.bowline.spring.engine.ported.Leftovers;
 import io.bowline.testkit.Patience;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.amqp.AmqpRejectAndDontRequeueException;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 
@@ -64,6 +64,11 @@ final class PortedServiceTest {
   }
 
   static class OwnFactory {
+    @Bean
+    ConcurrentKafkaListenerContainerFactory<String, String> containers() {
+      return new ConcurrentKafkaListenerContainerFactory<>();
+    }
+
     @Bean
     DefaultKafkaConsumerFactory<String, String> consumers() {
       return new DefaultKafkaConsumerFactory<>(Map.of());
@@ -188,14 +193,18 @@ final class PortedServiceTest {
 
   @Test
   void settingsInBeansAreNotPassedOver() {
+    String ignored = "bowline.ignored-beans=consumers,errors";
     from("kafka", Texts.class, OwnFactory.class)
+        .with(SpringJson.serializers())
+        .with(ignored)
+        .isRefused("- containers: use");
+    from("kafka", Texts.class, OwnFactory.class)
+        .with(ignored + ",containers")
         .isRefused("spring.kafka.consumer.value-deserializer");
-    try (ConnectionLog log = new ConnectionLog()) {
-      from("kafka", Texts.class, OwnFactory.class)
-          .with(SpringJson.serializers())
-          .run(context -> {});
-      assertThat(log.warnings(Leftovers.class)).contains("consumers (use", "errors (use");
-    }
+    from("kafka", Texts.class, OwnFactory.class)
+        .with(ignored + ",containers")
+        .with(SpringJson.serializers())
+        .run(context -> {});
   }
 
   @Test

@@ -11,13 +11,15 @@ import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Retention and replicas of {@code bowline.topics} reach Kafka. */
+/** Retention and replicas of {@code bowline.topics} reach the broker. */
 final class TopicStorageIT {
   @Test
   void aNewTopicGetsThemAndAnExistingOneIsCompared() {
@@ -36,22 +38,41 @@ final class TopicStorageIT {
             context -> {
               BrokerAdmin admin = context.getBean(Bowline.class).admin();
               Duration day = Duration.ofDays(1);
-              TopicSpec other =
-                  TopicSpec.of(topic)
-                      .retention(day)
-                      .replicas(2)
-                      .lanes(1)
-                      .deadLetters(topic + "-dead")
-                      .deadLetterRetention(day);
-              assertThat(admin.ensure(other).parts(Provisioning.Part.State.DIFFERENT))
+              TopicSpec spec = TopicSpec.of(topic).lanes(1).deadLetters(topic + "-dead");
+              TopicStorage other =
+                  TopicStorage.defaults().retention(day).replicas(2).deadLetterRetention(day);
+              assertThat(admin.ensure(spec, other).parts(Provisioning.Part.State.DIFFERENT))
                   .map(Provisioning.Part::found)
                   .containsExactly("1", "3600000 ms", "1", "7200000 ms");
               assertEquals(
                   Verdict.REFUSED,
                   assertThrows(
                           TransportException.class,
-                          () -> admin.ensure(TopicSpec.of(topic + "-wide").replicas(99)))
+                          () ->
+                              admin.ensure(
+                                  TopicSpec.of(topic + "-wide"),
+                                  TopicStorage.defaults().replicas(99)))
                       .verdict());
             });
+  }
+
+  @Test
+  @Tag("long")
+  void rabbitQueuesGetTheirReplicasAndNoExpiry() {
+    TopicSpec spec = TopicSpec.of("kept-" + UUID.randomUUID()).lanes(1).groups("billing");
+    TopicStorage five = TopicStorage.defaults().replicas(5);
+    try (Bowline bowline = Patience.connect(Servers.rabbitmq().address())) {
+      assertThat(bowline.admin().ensure(spec, five).isAsAsked()).isTrue();
+      assertThat(bowline.admin().plan(spec).isAsAsked()).isTrue();
+      assertThat(
+              bowline
+                  .admin()
+                  .plan(spec, five.replicas(7).retention(Duration.ofDays(1)))
+                  .parts(Provisioning.Part.State.DIFFERENT))
+          .map(Provisioning.Part::found)
+          .hasSize(2)
+          .contains("5")
+          .anyMatch(found -> found.contains("until it is acknowledged"));
+    }
   }
 }

@@ -11,9 +11,14 @@ import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.cmp.JarArchiveComparatorOptions.ClassPathMode;
 import japicmp.model.JApiClass;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.lang.reflect.Modifier;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,6 +28,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
+import javassist.bytecode.ClassFile;
+import javassist.bytecode.FieldInfo;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -139,5 +146,47 @@ final class PublicApiTest {
                         || all.stream().noneMatch(change -> excuses(one, change)))
             .toList();
     assertEquals(List.of(), wrong, "Exceptions without a reason, or that match no change: remove");
+  }
+
+  /** A record pattern names all components, so a further one breaks it. */
+  @Test
+  void recordsKeepTheComponentsOfTheLastRelease() throws Exception {
+    List<ReleasedJars> all = ReleasedJars.given();
+    ReleasedJars last = all.get(all.size() - 1);
+    List<String> changed = new ArrayList<>();
+    for (String module : last.modules()) {
+      try (FileSystem jar = FileSystems.newFileSystem(last.of(module));
+          Stream<Path> files = Files.walk(jar.getPath("io/bowline"))) {
+        for (Path old :
+            files
+                .map(Path::toString)
+                .filter(name -> name.endsWith(".class") && !name.contains("/engine/"))
+                .map(jar::getPath)
+                .toList()) {
+          Path today = Path.of(classes(module), old.toString());
+          if (!components(old).isEmpty()
+              && Files.exists(today)
+              && !components(old).equals(components(today))) {
+            changed.add(old + " " + components(today));
+          }
+        }
+      }
+    }
+    assertEquals(List.of(), changed);
+  }
+
+  /** Empty unless it is a public record. */
+  private static List<String> components(Path file) throws IOException {
+    try (DataInputStream bytes =
+        new DataInputStream(new ByteArrayInputStream(Files.readAllBytes(file)))) {
+      ClassFile type = new ClassFile(bytes);
+      return Modifier.isPublic(type.getAccessFlags())
+              && "java.lang.Record".equals(type.getSuperclass())
+          ? type.getFields().stream()
+              .filter(field -> !Modifier.isStatic(field.getAccessFlags()))
+              .map(FieldInfo::getName)
+              .toList()
+          : List.of();
+    }
   }
 }

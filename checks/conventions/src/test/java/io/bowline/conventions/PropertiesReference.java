@@ -66,6 +66,9 @@ final class PropertiesReference {
       boolean map = container.matches() && !list;
       String element = list || map ? container.group(2) : component.getTypeAsString();
       Optional<RecordDeclaration> nested = find(file, element, RecordDeclaration.class);
+      if (properties.stream().anyMatch(known -> known.name.equals(name))) {
+        continue; // two records bind it
+      }
       if (nested.isEmpty()) {
         String type = (list ? "list of " : "") + type(file, element);
         properties.add(property(name + (map ? "[name]" : ""), type, record, component));

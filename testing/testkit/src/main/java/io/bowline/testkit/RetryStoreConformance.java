@@ -440,15 +440,15 @@ public abstract class RetryStoreConformance {
     append(0, create("a", DUE, "1", "2", "3", "4", "5"));
     Leased leased = leaseOne();
     List<Long> rows = rows(leased.messages());
-    update(
+    Progress progress =
         new Progress(
             leased.id(),
             TOKEN,
             List.of(rows.get(1)),
             List.of(new Tried(rows.get(3), 7, 0)),
             null,
-            DUE,
-            OptionalLong.of(rows.get(3))));
+            DUE);
+    queues.update(HOUR, List.of(progress), Map.of(leased.id(), rows.get(3)));
     assertEquals("4", find("a").messageId());
     assertEquals(7, find("a").attempts());
     assertEquals(List.of("4", "1", "3", "5"), ids(leaseOne().messages()));

@@ -282,15 +282,7 @@ final class BrokenRetryStores {
   @CaughtBy("aMessageThatIsMovedToTheFrontIsShownAndLeasedFirst")
   static final class MovesNothing extends Defective {
     MovesNothing() {
-      saved(
-          was ->
-              new Progress(
-                  was.id(),
-                  was.token(),
-                  was.done(),
-                  was.tried(),
-                  was.deadLettered(),
-                  was.release()));
+      given("update", Object.class, value -> value instanceof Map<?, ?> ? Map.of() : value);
     }
   }
 

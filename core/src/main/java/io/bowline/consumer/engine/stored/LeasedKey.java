@@ -192,8 +192,12 @@ final class LeasedKey implements InFlightMessage.Source {
           }
         });
     Wait atOnce = new Wait(Optional.of(Duration.ZERO), finished > 0 ? "" : reason);
-    return new Progress(
-        id, token, done, tried, deadLettered, wait == null ? atOnce : wait, toFront);
+    return new Progress(id, token, done, tried, deadLettered, wait == null ? atOnce : wait);
+  }
+
+  /** The row that becomes the first of the queue with this progress. */
+  synchronized OptionalLong toFront(Progress progress) {
+    return progress.release() == null ? OptionalLong.empty() : toFront;
   }
 
   private long row(InFlightMessage inFlight) {

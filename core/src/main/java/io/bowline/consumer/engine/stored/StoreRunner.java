@@ -18,7 +18,9 @@ import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredMessage;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -183,12 +185,17 @@ final class StoreRunner {
 
   private boolean save(List<LeasedKey> due, long asked) {
     List<Progress> progress = due.stream().map(LeasedKey::progress).toList();
+    Map<String, Long> toFront = new HashMap<>();
+    for (int i = 0; i < due.size(); i++) {
+      LeasedKey lease = due.get(i);
+      lease.toFront(progress.get(i)).ifPresent(row -> toFront.put(lease.id, row));
+    }
     return parts
         .state()
         .attempt(
             "save progress in the retry store",
             () -> {
-              Set<String> lost = parts.queues().update(TERM, progress);
+              Set<String> lost = parts.queues().update(TERM, progress, toFront);
               for (int i = 0; i < due.size(); i++) {
                 saved(due.get(i), progress.get(i), lost, asked);
               }

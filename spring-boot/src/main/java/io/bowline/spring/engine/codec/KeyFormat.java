@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.codec;
 
-import io.bowline.codec.kafka.KafkaCodec;
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.convert.ConversionException;
 import org.springframework.core.convert.support.DefaultConversionService;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.StringUtils;
 
 /** Writes and reads keys: by Kafka's serializers if they are named, else as text. Thread-safe. */
 public final class KeyFormat implements AutoCloseable {
@@ -23,10 +21,6 @@ public final class KeyFormat implements AutoCloseable {
   static final KeyFormat TEXT =
       new KeyFormat(new KeyProperties(null, null, Map.of()), Map.of(), Map.of());
 
-  private static final String PLAIN =
-      "|org\\.apache\\.kafka\\.common\\.serialization\\.String(S|Des)erializer";
-
-  // Not declared as KafkaCodec, which is optional: Spring loads the types of a bean's members.
   private final @Nullable Codec<Object> writer;
   private final @Nullable Codec<Object> reader;
 
@@ -56,26 +50,8 @@ public final class KeyFormat implements AutoCloseable {
       String kind, String named, Map<String, String> client, KeyProperties own) {
     Map<String, String> settings = new HashMap<>(client);
     settings.putAll(own.properties());
-    boolean encoded =
-        settings.containsKey(kind + ".encoding")
-            || settings.containsKey("key." + kind + ".encoding");
-    if (named.matches(PLAIN) && !encoded) {
-      return null;
-    }
-    if (!ClassUtils.isPresent(
-        "io.bowline.codec.kafka.KafkaCodec", KeyFormat.class.getClassLoader())) {
-      throw new IllegalStateException(
-          "The key-%s %s needs the dependency io.bowline:bowline-codec-kafka: add it"
-              .formatted(kind, named));
-    }
-    settings.remove("key.serializer");
-    settings.remove("key.deserializer");
-    settings.put(
-        "key." + kind,
-        named.isEmpty()
-            ? "org.apache.kafka.common.serialization.String" + StringUtils.capitalize(kind)
-            : named);
-    return KafkaCodec.forKeys(settings);
+    settings.put("key." + kind, named);
+    return NamedSerializer.of("key", kind, settings);
   }
 
   private static Class<?> takenBy(String serializer) {
@@ -141,14 +117,6 @@ public final class KeyFormat implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      if (writer != null) {
-        ((KafkaCodec<?>) writer).close();
-      }
-    } finally {
-      if (reader != null) {
-        ((KafkaCodec<?>) reader).close();
-      }
-    }
+    NamedSerializer.close(writer, reader);
   }
 }

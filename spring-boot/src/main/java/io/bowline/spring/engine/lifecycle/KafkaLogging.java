@@ -1,40 +1,64 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.lifecycle;
 
-import java.util.List;
-import org.springframework.boot.logging.LogLevel;
-import org.springframework.boot.logging.LoggerConfiguration;
-import org.springframework.boot.logging.LoggingSystem;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
 
-/** Leaves out the hundred lines in which each of Kafka's clients lists its settings at INFO. */
-public final class KafkaLogging {
-  private static final String KAFKA = "org.apache.kafka";
-
-  private static final List<String> LOGGERS =
-      List.of(
-          ".clients.admin.AdminClientConfig",
-          ".clients.consumer.ConsumerConfig",
-          ".clients.producer.ProducerConfig",
-          ".common.config.AbstractConfig",
-          ".common.utils.AppInfoParser",
-          ".common.utils.internals.AppInfoParser");
-
+/**
+ * Leaves out what Kafka's clients log at INFO while Bowline's transport calls them, unless the
+ * application has set their level. The application's own clients share those loggers, so a level
+ * cannot do this. Loaded only with Logback. Thread-safe.
+ */
+public final class KafkaLogging extends TurboFilter {
   private KafkaLogging() {}
 
-  /** Changes only loggers that have the level INFO from the root logger. */
-  public static void omitSettings(LoggingSystem logging) {
-    LoggerConfiguration root = logging.getLoggerConfiguration(LoggingSystem.ROOT_LOGGER_NAME);
-    if (root == null || root.getEffectiveLevel() != LogLevel.INFO) {
-      return;
+  /** Returns what removes the filter. */
+  public static Runnable install() {
+    if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext logback)) {
+      return () -> {};
     }
-    List<String> set =
-        logging.getLoggerConfigurations().stream()
-            .filter(one -> one.getConfiguredLevel() != null)
-            .map(LoggerConfiguration::getName)
-            .toList();
-    LOGGERS.stream()
-        .map(KAFKA::concat)
-        .filter(name -> set.stream().noneMatch(name::startsWith))
-        .forEach(name -> logging.setLogLevel(name, LogLevel.WARN));
+    KafkaLogging filter = new KafkaLogging();
+    filter.start();
+    logback.addTurboFilter(filter);
+    return () -> logback.getTurboFilterList().remove(filter);
+  }
+
+  @Override
+  public FilterReply decide(
+      Marker marker,
+      Logger logger,
+      Level level,
+      String format,
+      Object[] values,
+      Throwable failure) {
+    return Level.INFO.equals(level)
+            && logger.getName().startsWith("org.apache.kafka.")
+            && Level.INFO.equals(logger.getEffectiveLevel())
+            && hasRootLevel(logger)
+            && isCalledByTransport()
+        ? FilterReply.DENY
+        : FilterReply.NEUTRAL;
+  }
+
+  private static boolean hasRootLevel(Logger logger) {
+    String name = logger.getName();
+    for (int end = name.length(); end > 0; end = name.lastIndexOf('.', end - 1)) {
+      if (logger.getLoggerContext().getLogger(name.substring(0, end)).getLevel() != null) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isCalledByTransport() {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames.anyMatch(frame -> frame.getClassName().startsWith("io.bowline.kafka.")));
   }
 }

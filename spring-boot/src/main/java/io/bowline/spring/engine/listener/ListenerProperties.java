@@ -29,13 +29,16 @@ import org.springframework.util.unit.DataSize;
  *     a warning names those that are ignored. Default: false.
  * @param portedFrom What a ported service came from, where its broker does not show that, as in a
  *     test in memory. Default: found from Boot's properties or the transport.
+ * @param ignoredBeans Names of a ported service's factories, error handlers and similar beans that
+ *     only Spring's own listeners and templates need. Any other such bean fails the start.
  */
 @ConfigurationProperties("bowline")
 public record ListenerProperties(
     @DefaultValue Settings listener,
     @DefaultValue Map<String, Settings> listeners,
     boolean ported,
-    @Nullable SpringProject portedFrom) {
+    @Nullable SpringProject portedFrom,
+    @DefaultValue List<String> ignoredBeans) {
 
   /** What happens to a message whose type no method takes. */
   enum UnknownTypes {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.ported;
 
-import io.bowline.codec.kafka.KafkaCodec;
+import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.spring.engine.codec.NamedSerializer;
 import io.bowline.spring.engine.codec.SerializerProperties;
 import java.lang.reflect.Type;
 import java.util.HashMap;
@@ -12,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -20,11 +20,9 @@ import org.springframework.util.function.SingletonSupplier;
  * Values by the serializers of {@code spring.kafka}, and by a converter of records. Thread-safe.
  */
 final class KafkaFormat implements ValueFormat {
-  private static final String PLAIN =
-      "org\\.apache\\.kafka\\.common\\.serialization\\.(String|ByteArray)(S|Des)erializer";
 
-  private final @Nullable KafkaCodec<Object> writer;
-  private final @Nullable KafkaCodec<Object> reader;
+  private final @Nullable Codec<Object> writer;
+  private final @Nullable Codec<Object> reader;
   private final Supplier<Optional<RecordConverter>> converter;
 
   /** Whether the deserializer is Kafka's for bytes. */
@@ -35,8 +33,7 @@ final class KafkaFormat implements ValueFormat {
     Map<String, String> consumer = new HashMap<>(translation.consumer);
     producer.putAll(own.ofClient());
     consumer.putAll(own.ofClient());
-    producer.remove("value.deserializer");
-    consumer.remove("value.serializer");
+
     this.writer = codec(producer, "producer", "serializer", beans);
     this.reader = codec(consumer, "consumer", "deserializer", beans);
     this.readsBytes = consumer.getOrDefault("value.deserializer", "").contains("ByteArray");
@@ -49,7 +46,7 @@ final class KafkaFormat implements ValueFormat {
   }
 
   /** Null for plain text and bytes, which need no further module. */
-  private static @Nullable KafkaCodec<Object> codec(
+  private static @Nullable Codec<Object> codec(
       Map<String, String> settings, String client, String kind, SpringBeans beans) {
     String property = "spring.kafka.%s.value-%s".formatted(client, kind);
     String named = settings.get("value." + kind);
@@ -60,26 +57,9 @@ final class KafkaFormat implements ValueFormat {
           "bowline.ported is true, and Bowline cannot see the settings of the bean %s. Write them under spring.kafka.%s, at least %s"
               .formatted(factories.get(0), client, property));
     }
-    boolean encoded =
-        settings.containsKey(kind + ".encoding")
-            || settings.containsKey("value." + kind + ".encoding");
-    if (!encoded && (named == null || named.strip().matches(PLAIN))) {
-      return null;
-    }
-    if (!ClassUtils.isPresent(
-        "io.bowline.codec.kafka.KafkaCodec", beans.beans().getBeanClassLoader())) {
-      throw new IllegalStateException(
-          property + " needs the dependency io.bowline:bowline-codec-kafka: add it");
-    }
-    settings.putIfAbsent(
-        "value." + kind,
-        "org.apache.kafka.common.serialization.String" + StringUtils.capitalize(kind));
-    try {
-      return KafkaCodec.configured(settings);
-    } catch (IllegalArgumentException unusable) {
-      throw new IllegalStateException(
-          property + " cannot be used: " + unusable.getMessage(), unusable);
-    }
+    return named != null && named.startsWith("org.apache.kafka.common.serialization.ByteArray")
+        ? null
+        : NamedSerializer.of("value", kind, settings);
   }
 
   @Override
@@ -102,14 +82,6 @@ final class KafkaFormat implements ValueFormat {
 
   @Override
   public void close() {
-    try {
-      if (writer != null) {
-        writer.close();
-      }
-    } finally {
-      if (reader != null) {
-        reader.close();
-      }
-    }
+    NamedSerializer.close(writer, reader);
   }
 }

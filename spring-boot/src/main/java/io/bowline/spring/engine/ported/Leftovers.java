@@ -1,61 +1,99 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.ported;
 
+import static java.util.Map.entry;
+
 import io.bowline.spring.engine.access.SpringProject;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
 
-/** Reports the properties and beans of a ported service that have no effect on Bowline. */
+/**
+ * Logs the properties of a ported service that have no effect on Bowline, and refuses such beans.
+ */
 public final class Leftovers {
   private static final Logger log = LoggerFactory.getLogger(Leftovers.class);
 
+  private static final String CONTAINERS = "bowline.listener";
   private static final String FAILURES = "bowline.listener.retry and deadLetters";
 
   /** What takes the place of each type of bean. */
   private static final Map<String, String> REPLACED =
-      Map.of(
-          "kafka.core.ConsumerFactory", "spring.kafka.consumer",
-          "kafka.core.ProducerFactory", "spring.kafka.producer",
-          "kafka.config.KafkaListenerContainerFactory", "bowline.listener",
-          "kafka.listener.CommonErrorHandler", FAILURES,
-          "kafka.retrytopic.RetryTopicConfiguration", FAILURES,
-          "kafka.listener.adapter.RecordFilterStrategy", "the annotation's filter",
-          "kafka.listener.RecordInterceptor", "a HandlerInterceptor",
-          "amqp.rabbit.connection.ConnectionFactory", "spring.rabbitmq",
-          "amqp.rabbit.listener.RabbitListenerContainerFactory",
-              "bowline.listener and a MessageConverter bean",
-          "amqp.rabbit.retry.MessageRecoverer", FAILURES);
+      Map.ofEntries(
+          entry("kafka.core.ConsumerFactory", "spring.kafka.consumer"),
+          entry("kafka.core.ProducerFactory", "spring.kafka.producer"),
+          entry(
+              "boot.autoconfigure.kafka.DefaultKafkaConsumerFactoryCustomizer",
+              "spring.kafka.consumer"),
+          entry(
+              "boot.autoconfigure.kafka.DefaultKafkaProducerFactoryCustomizer",
+              "spring.kafka.producer"),
+          entry(
+              "boot.kafka.autoconfigure.DefaultKafkaConsumerFactoryCustomizer",
+              "spring.kafka.consumer"),
+          entry(
+              "boot.kafka.autoconfigure.DefaultKafkaProducerFactoryCustomizer",
+              "spring.kafka.producer"),
+          entry(
+              "kafka.config.KafkaListenerContainerFactory",
+              CONTAINERS + " and a RecordMessageConverter bean"),
+          entry("kafka.config.ContainerCustomizer", CONTAINERS),
+          entry("kafka.listener.CommonErrorHandler", FAILURES),
+          entry("kafka.retrytopic.RetryTopicConfiguration", FAILURES),
+          entry("kafka.listener.adapter.RecordFilterStrategy", "the annotation's filter"),
+          entry("kafka.listener.RecordInterceptor", "a HandlerInterceptor"),
+          entry("kafka.listener.BatchInterceptor", "a HandlerInterceptor"),
+          entry("amqp.rabbit.connection.ConnectionFactory", "spring.rabbitmq"),
+          entry(
+              "amqp.rabbit.listener.RabbitListenerContainerFactory",
+              CONTAINERS + " and a MessageConverter bean"),
+          entry("amqp.rabbit.config.ContainerCustomizer", CONTAINERS),
+          entry("amqp.rabbit.retry.MessageRecoverer", FAILURES));
 
   private Leftovers() {}
 
   /** Logs only names, since a value may be a secret. */
-  public static void report(Translation translation, ConfigurableListableBeanFactory beans) {
+  public static void check(
+      Translation translation, Environment environment, ConfigurableListableBeanFactory beans) {
     if (!translation.unused().isEmpty()) {
       log.info(
           "Bowline's listeners and sender do not need {}. Serializers still get all client"
               + " properties",
           translation.unused());
     }
-    translation.project().ifPresent(project -> reportBeans(project, new SpringBeans(beans)));
+    List<String> ignored =
+        Binder.get(environment)
+            .bind("bowline.ignored-beans", Bindable.listOf(String.class))
+            .orElse(List.of());
+    translation
+        .project()
+        .ifPresent(project -> refuseBeans(project, ignored, new SpringBeans(beans)));
   }
 
-  private static void reportBeans(SpringProject project, SpringBeans beans) {
+  private static void refuseBeans(SpringProject project, List<String> ignored, SpringBeans beans) {
     Set<String> found = new TreeSet<>();
     REPLACED.forEach(
         (type, instead) -> {
-          if (type.startsWith("kafka.") == (project == SpringProject.KAFKA)) {
-            beans.declared(type).forEach(name -> found.add(name + " (use " + instead + ")"));
+          if (type.contains("kafka.") == (project == SpringProject.KAFKA)) {
+            beans.declared(type).stream()
+                .filter(name -> !ignored.contains(name))
+                .forEach(name -> found.add("- " + name + ": use " + instead));
           }
         });
     if (!found.isEmpty()) {
-      log.warn(
-          "These beans have no effect on Bowline's listeners and sender: {}. Carry their settings"
-              + " over, and remove them when Spring no longer needs them",
-          found);
+      throw new IllegalStateException(
+          "bowline.ported is true, and Bowline cannot honour the settings of these beans:\n"
+              + String.join("\n", found)
+              + "\n"
+              + "Carry their settings over. Then remove the beans, or list those that Spring still"
+              + " needs in bowline.ignored-beans");
     }
   }
 }

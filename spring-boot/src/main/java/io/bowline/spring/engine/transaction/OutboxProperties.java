@@ -16,6 +16,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     all.
  * @param maxPending Most messages that may wait before an append fails. Default: 1000000.
  * @param warnWhenFull Whether an append beyond max-pending is accepted with a warning.
+ * @param parallelKeys Accepts that the outbox keeps only the order of each key. A service that
+ *     keeps the order of lanes, such as a ported one, must set it.
  * @param relay The relay, which sends the messages.
  */
 @ConfigurationProperties("bowline.outbox")
@@ -23,6 +25,7 @@ public record OutboxProperties(
     @Nullable Duration keepSent,
     @Nullable Long maxPending,
     @DefaultValue("false") boolean warnWhenFull,
+    @DefaultValue("false") boolean parallelKeys,
     @DefaultValue Relay relay) {
   /**
    * The relay.
@@ -53,5 +56,15 @@ public record OutboxProperties(
     Optional.ofNullable(relay.lease).ifPresent(builder::lease);
     Optional.ofNullable(relay.warnAfter).ifPresent(builder::warnAfter);
     return builder.backoff(relay.backoff, relay.maxBackoff);
+  }
+
+  /** Fails for a service that expects the order of lanes from its outbox. */
+  public void requireOrder(boolean perLane) {
+    if (perLane && !parallelKeys) {
+      throw new IllegalStateException(
+          "bowline.ported or bowline.producer.order-per-lane keeps the order of all sends to a"
+              + " lane, but the outbox keeps only the order of each key. Give messages that depend"
+              + " on each other the same key, and set bowline.outbox.parallel-keys=true");
+    }
   }
 }

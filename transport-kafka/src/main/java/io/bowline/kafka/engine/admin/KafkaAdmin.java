@@ -16,6 +16,7 @@ import io.bowline.transport.Growable;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
@@ -76,19 +77,24 @@ public final class KafkaAdmin implements BrokerAdmin {
 
   /** A new dead-letter topic accepts the largest message of its topic, with further headers. */
   @Override
-  public Provisioning ensure(TopicSpec topic) {
+  public Provisioning ensure(TopicSpec topic, TopicStorage requested) {
     TopicProvision withDeadLetters = provision.withDeadLettersOf(topic);
     return new BrokerAdmin() {
       @Override
       public Provisioning provide(TopicSpec spec, Mode mode) {
-        return withDeadLetters.provide(spec, mode);
+        return provide(spec, TopicStorage.defaults(), mode);
+      }
+
+      @Override
+      public Provisioning provide(TopicSpec spec, TopicStorage storage, Mode mode) {
+        return withDeadLetters.provide(spec, storage, mode);
       }
 
       @Override
       public Optional<Growable> growable() {
         return growth;
       }
-    }.ensure(topic);
+    }.ensure(topic, requested);
   }
 
   @Override
@@ -98,7 +104,12 @@ public final class KafkaAdmin implements BrokerAdmin {
 
   @Override
   public Provisioning provide(TopicSpec topic, Mode mode) {
-    return provision.provide(topic, mode);
+    return provide(topic, TopicStorage.defaults(), mode);
+  }
+
+  @Override
+  public Provisioning provide(TopicSpec topic, TopicStorage storage, Mode mode) {
+    return provision.provide(topic, storage, mode);
   }
 
   /** Implements {@link io.bowline.transport.TopicDeleting}. */

@@ -17,6 +17,7 @@ import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.Provisioning.Part;
 import io.bowline.transport.Provisioning.Part.State;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,15 +88,16 @@ public final class TopicProvision {
   }
 
   /** A topic with the replicas and the settings that this cluster accepts. */
-  private record Safe(TopicSpec spec, int replicas, Map<String, String> settings) {
+  private record Safe(
+      TopicSpec spec, TopicStorage storage, int replicas, Map<String, String> settings) {
 
     /** The settings of new topics; {@code min.insync.replicas} only if one broker may fail. */
-    static Safe of(TopicSpec spec, int replicas) {
+    static Safe of(TopicSpec spec, TopicStorage storage, int replicas) {
       Map<String, String> settings = new TreeMap<>(Map.of(UNCLEAN, "false"));
       if (replicas >= TopicFindings.REPLICAS) {
         settings.put(MIN_IN_SYNC, Integer.toString(inSync(replicas)));
       }
-      return new Safe(spec, replicas, settings);
+      return new Safe(spec, storage, replicas, settings);
     }
 
     static int inSync(int replicas) {
@@ -109,16 +111,16 @@ public final class TopicProvision {
       List<Safe> choices = new ArrayList<>(List.of(this));
       if (settings.size() > 1) {
         settings.forEach(
-            (name, value) -> choices.add(new Safe(spec, replicas, Map.of(name, value))));
+            (name, value) -> choices.add(new Safe(spec, storage, replicas, Map.of(name, value))));
       }
-      choices.add(new Safe(spec, replicas, Map.of()));
+      choices.add(new Safe(spec, storage, replicas, Map.of()));
       return choices;
     }
 
     Safe withLimit(long bytes) {
       Map<String, String> more = new TreeMap<>(settings);
       more.put(LARGEST, Long.toString(bytes));
-      return new Safe(spec, replicas, more);
+      return new Safe(spec, storage, replicas, more);
     }
 
     /** Whether it has all of these settings. */
@@ -128,7 +130,7 @@ public final class TopicProvision {
 
     NewTopic topic() {
       Map<String, String> all = new TreeMap<>(settings);
-      spec.storage().retention().ifPresent(time -> all.put(RETENTION, "" + time.toMillis()));
+      storage.retention().ifPresent(time -> all.put(RETENTION, "" + time.toMillis()));
       return new NewTopic(spec.topic(), spec.lanes(), (short) replicas).configs(all);
     }
 
@@ -139,10 +141,11 @@ public final class TopicProvision {
   }
 
   /** Creates the topic, and waits until each partition has a leader that answers. */
-  Provisioning provide(TopicSpec spec, Mode mode) {
+  Provisioning provide(TopicSpec spec, TopicStorage storage, Mode mode) {
     long end = System.nanoTime() + patience.toNanos();
     Optional<TopicDescription> found = find(spec.topic());
-    Optional<Safe> made = found.isEmpty() && mode == Mode.MAKE ? create(spec) : Optional.empty();
+    Optional<Safe> made =
+        found.isEmpty() && mode == Mode.MAKE ? create(spec, storage) : Optional.empty();
     if (mode == Mode.MAKE) {
       found = await(spec.topic(), found, end);
     }
@@ -152,36 +155,36 @@ public final class TopicProvision {
     }
     List<Part> parts = new ArrayList<>();
     if (made.isPresent() || found.isEmpty()) {
-      Safe safe = made.orElseGet(() -> Safe.of(spec, replicas(spec)));
+      Safe safe = made.orElseGet(() -> Safe.of(spec, storage, replicas(spec, storage)));
       parts.add(Part.absent(mode, "topic " + spec.topic(), safe.toString()));
       String of = " of topic " + spec.topic();
-      spec.storage()
+      storage
           .replicas()
           .ifPresent(count -> parts.add(Part.absent(mode, "replication factor" + of, "" + count)));
-      spec.storage()
+      storage
           .retention()
           .ifPresent(
               time -> parts.add(Part.absent(mode, "retention" + of, time.toMillis() + " ms")));
-      if (made.isPresent() && !safe.covers(Safe.of(spec, safe.replicas))) {
+      if (made.isPresent() && !safe.covers(Safe.of(spec, storage, safe.replicas))) {
         parts.addAll(comparedSettings(spec.topic(), safe.replicas));
       }
     } else {
-      parts.addAll(compared(spec, found.get()));
+      parts.addAll(compared(spec, storage, found.get()));
     }
     return new Provisioning(spec.topic(), lanes, parts);
   }
 
   /** Accepts more replicas, and a higher number of them in sync. */
-  private List<Part> compared(TopicSpec spec, TopicDescription found) {
+  private List<Part> compared(TopicSpec spec, TopicStorage storage, TopicDescription found) {
     String topic = "topic " + spec.topic();
-    int wanted = replicas(spec);
+    int wanted = replicas(spec, storage);
     List<Part> parts = new ArrayList<>();
     int lanes = found.partitions().size();
     parts.add(Part.compared(topic, Plural.of(spec.lanes(), "lane"), Plural.of(lanes, "lane")));
     int replicas = TopicFindings.replicas(found);
     parts.add(atLeast("replication factor of " + topic, wanted, replicas));
     parts.addAll(comparedSettings(spec.topic(), wanted));
-    spec.storage().retention().ifPresent(time -> parts.add(comparedRetention(spec.topic(), time)));
+    storage.retention().ifPresent(time -> parts.add(comparedRetention(spec.topic(), time)));
     return parts;
   }
 
@@ -222,8 +225,8 @@ public final class TopicProvision {
     return Part.compared(what, "" + wanted, "" + (found > wanted ? wanted : found));
   }
 
-  private int replicas(TopicSpec spec) {
-    return spec.storage().replicas().orElseGet(() -> possibleReplicas(spec));
+  private int replicas(TopicSpec spec, TopicStorage storage) {
+    return storage.replicas().orElseGet(() -> possibleReplicas(spec));
   }
 
   private int possibleReplicas(TopicSpec spec) {
@@ -264,14 +267,14 @@ public final class TopicProvision {
    *
    * @return what was created; empty if another client created it at the same time
    */
-  private Optional<Safe> create(TopicSpec spec) {
-    Optional<Integer> requested = spec.storage().replicas();
+  private Optional<Safe> create(TopicSpec spec, TopicStorage storage) {
+    Optional<Integer> requested = storage.replicas();
     if (requested.isPresent()) {
-      return create(Safe.of(spec, requested.get()));
+      return create(Safe.of(spec, storage, requested.get()));
     }
     for (int replicas = TopicFindings.REPLICAS; ; replicas--) {
       try {
-        return create(Safe.of(spec, replicas));
+        return create(Safe.of(spec, storage, replicas));
       } catch (TransportException e) {
         if (replicas == 1 || !(e.getCause() instanceof InvalidReplicationFactorException)) {
           throw e;

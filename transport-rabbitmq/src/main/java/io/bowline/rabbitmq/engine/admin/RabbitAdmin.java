@@ -10,8 +10,10 @@ import io.bowline.rabbitmq.engine.connect.Channels;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
+import io.bowline.rabbitmq.engine.topology.GroupQueues.Provided;
 import io.bowline.rabbitmq.engine.topology.NamedQueue;
 import io.bowline.rabbitmq.engine.topology.QueueFacts;
+import io.bowline.rabbitmq.engine.topology.QueueKind;
 import io.bowline.rabbitmq.engine.topology.RabbitTopics;
 import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
 import io.bowline.transport.Backlog;
@@ -24,6 +26,7 @@ import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.Provisioning.Part;
 import io.bowline.transport.Provisioning.Part.State;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.EnsuredGroups;
@@ -63,6 +66,11 @@ public final class RabbitAdmin implements BrokerAdmin {
 
   @Override
   public Provisioning provide(TopicSpec spec, Mode mode) {
+    return provide(spec, TopicStorage.defaults(), mode);
+  }
+
+  @Override
+  public Provisioning provide(TopicSpec spec, TopicStorage storage, Mode mode) {
     RabbitNames.checkNew(spec.topic());
     RabbitNames.check(spec.topic(), "");
     spec.groups().forEach(group -> RabbitNames.check(spec.topic(), group));
@@ -70,9 +78,33 @@ public final class RabbitAdmin implements BrokerAdmin {
     Provisioned topic =
         topics.ask("ensure topic " + spec.topic(), channels -> provided(channels, spec, mode));
     List<Part> parts = new ArrayList<>(topic.parts());
+    storage
+        .retention()
+        .ifPresent(
+            time ->
+                parts.add(
+                    Part.compared(
+                        "retention of topic " + spec.topic(),
+                        time.toString(),
+                        "that RabbitMQ keeps each message until it is acknowledged: remove the"
+                            + " setting")));
     if (topic.kind().lanes() == spec.lanes()) {
+      if (mode == Mode.MAKE) {
+        storage.replicas().ifPresent(count -> groups.replicate(spec.topic(), count));
+      }
+      if (spec.groups().isEmpty()) {
+        storage
+            .replicas()
+            .ifPresent(
+                count ->
+                    parts.add(
+                        Part.compared(
+                            "replicas of topic " + spec.topic(),
+                            "" + count,
+                            "no queue to apply them to: name the groups")));
+      }
       for (String group : spec.groups()) {
-        parts.addAll(provided(spec.topic(), group, topic, mode));
+        parts.addAll(provided(spec.topic(), group, topic, storage, mode));
       }
     }
     if (mode == Mode.MAKE) {
@@ -126,11 +158,32 @@ public final class RabbitAdmin implements BrokerAdmin {
             + " lanes, create a new topic, and switch the consumers after the old one is drained");
   }
 
-  private List<Part> provided(String topic, String group, Provisioned of, Mode mode) {
+  private List<Part> provided(
+      String topic, String group, Provisioned of, TopicStorage storage, Mode mode) {
     Optional<NamedQueue> named = mapping.ofGroup(topic, group).map(NamedQueue::new);
-    return named.isPresent()
-        ? List.of(topics.ask("look for the queue of group " + group, named.get()::require))
-        : groups.provide(topic, group, of.kind(), mode, of.isNew()).parts();
+    Provided queues =
+        named.isPresent()
+            ? new Provided(
+                List.of(topics.ask("look for the queue of group " + group, named.get()::require)),
+                List.of())
+            : groups.provide(topic, group, of.kind(), mode, of.isNew());
+    List<Part> parts = new ArrayList<>(queues.parts());
+    String what = "declared replicas of topic %s for group %s".formatted(topic, group);
+    storage.replicas().ifPresent(count -> parts.add(replicas(what, count, queues)));
+    return parts;
+  }
+
+  /** Accepts more than were requested. */
+  private static Part replicas(String what, int wanted, Provided queues) {
+    if (queues.kinds().isEmpty()) {
+      return Part.compared(what, "" + wanted, "a named queue, which is used as it is");
+    }
+    Part first = queues.parts().get(0);
+    if (first.state() != State.PRESENT && first.state() != State.DIFFERENT) {
+      return new Part(what, first.state(), "" + wanted, first.found());
+    }
+    int least = queues.kinds().stream().map(QueueKind::replicas).reduce(wanted, Math::min);
+    return Part.compared(what, "" + wanted, "" + least);
   }
 
   /** A topic, existing or not, and what has to be done. */

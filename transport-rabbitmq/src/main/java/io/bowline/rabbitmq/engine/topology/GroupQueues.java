@@ -33,6 +33,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,6 +76,9 @@ public final class GroupQueues {
 
   /** New queues whose bindings are not complete, so that a repeated attempt adds them. */
   private final Set<String> unbound = ConcurrentHashMap.newKeySet();
+
+  /** The replicas of new queues, for the topics that were ensured with a number of them. */
+  private final Map<String, Integer> replicas = new ConcurrentHashMap<>();
 
   /** Uses this limit for unused new queues; without one they stay until they are deleted. */
   public GroupQueues(RabbitTopics topics, Optional<Duration> expiry, QueueMapping mapping) {
@@ -136,6 +140,11 @@ public final class GroupQueues {
           topic);
     }
     return provided.kinds();
+  }
+
+  /** Sets the replicas of the queues that this connection creates for a topic from now on. */
+  public void replicate(String topic, int count) {
+    replicas.put(topic, count);
   }
 
   public LateGroups late() {
@@ -207,7 +216,11 @@ public final class GroupQueues {
     if (kinds.stream().allMatch(QueueKind::single)) {
       String members = RabbitNames.members(topic, group);
       parts.add(
-          topics.ask(what, channels -> declare(channels, members, MEMBERS, kind, mode)).part());
+          topics
+              .ask(
+                  what,
+                  channels -> declare(channels, members, replicas.get(topic), MEMBERS, kind, mode))
+              .part());
     }
     Provided provided = new Provided(parts, kinds);
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
@@ -237,7 +250,8 @@ public final class GroupQueues {
   }
 
   private Declared provide(Channels channels, Place place, Topic kind, Mode mode) {
-    Declared queue = declare(channels, place.queue(), LANE, kind, mode);
+    Declared queue =
+        declare(channels, place.queue(), replicas.get(place.topic()), LANE, kind, mode);
     State state = queue.part().state();
     boolean made = state == State.MADE || (mode == Mode.MAKE && unbound.contains(place.queue()));
     // Foreign queues on a foreign exchange keep their bindings. A user who may not declare a queue
@@ -282,7 +296,12 @@ public final class GroupQueues {
   private record Declared(Part part, QueueKind kind) {}
 
   private Declared declare(
-      Channels channels, String queue, Map<String, Object> kind, Topic topic, Mode mode) {
+      Channels channels,
+      String queue,
+      @Nullable Integer copies,
+      Map<String, Object> kind,
+      Topic topic,
+      Mode mode) {
     Map<String, Object> arguments = lasting(kind);
     String what = "queue " + queue;
     String wanted = new TreeMap<>(arguments).toString();
@@ -297,12 +316,16 @@ public final class GroupQueues {
         unbound.add(queue);
       }
     }
+    if (!old && copies != null) {
+      arguments.put(QueueKind.REPLICAS, copies);
+    }
     try {
       Map<String, Object> found = ExistingQueue.declared(channels, queue, arguments);
       QueueKind actual = QueueKind.of(found);
       if (!old) {
         return new Declared(Part.absent(mode, what, wanted), actual);
       }
+      found.remove(QueueKind.REPLICAS); // any number suits a consumer
       Part part = Part.compared(what, wanted, new TreeMap<>(found).toString());
       if (mode == Mode.MAKE && part.state() == State.DIFFERENT) {
         warnOfDifference(part, actual.single() || kind.equals(MEMBERS));

@@ -14,20 +14,25 @@ import java.util.OptionalLong;
  * @param deadLetters empty unless it is known to have a dead-letter exchange
  * @param temporary whether it is known to be deleted when it has no consumer
  * @param declaredLimit its argument {@code x-delivery-limit}
+ * @param replicas how many it was declared with; it has at most one on each node
  */
 public record QueueKind(
     Type type,
     boolean single,
     Optional<DeadLetterRoute> deadLetters,
     boolean temporary,
-    OptionalLong declaredLimit) {
+    OptionalLong declaredLimit,
+    int replicas) {
   /** A queue whose arguments cannot be read. */
   static final QueueKind UNKNOWN =
-      new QueueKind(Type.UNKNOWN, false, Optional.empty(), false, OptionalLong.empty());
+      new QueueKind(Type.UNKNOWN, false, Optional.empty(), false, OptionalLong.empty(), 1);
 
   /** Leaving and joining again can cost a message several deliveries. */
   private static final int AMPLE_DELIVERIES = 10;
 
+  static final String REPLICAS = "x-quorum-initial-group-size";
+
+  private static final int DEFAULT_REPLICAS = 3;
   private static final Version V4 = new Version(4, 0, 0);
   private static final Version V4_3 = new Version(4, 3, 0);
 
@@ -67,7 +72,10 @@ public record QueueKind(
         arguments.containsKey(ExistingQueue.AUTO_DELETE) || arguments.containsKey("x-expires"),
         arguments.get("x-delivery-limit") instanceof Number limit
             ? OptionalLong.of(limit.longValue())
-            : OptionalLong.empty());
+            : OptionalLong.empty(),
+        arguments.get(REPLICAS) instanceof Number count
+            ? count.intValue()
+            : type == Type.QUORUM ? DEFAULT_REPLICAS : 1);
   }
 
   public Replacement replacement(Version server) {

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The calls of a group's members. Each makes its changes in one transaction, and reads large
@@ -181,6 +182,11 @@ public final class MemberCalls implements RetryQueues {
 
   @Override
   public Set<String> update(Duration term, List<Progress> progress) {
+    return update(term, progress, Map.of());
+  }
+
+  @Override
+  public Set<String> update(Duration term, List<Progress> progress, Map<String, Long> toFront) {
     List<String> ids = progress.stream().map(Progress::id).toList();
     return transactions.run(
         "Saving the progress of " + group,
@@ -202,7 +208,13 @@ public final class MemberCalls implements RetryQueues {
           removeDone(transaction, changed);
           MessageRows.count(transaction, changed);
           for (Map.Entry<LockedQueue, Progress> one : changed.entrySet()) {
-            update(transaction, one.getKey(), one.getValue(), term, now);
+            update(
+                transaction,
+                one.getKey(),
+                one.getValue(),
+                toFront.get(one.getValue().id()),
+                term,
+                now);
           }
           KeyRows.save(transaction, changed.keySet());
           return lost;
@@ -226,15 +238,20 @@ public final class MemberCalls implements RetryQueues {
   }
 
   private static void update(
-      Transaction transaction, LockedQueue queue, Progress progress, Duration term, long now)
+      Transaction transaction,
+      LockedQueue queue,
+      Progress progress,
+      @Nullable Long toFront,
+      Duration term,
+      long now)
       throws SQLException {
 
     String deadLettered = progress.deadLettered();
     if (deadLettered != null) {
       MessageRows.skip(transaction, queue, deadLettered);
     }
-    if (progress.toFront().isPresent()) {
-      MessageRows.moveToFront(transaction, queue, progress.toFront().getAsLong());
+    if (toFront != null) {
+      MessageRows.moveToFront(transaction, queue, toFront);
     }
     Wait release = progress.release();
     if (release == null) {

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.codec;
+
+import io.bowline.codec.kafka.KafkaCodec;
+import io.bowline.message.Codec;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+
+/**
+ * Creates one of Kafka's serializers or deserializers, without a signature that needs the optional
+ * codec.
+ */
+public final class NamedSerializer {
+  private static final String OF_KAFKA = "org.apache.kafka.common.serialization.";
+
+  private NamedSerializer() {}
+
+  /**
+   * The one that a client's settings name; null for UTF-8 text, which needs no further module.
+   *
+   * @param part key or value
+   * @param kind serializer or deserializer
+   * @throws IllegalStateException if it cannot be created
+   */
+  public static @Nullable Codec<Object> of(String part, String kind, Map<String, String> client) {
+    String setting = part + "." + kind;
+    String ofText = OF_KAFKA + "String" + StringUtils.capitalize(kind);
+    String given = client.getOrDefault(setting, "").strip();
+    String named = given.isEmpty() ? ofText : given;
+    if (named.equals(ofText)
+        && !client.containsKey(kind + ".encoding")
+        && !client.containsKey(setting + ".encoding")) {
+      return null;
+    }
+    String what = "The %s-%s %s".formatted(part, kind, named);
+    if (!ClassUtils.isPresent(
+        "io.bowline.codec.kafka.KafkaCodec", NamedSerializer.class.getClassLoader())) {
+      throw new IllegalStateException(
+          what + " needs the dependency io.bowline:bowline-codec-kafka: add it");
+    }
+    Map<String, String> settings = new HashMap<>(client);
+    settings.remove(part + ".serializer");
+    settings.remove(part + ".deserializer");
+    settings.put(setting, named);
+    try {
+      return part.equals("key") ? KafkaCodec.forKeys(settings) : KafkaCodec.configured(settings);
+    } catch (IllegalArgumentException unusable) {
+      throw new IllegalStateException(what + " cannot be used: " + unusable.getMessage(), unusable);
+    }
+  }
+
+  /** Closes what {@link #of} returned. */
+  public static void close(@Nullable Codec<?> writer, @Nullable Codec<?> reader) {
+    try {
+      if (writer != null) {
+        ((KafkaCodec<?>) writer).close();
+      }
+    } finally {
+      if (reader != null) {
+        ((KafkaCodec<?>) reader).close();
+      }
+    }
+  }
+}
