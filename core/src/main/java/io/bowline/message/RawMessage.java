@@ -30,6 +30,12 @@ import org.jspecify.annotations.Nullable;
 public record RawMessage(
     Optional<byte[]> key, List<Header> headers, boolean hasBody, Map<String, String> properties) {
 
+  /**
+   * The property that names the topics from which the broker itself routed the message, one on each
+   * line. A stamp for one of them identifies it. For transports.
+   */
+  public static final String ROUTED_FROM = "routed-from";
+
   private static final String TAG = "tag";
   private static final String ROUTING_KEY = "routing-key";
 

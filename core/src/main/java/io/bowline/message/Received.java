@@ -366,7 +366,12 @@ public final class Received {
     }
     String topic = topic();
     long ofTopic = Digest.topicOf(digest, body);
-    if (Digest.isOf(topic, ofTopic)) {
+    if (Digest.isOf(topic, ofTopic)
+        || raw()
+            .properties()
+            .getOrDefault(RawMessage.ROUTED_FROM, "")
+            .lines()
+            .anyMatch(from -> Digest.isOf(from, ofTopic))) {
       return Match.AS_SENT;
     }
     for (int dot = topic.indexOf('.'); dot >= 0; dot = topic.indexOf('.', dot + 1)) {

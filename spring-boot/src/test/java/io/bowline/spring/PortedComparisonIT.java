@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import java.net.URI;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -90,6 +90,24 @@ final class PortedComparisonIT {
       if (payment.amountCents % 100 == 50) {
         throw new AmqpRejectAndDontRequeueException("no such customer");
       }
+    }
+  }
+
+  static class OfDeadLetters extends Service {
+    @RabbitListener(queues = "${topic}-old-dead")
+    void old(Payment payment, @Header("x-death") List<Map<String, ?>> deaths) {
+      before.add(death(payment, deaths));
+    }
+
+    @BowlineListener(queues = "${topic}-new-dead")
+    void ported(Payment payment, @Header("x-death") List<Map<String, ?>> deaths) {
+      after.add(death(payment, deaths));
+    }
+
+    private static List<?> death(Payment payment, List<Map<String, ?>> deaths) {
+      Map<String, ?> last = deaths.get(0);
+      return Arrays.asList(
+          payment.orderId, last.get("reason"), last.get("count"), last.get("routing-keys"));
     }
   }
 
@@ -209,28 +227,23 @@ final class PortedComparisonIT {
   @Test
   @Tag("long")
   void rabbitListenersSeeAndRejectTheSame() {
-    onRabbit(true, OnRabbit.class, SpringJson.amqpConverter())
+    onRabbit(true, OnRabbit.class, OfDeadLetters.class, SpringJson.amqpConverter())
         .run(
             context -> {
               RabbitTemplate old = context.getBean(RabbitTemplate.class);
-              Service service = context.getBean(Service.class);
+              Service service = context.getBean(OnRabbit.class);
               payments().stream()
                   .limit(HALF)
                   .forEach(one -> old.convertAndSend(topic, "placed", one));
               service.assertBothSaw(payments().subList(0, HALF));
               sendSecondHalf(context);
               service.assertBothSaw(payments());
-              for (String queue : List.of("-old-dead", "-new-dead")) {
-                for (String id : List.of("o-50", "o-150", "o-250")) {
-                  var letter =
-                      Objects.requireNonNull(
-                          old.receive(topic + queue, Patience.limit().toMillis()));
-                  assertThat(letter.getBody()).asString(UTF_8).contains(id);
-                  assertEquals("application/json", letter.getMessageProperties().getContentType());
-                  assertThat(letter.getMessageProperties().getHeaders())
-                      .containsKeys("x-death", "__TypeId__");
-                }
-              }
+              context
+                  .getBean(OfDeadLetters.class)
+                  .assertBothSaw(
+                      Stream.of("o-50", "o-150", "o-250")
+                          .map(id -> List.of(id, "rejected", 1L, List.of("placed")))
+                          .toList());
             });
   }
 

@@ -13,11 +13,14 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.springframework.amqp.AmqpRejectAndDontRequeueException;
+import org.springframework.amqp.support.AmqpHeaders;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
 import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
+import org.springframework.messaging.handler.annotation.Header;
 
 /** A service with {@code bowline.ported=true}, in memory. */
 final class PortedServiceTest {
@@ -129,7 +132,10 @@ final class PortedServiceTest {
     service.run(
         context ->
             assertEquals(
-                List.of("bad", "bad", "rejected"), sent(service, context, "bad", "rejected")));
+                List.of("bad", "bad", "rejected", "rejected"),
+                sent(service, context, "bad", "rejected")));
+    Billing plain = from("rabbitmq", Texts.class);
+    plain.run(context -> assertEquals(List.of("rejected"), sent(plain, context, "rejected")));
   }
 
   @Test
@@ -229,5 +235,48 @@ final class PortedServiceTest {
       assertThat(log.warnings(BootProperties.class))
           .containsOnlyOnce("spring.kafka.listener.auto-startup");
     }
+  }
+
+  @Test
+  void anErrorHandlingDeserializerDoesNotHideTheCause() {
+    Billing service =
+        from("kafka", Payments.class)
+            .with(
+                "spring.kafka.consumer.value-deserializer="
+                    + ErrorHandlingDeserializer.class.getName(),
+                SpringJson.serializers()[1].replace(
+                    "value-deserializer", "properties.spring.deserializer.value.delegate.class"),
+                "spring.kafka.consumer.properties.spring.json.value.default.type="
+                    + Payment.class.getName());
+    service.run(
+        context ->
+            assertEquals(
+                List.of(new Payment("1")),
+                sent(service, context, "hunter2", "{\"orderId\":\"1\"}")));
+    assertThat(service.deadLetters())
+        .singleElement()
+        .asString()
+        .contains("SerializationException")
+        .doesNotContain("hunter2");
+  }
+
+  static class ContentTypes extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(@Header(AmqpHeaders.CONTENT_TYPE) String type) {
+      seen().add(type);
+    }
+  }
+
+  @Test
+  void theCallersContentTypeIsKept() {
+    Billing service = from("rabbitmq", ContentTypes.class);
+    service.run(
+        context -> {
+          context
+              .getBean(BowlineSender.class)
+              .send(Message.to(Billing.TOPIC).header("content-type", "application/json"), "{}")
+              .join();
+          assertEquals(List.of("application/json", "text/plain"), sent(service, context, "{}"));
+        });
   }
 }

@@ -177,7 +177,15 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
       SubscriptionSpec spec, List<QueueKind> queues, Optional<String> named) {
     int usual = Math.min(settings.usualPrefetch(), spec.maxUnsettled());
     int most = Math.min(settings.prefetch(), spec.maxUnsettled());
-    return new ConsumeTarget(spec.topic(), spec.group(), queues, usual, most, named, deadLetters);
+    return new ConsumeTarget(
+        spec.topic(),
+        spec.group(),
+        queues,
+        usual,
+        most,
+        named,
+        settings.mapping().keepsRoutedIds(spec.topic(), spec.group()),
+        deadLetters);
   }
 
   private RabbitSubscription open(

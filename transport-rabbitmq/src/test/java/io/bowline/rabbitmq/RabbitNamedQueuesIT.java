@@ -348,4 +348,28 @@ final class RabbitNamedQueuesIT {
         deaths.get(3).matches("..count=3[^}]*expired[^}]*}, .count=3[^}]*rejected[^}]*}]"),
         deaths::toString);
   }
+
+  @Test
+  void aMessageKeepsItsIdInANamedQueueAndInItsDeadLetterQueue() throws IOException {
+    String dead = topic + "-dead";
+    env.plain().exchangeDeclare(topic, "fanout", true);
+    env.plain().queueDeclare(dead, true, false, false, Map.of());
+    env.plain()
+        .queueDeclare(
+            queue,
+            true,
+            false,
+            false,
+            Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", dead));
+    env.plain().queueBind(queue, topic, "");
+    List<String> ids = new CopyOnWriteArrayList<>();
+    try (Bowline bowline = Patience.connect(Servers.rabbitmq().address())) {
+      rejecting(bowline, message -> ids.add(message.id()));
+      bowline.admin().useQueue(dead, "g", dead);
+      bowline.consumer(dead, "g").start(message -> ids.add(message.id()));
+      bowline.producer("shop").open().send(Message.to(topic).id("17").text("bad")).join();
+      Patience.until("both have it", () -> ids.size() == 2);
+    }
+    assertEquals(List.of("17", "17"), ids);
+  }
 }

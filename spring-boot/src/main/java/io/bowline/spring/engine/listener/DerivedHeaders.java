@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
+import io.bowline.message.RawMessage;
 import io.bowline.message.Received;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.engine.access.SpringProject;
 import io.bowline.spring.engine.codec.KeyFormat;
+import io.bowline.spring.engine.ported.AmqpFormat;
 import java.time.Instant;
 import java.util.Date;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -18,19 +21,58 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
 
   private static final Map<String, Function<Received, Optional<?>>> OTHERS =
       Map.of(
-          "kafka_receivedTopic", message -> Optional.of(message.topic()),
-          "kafka_receivedPartitionId", message -> Optional.of(message.origin().lane()),
+          "kafka_receivedTopic",
+          message -> Optional.of(message.topic()),
+          "kafka_receivedPartitionId",
+          message -> Optional.of(message.origin().lane()),
           "kafka_offset",
-              message ->
-                  Optional.of(message.origin().position())
-                      .filter(at -> at.matches("\\d{1,18}"))
-                      .map(Long::valueOf),
+          message ->
+              Optional.of(message.origin().position())
+                  .filter(at -> at.matches("\\d{1,18}"))
+                  .map(Long::valueOf),
           "kafka_receivedTimestamp",
-              message -> Optional.of(message.timestamp().map(Instant::toEpochMilli).orElse(-1L)),
-          "amqp_receivedRoutingKey", message -> Optional.of(message.tag().orElse("")),
-          "amqp_timestamp", message -> message.timestamp().map(Date::from),
+          message -> Optional.of(message.timestamp().map(Instant::toEpochMilli).orElse(-1L)),
+          "amqp_receivedRoutingKey",
+          message -> Optional.of(message.tag().orElse("")),
+          "amqp_timestamp",
+          message -> message.timestamp().map(Date::from),
           "amqp_correlationId",
-              message -> Optional.ofNullable(message.raw().properties().get("correlation-id")));
+          message -> Optional.ofNullable(message.raw().properties().get("correlation-id")),
+          "amqp_receivedExchange",
+          message ->
+              Optional.of(
+                  message
+                      .raw()
+                      .properties()
+                      .getOrDefault(RawMessage.ROUTED_FROM, message.topic())
+                      .split("\n", 2)[0]),
+          "amqp_redelivered",
+          message -> Optional.of(message.attempt() > 1));
+
+  /** Without a prefix, so that only a ported service gets them in place of a sender's text. */
+  private static final Map<String, Function<Received, Optional<?>>> OF_PORTED_AMQP =
+      Map.of(
+          "contentType", message -> AmqpFormat.property(message, "content-type"),
+          "x-death",
+              message ->
+                  message.raw().headers().stream()
+                      .filter(header -> header.name().equals("x-death"))
+                      .flatMap(header -> header.value().stream())
+                      .findFirst()
+                      .map(DerivedHeaders::plain));
+
+  /** With strings in place of the client's own class for text. */
+  private static Object plain(Object value) {
+    if (value instanceof List<?> list) {
+      return list.stream().map(DerivedHeaders::plain).toList();
+    }
+    if (value instanceof Map<?, ?> table) {
+      Map<Object, Object> copy = new HashMap<>();
+      table.forEach((name, field) -> copy.put(name, plain(field)));
+      return copy;
+    }
+    return value instanceof Number || value instanceof Date ? value : String.valueOf(value);
+  }
 
   static boolean has(String name) {
     return name.equals(BowlineListener.KEY) || name.equals(KAFKA_KEY) || OTHERS.containsKey(name);
@@ -38,10 +80,12 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
 
   /** The header of this name for a parameter of this class, if it is derived and has a value. */
   Map<String, Object> named(String name, Class<?> type, Received message) {
-    if (!has(name)) {
-      return Map.of();
+    Optional<?> value = Optional.empty();
+    if (has(name)) {
+      value = OTHERS.getOrDefault(name, any -> keys.read(message, type)).apply(message);
+    } else if (properties.ported() && properties.portedFrom() == SpringProject.RABBITMQ) {
+      value = OF_PORTED_AMQP.getOrDefault(name, any -> Optional.empty()).apply(message);
     }
-    Optional<?> value = OTHERS.getOrDefault(name, any -> keys.read(message, type)).apply(message);
     return value.isEmpty() ? Map.of() : Map.of(name, value.get());
   }
 
@@ -56,6 +100,7 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
       OTHERS.keySet().stream()
           .filter(name -> name.startsWith(kafka ? "kafka_" : "amqp_"))
           .forEach(name -> all.putAll(named(name, Object.class, message)));
+      OF_PORTED_AMQP.keySet().forEach(name -> all.putAll(named(name, Object.class, message)));
     }
     return all;
   }

@@ -6,6 +6,8 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import java.lang.reflect.Type;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -16,7 +18,7 @@ import org.springframework.util.function.SingletonSupplier;
 /**
  * Values as Spring AMQP converts them, with their content type as an AMQP property. Thread-safe.
  */
-final class AmqpFormat implements ValueFormat {
+public final class AmqpFormat implements ValueFormat {
   /** How the headers begin that the transport writes as properties. */
   private static final String PROPERTY = "bowline-property:";
 
@@ -30,11 +32,23 @@ final class AmqpFormat implements ValueFormat {
   }
 
   @Override
-  public Optional<Message> write(Object value, Message message) {
+  public Optional<Message> write(Object value, Message given) {
+    Message message = withOwnProperties(given);
     return converters
         .get()
         .flatMap(all -> all.write(value, message))
         .or(() -> plain(value, message));
+  }
+
+  /** The headers that a copy has from its original describe another body. */
+  private static Message withOwnProperties(Message given) {
+    Map<String, String> own =
+        given.raw().map(raw -> raw.rest(given.headers())).orElse(given.headers());
+    Message message = given;
+    for (String name : List.of(Codec.CONTENT_TYPE, "content-encoding", "correlation-id")) {
+      message = with(message, name, own.get(name));
+    }
+    return message;
   }
 
   private static Optional<Message> plain(Object value, Message message) {
@@ -48,7 +62,8 @@ final class AmqpFormat implements ValueFormat {
 
   @Override
   public Message describe(Message json) {
-    return with(json, Codec.CONTENT_TYPE, json.headers().get(Codec.CONTENT_TYPE));
+    return with(
+        withOwnProperties(json), Codec.CONTENT_TYPE, json.headers().get(Codec.CONTENT_TYPE));
   }
 
   @Override
@@ -72,7 +87,7 @@ final class AmqpFormat implements ValueFormat {
   }
 
   /** An AMQP property; on other brokers, and from senders that are not ported, it is a header. */
-  static Optional<String> property(Received message, String name) {
+  public static Optional<String> property(Received message, String name) {
     return Stream.of(
             message.raw().properties().get(name),
             message.headers().get(PROPERTY + name),

@@ -12,7 +12,9 @@ import org.springframework.util.ClassUtils;
 /** Gives a queue's dead-letter exchange the messages that Spring AMQP would have rejected. */
 public final class AmqpRejections {
   private static final List<Class<? extends Throwable>> REJECTING =
-      present("AmqpRejectAndDontRequeueException", "support.converter.MessageConversionException");
+      present("AmqpRejectAndDontRequeueException");
+  private static final List<Class<? extends Throwable>> UNCONVERTED =
+      present("support.converter.MessageConversionException");
   private static final List<Class<? extends Throwable>> REQUEUING =
       present("ImmediateRequeueAmqpException");
 
@@ -26,12 +28,16 @@ public final class AmqpRejections {
    */
   public static void applyTo(
       ConsumerBuilder builder, boolean limited, List<Class<? extends Throwable>> fatal) {
-    REJECTING.forEach(type -> builder.fatal(type));
+    UNCONVERTED.forEach(type -> builder.fatal(type));
+    if (!limited) { // Spring's retries come before its container sees the exception
+      REJECTING.forEach(type -> builder.fatal(type));
+    }
     builder.rejectOn(
         failure ->
             failure instanceof Unprocessable
                 || failure instanceof Undecodable
                 || has(failure, REJECTING)
+                || has(failure, UNCONVERTED)
                 || has(failure, fatal)
                 || (limited && !has(failure, REQUEUING)));
   }

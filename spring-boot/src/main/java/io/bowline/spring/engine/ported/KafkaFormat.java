@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.ported;
 
+import io.bowline.consumer.Postponed;
+import io.bowline.engine.Causes;
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.message.Undecodable;
 import io.bowline.spring.engine.codec.NamedSerializer;
 import io.bowline.spring.engine.codec.SerializerProperties;
 import java.lang.reflect.Type;
@@ -12,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
@@ -28,12 +32,16 @@ final class KafkaFormat implements ValueFormat {
   /** Whether the deserializer is Kafka's for bytes. */
   private final boolean readsBytes;
 
+  /** Whether the service has said that no failure of its deserializer is retried. */
+  private final boolean failsForGood;
+
   KafkaFormat(Translation translation, SerializerProperties own, SpringBeans beans) {
     Map<String, String> producer = new HashMap<>(translation.producer);
     Map<String, String> consumer = new HashMap<>(translation.consumer);
     producer.putAll(own.ofClient());
     consumer.putAll(own.ofClient());
 
+    this.failsForGood = unwrapErrorHandling(consumer);
     this.writer = codec(producer, "producer", "serializer", beans);
     this.reader = codec(consumer, "consumer", "deserializer", beans);
     this.readsBytes = consumer.getOrDefault("value.deserializer", "").contains("ByteArray");
@@ -43,6 +51,41 @@ final class KafkaFormat implements ValueFormat {
                 beans
                     .unique("kafka.support.converter.RecordMessageConverter")
                     .map(bean -> new RecordConverter(bean)));
+  }
+
+  /** Spring's wrapper returns null for every failure, also for a schema registry that is away. */
+  private static boolean unwrapErrorHandling(Map<String, String> settings) {
+    String delegate = settings.get("spring.deserializer.value.delegate.class");
+    if (delegate == null
+        || !settings
+            .getOrDefault("value.deserializer", "")
+            .strip()
+            .equals("org.springframework.kafka.support.serializer.ErrorHandlingDeserializer")
+        || settings.containsKey("spring.deserializer.value.function")
+        || settings.containsKey("spring.deserializer.validator.class")) {
+      return false;
+    }
+    settings.put("value.deserializer", delegate);
+    return true;
+  }
+
+  private Object decode(Codec<Object> codec, Received message) {
+    try {
+      return codec.decode(message);
+    } catch (RuntimeException failure) {
+      if (!failsForGood || failure instanceof Postponed || failure instanceof Undecodable) {
+        throw failure;
+      }
+      // Only the classes, since their messages may quote the body.
+      String kinds =
+          Causes.of(failure).stream()
+              .map(cause -> cause.getClass().getSimpleName())
+              .collect(Collectors.joining(", caused by "));
+      boolean untrusted = String.valueOf(failure.getMessage()).contains("trusted packages");
+      throw new Undecodable(
+          message,
+          codec + " threw " + kinds + (untrusted ? ": see spring.json.trusted.packages" : ""));
+    }
   }
 
   /** Null for plain text and bytes, which need no further module. */
@@ -76,7 +119,7 @@ final class KafkaFormat implements ValueFormat {
   @Override
   public Object read(Received message, Type type) {
     Object value =
-        reader != null ? reader.decode(message) : readsBytes ? message.body() : message.text();
+        reader != null ? decode(reader, message) : readsBytes ? message.body() : message.text();
     return converter.get().map(one -> one.convert(message, value, type)).orElse(value);
   }
 

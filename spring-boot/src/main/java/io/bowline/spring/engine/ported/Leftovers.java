@@ -55,6 +55,8 @@ public final class Leftovers {
               "amqp.rabbit.listener.RabbitListenerContainerFactory",
               CONTAINERS + " and a MessageConverter bean"),
           entry("amqp.rabbit.config.ContainerCustomizer", CONTAINERS),
+          entry("kafka.annotation.KafkaListenerConfigurer", "a converter bean and @Valid"),
+          entry("amqp.rabbit.annotation.RabbitListenerConfigurer", "a converter bean and @Valid"),
           entry("amqp.rabbit.retry.MessageRecoverer", FAILURES));
 
   private Leftovers() {}

@@ -6,6 +6,7 @@ import io.bowline.transport.Verdict;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,8 @@ public final class QueueMapping {
   /** By the property's name after its prefix. */
   private final Map<String, String> queues = new ConcurrentHashMap<>();
 
+  private final Set<String> ofAddress;
+
   /**
    * Reads the properties with the prefix.
    *
@@ -33,6 +36,7 @@ public final class QueueMapping {
             queues.put(checked(name, queue), queue);
           }
         });
+    ofAddress = Set.copyOf(queues.keySet());
   }
 
   /**
@@ -48,6 +52,15 @@ public final class QueueMapping {
           "Group '%s' of topic '%s' cannot read the queue '%s', since it reads '%s': use a group for each queue"
               .formatted(group, topic, queue, other));
     }
+  }
+
+  /**
+   * Whether a group's messages keep the ids that they were sent to other exchanges with. Not if the
+   * address names its queue: released versions have stored ids with a suffix for those.
+   */
+  public boolean keepsRoutedIds(String topic, String group) {
+    String place = topic + "/" + group;
+    return queues.containsKey(place) && !ofAddress.contains(place);
   }
 
   private static String checked(String property, String queue) {

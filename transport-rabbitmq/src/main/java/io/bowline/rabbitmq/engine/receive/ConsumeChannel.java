@@ -7,6 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.message.RawMessage;
 import io.bowline.rabbitmq.engine.connect.Channels;
 import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
 import io.bowline.rabbitmq.engine.connect.Signal;
@@ -89,6 +90,7 @@ public final class ConsumeChannel {
       int usualPrefetch,
       int mostPrefetch,
       Optional<String> named,
+      boolean keepsRoutedIds,
       DeadLetterExchanges deadLetters) {
     public int lanes() {
       return queues.size();
@@ -215,7 +217,10 @@ public final class ConsumeChannel {
             route == null
                 ? null
                 : () -> target.deadLetters.copy(message, target.queue(lane), route),
-            () -> RabbitMessages.raw(target.topic, namedFor, lane, message));
+            () -> {
+              RawMessage raw = RabbitMessages.raw(target.topic, namedFor, lane, message);
+              return target.keepsRoutedIds ? RabbitMessages.withRoute(raw, message) : raw;
+            });
     int returns = RabbitMessages.returns(properties, message.getEnvelope().isRedeliver(), counter);
     return new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
   }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the routing key; empty if a message keeps its own
  */
 public record DeadLetterRoute(String exchange, Optional<String> key) {
-  private static final String DEATHS = "x-death";
+  static final String DEATHS = "x-death";
 
   /**
    * A copy of {@link #DEATHS}, which RabbitMQ 4 replaces when it dead-letters a client's message.
@@ -124,7 +124,7 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
     return death.get("count") instanceof Number count ? count.longValue() : 1;
   }
 
-  private static List<Map<?, ?>> tables(@Nullable Object header) {
+  static List<Map<?, ?>> tables(@Nullable Object header) {
     return header instanceof List<?> all
         ? all.stream().filter(Map.class::isInstance).<Map<?, ?>>map(one -> (Map<?, ?>) one).toList()
         : List.of();

@@ -225,6 +225,19 @@ public final class RabbitMessages {
         Optional.ofNullable(text).map(given -> given.getBytes(UTF_8)), headers, true, properties);
   }
 
+  /** Adds the exchanges that it has passed; a queue stands for the default exchange. */
+  public static RawMessage withRoute(RawMessage raw, Delivery message) {
+    List<String> passed = new ArrayList<>(List.of(message.getEnvelope().getExchange()));
+    for (Map<?, ?> death :
+        DeadLetterRoute.tables(all(message.getProperties()).get(DeadLetterRoute.DEATHS))) {
+      String exchange = shown(death.get(EXCHANGE));
+      passed.add(exchange.isEmpty() ? shown(death.get("queue")) : exchange);
+    }
+    Map<String, String> properties = new HashMap<>(raw.properties());
+    properties.put(RawMessage.ROUTED_FROM, String.join("\n", passed));
+    return new RawMessage(raw.key(), raw.headers(), raw.hasBody(), properties);
+  }
+
   private static void put(Map<String, String> properties, String name, @Nullable Object value) {
     if (value != null) {
       properties.put(name, value.toString());
