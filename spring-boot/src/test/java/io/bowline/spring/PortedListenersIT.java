@@ -17,7 +17,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -33,6 +32,7 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
+import org.springframework.kafka.core.KafkaAdmin;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.support.KafkaHeaders;
 import org.springframework.messaging.handler.annotation.Header;
@@ -227,7 +227,7 @@ final class PortedListenersIT {
                 assertThat(log.all())
                     .containsOnlyOnce("at-least-once")
                     .doesNotContain("Config values", "joined group");
-                Admin.create(Map.of("bootstrap.servers", hosts)).close();
+                new KafkaAdmin(Map.of("bootstrap.servers", hosts)).describeTopics(topic + "-a");
                 assertThat(log.all()).containsOnlyOnce("AdminClientConfig values");
               });
     } finally {

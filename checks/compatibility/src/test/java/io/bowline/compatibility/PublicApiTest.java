@@ -148,7 +148,10 @@ final class PublicApiTest {
     assertEquals(List.of(), wrong, "Exceptions without a reason, or that match no change: remove");
   }
 
-  /** A record pattern names all components, so a further one breaks it. */
+  /**
+   * A record pattern names all components, so a further one breaks it. Records that are no longer
+   * public are found above.
+   */
   @Test
   void recordsKeepTheComponentsOfTheLastRelease() throws Exception {
     List<ReleasedJars> all = ReleasedJars.given();
@@ -166,6 +169,7 @@ final class PublicApiTest {
           Path today = Path.of(classes(module), old.toString());
           if (!components(old).isEmpty()
               && Files.exists(today)
+              && !components(today).isEmpty()
               && !components(old).equals(components(today))) {
             changed.add(old + " " + components(today));
           }

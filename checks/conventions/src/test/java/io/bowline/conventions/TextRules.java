@@ -95,7 +95,7 @@ final class TextRules {
         module.equals("spring-boot")
             && file.name()
                 .matches(
-                    "(KafkaLogging|KeyFormat|ListenerArguments|ListenerParametersTest|SerializerPropertiesTest|SpringKafkaTlsIT|TypedKeysTest|ValueMessagesTest).java");
+                    "(KafkaLogging|ListenerArguments|ListenerParametersTest|NamedSerializer|SerializerPropertiesTest|SpringKafkaTlsIT|TypedKeysTest|ValueMessagesTest).java");
     // No API of Bowline deletes records, which tests of the command line need.
     boolean tools = module.equals("cli") && file.name().equals("KafkaTools.java");
     // These call the serializers and the record converter that a ported service already has.

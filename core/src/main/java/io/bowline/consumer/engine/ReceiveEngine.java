@@ -296,7 +296,13 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       shared.early().close();
       hold.close();
       shared.stores().close();
-      log.info("Consumer {} of {} closed: {}", settings.group(), settings.topic(), report);
+      log.info(
+          "Consumer {} of {} closed: {} settled, {} returned, {} still running",
+          settings.group(),
+          settings.topic(),
+          report.settled(),
+          report.returned(),
+          report.stillRunning());
       shared.monitor().closed();
       shared.meters().close();
       try {

@@ -109,7 +109,7 @@ public final class DeadLettering {
     inFlight.deadLetterSends++;
     Duration delay = rules.policy().deadLetterDelay(inFlight.deadLetterSends, rules.random());
     steps.pause(queue, inFlight, delay, () -> deadLetterAgain(queue, inFlight, failure));
-    DeadLetterSender deadLetters = rules.deadLetters();
+
     if (warnings.allows("unconfirmed")) {
       SafeLogging.run(
           () ->
@@ -118,7 +118,7 @@ public final class DeadLettering {
                       + " letter was not confirmed by {}; retried in {}. Logged at most once a"
                       + " minute",
                   inFlight.about(),
-                  deadLetters == null ? "the dead-letter route of its queue" : deadLetters.topic(),
+                  destination(),
                   words(delay),
                   refused));
     }
@@ -132,12 +132,18 @@ public final class DeadLettering {
     SafeLogging.run(() -> logDeadLetter(inFlight, failure));
   }
 
+  private String destination() {
+    DeadLetterSender sender = rules.deadLetters();
+    return sender == null ? "the dead-letter route of its queue" : sender.topic();
+  }
+
   private void logDeadLetter(InFlightMessage inFlight, Throwable failure) {
     if (!(failure instanceof KeyParked)) {
       log.warn(
-          "{} was dead-lettered after {} calls of its handler",
+          "{} was dead-lettered after {} calls of its handler, to {}",
           inFlight.about(),
           inFlight.failedCalls,
+          destination(),
           failure);
     } else if (warnings.allows("follows")) {
       log.warn(

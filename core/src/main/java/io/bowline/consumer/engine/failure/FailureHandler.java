@@ -125,9 +125,9 @@ public final class FailureHandler {
     SafeLogging.run(
         () ->
             log.warn(
-                "{} failed permanently, and there is no dead-letter topic: it is retried every"
-                    + " {}, and later messages of its key wait. Fix the cause, or set"
-                    + " deadLetters(topic)",
+                "{} failed permanently, and there is no dead-letter topic: it is retried every {},"
+                    + " and later messages of its key, or of its ordered lane, wait. Fix the cause,"
+                    + " or set deadLetters(topic)",
                 inFlight.about(),
                 words(delay),
                 failure));

@@ -65,10 +65,7 @@ public final class Leftovers {
   public static void check(
       Translation translation, Environment environment, ConfigurableListableBeanFactory beans) {
     if (!translation.unused().isEmpty()) {
-      log.info(
-          "Bowline's listeners and sender do not need {}. Serializers still get all client"
-              + " properties",
-          translation.unused());
+      log.info("Bowline's listeners and sender do not need {}", translation.unused());
     }
     List<String> ignored =
         Binder.get(environment)
