@@ -17,9 +17,9 @@ import java.util.Objects;
  *     keep one position for each lane and redeliver everything after it when a member crashes. At
  *     the limit the lane is paused, and others continue. No effect on brokers that acknowledge each
  *     message by itself
- * @param commitInterval how long an accepted message may wait for its commit while deliveries
- *     arrive, on the same brokers. What was not committed is redelivered after a crash. No effect
- *     on brokers that acknowledge each message by itself
+ * @param commitInterval how long an accepted message may wait for its commit, on the same brokers.
+ *     What was not committed is redelivered after a crash. No effect on brokers that acknowledge
+ *     each message by itself
  * @param tags what this member wants; a transport may deliver other tags too
  */
 public record SubscriptionSpec(

@@ -7,10 +7,10 @@ import java.time.Duration;
  * The memory that a subscription uses for records that it has not handed out.
  *
  * @param lanes of the topic when it was subscribed
- * @param fetchBytes the unit of all bounds: {@code fetch.max.bytes}
+ * @param fetchBytes the unit of all bounds: 4 MiB, or a larger {@code fetch.max.bytes} of the user
  */
 public record ReadAhead(int lanes, long fetchBytes) {
-  /** The default of {@code fetch.max.bytes}; the client's own is 50 MiB for each broker. */
+  /** The default unit. The client's own {@code fetch.max.bytes} is 50 MiB for each broker. */
   public static final int FETCH_BYTES = 4 << 20;
 
   /** The default of {@code fetch.max.wait.ms}: a lane that is resumed may wait so long. */
@@ -21,9 +21,17 @@ public record ReadAhead(int lanes, long fetchBytes) {
   /** The client's default. */
   private static final int MOST_PARTITION_BYTES = 1 << 20;
 
-  /** The default of {@code max.partition.fetch.bytes}: all lanes fit into two responses. */
+  /** The default of {@code max.partition.fetch.bytes}: all lanes together get two units. */
   static int partitionBytes(int lanes) {
     return Math.max(LEAST_PARTITION_BYTES, Math.min(MOST_PARTITION_BYTES, 2 * FETCH_BYTES / lanes));
+  }
+
+  /**
+   * The default of {@code fetch.max.bytes}. If the lanes cannot exceed two units however many
+   * brokers lead them, one broker may return that much, which halves the round trips.
+   */
+  static int responseBytes(int lanes) {
+    return (long) lanes * partitionBytes(lanes) <= 2 * FETCH_BYTES ? 2 * FETCH_BYTES : FETCH_BYTES;
   }
 
   /** The lanes with fetched records share this equally, and are paused at their share. */

@@ -245,7 +245,12 @@ public final class SafeSettings {
   /** For a topic with so many lanes. */
   public Map<String, Object> consumer(SubscriptionSpec spec, int lanes) {
     boolean stalls = ClientVersion.fetchesIdleLanesAlone(ClientVersion.found());
-    return consumer(spec, lanes, stalls ? SHORT_FETCH_WAIT : ReadAhead.FETCH_WAIT);
+    Map<String, Object> settings =
+        consumer(spec, lanes, stalls ? SHORT_FETCH_WAIT : ReadAhead.FETCH_WAIT);
+    if (!user.containsKey("fetch.max.bytes") && !user.containsKey("max.partition.fetch.bytes")) {
+      settings.put("fetch.max.bytes", ReadAhead.responseBytes(lanes));
+    }
+    return settings;
   }
 
   private Map<String, Object> consumer(SubscriptionSpec spec, int lanes, Duration fetchWait) {

@@ -84,6 +84,15 @@ final class FetchedRecords {
     return bytes >= bounds.sharedBytes();
   }
 
+  /** How much can be added before records are {@linkplain #trim trimmed}. */
+  long freeBytes() {
+    long free = bounds.mostBytes();
+    for (FetchedLane fetched : turns) {
+      free -= fetched.bytes();
+    }
+    return free;
+  }
+
   /** How many records {@link #handOut} could find. */
   long ready(IntUnaryOperator room) {
     long ready = 0;
@@ -130,10 +139,7 @@ final class FetchedRecords {
    * @return the lanes whose position has moved back
    */
   List<Integer> trim(Set<Integer> spared) {
-    long excess = -bounds.mostBytes();
-    for (FetchedLane fetched : turns) {
-      excess += fetched.bytes();
-    }
+    long excess = -freeBytes();
     if (excess <= 0) {
       return List.of();
     }

@@ -60,6 +60,9 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   /** The longest poll while a lane waits for its position, or a quick one for room. */
   private static final long WAITING_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+  /** If a poll of the client returns this much, it probably has more. */
+  private static final long BACKLOG_BYTES = 64 << 10;
+
   /** The longest wait for a replaced client to leave the group. */
   private static final Duration LEAVING = Duration.ofSeconds(5);
 
@@ -254,7 +257,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
     boolean fetches = max == 0 || !fetched.haveEnoughOfQuickLanes(now);
     if (fetches) {
-      fetch(max > 0, wait);
+      fetchResponse(max > 0, wait);
     } else {
       LockSupport.parkNanos(Math.min(WAITING_POLL_NANOS, wait));
     }
@@ -270,6 +273,22 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     } catch (RuntimeException e) {
       throw ended(e);
     }
+  }
+
+  /**
+   * Takes all that the client has, as far as it fits. The client sends no further fetch until then,
+   * so this lets the next round trip overlap with the work of the handlers.
+   */
+  private void fetchResponse(boolean wanted, long waitNanos) {
+    long wait = waitNanos;
+    long free = fetched.freeBytes();
+    long added;
+    do {
+      fetch(wanted, wait);
+      wait = 0;
+      added = free - fetched.freeBytes();
+      free -= added;
+    } while (added >= BACKLOG_BYTES && added <= free);
   }
 
   /**

@@ -29,6 +29,21 @@ final class SafeSettingsTest {
 
   @ParameterizedTest
   @CsvSource({
+    "8,'',8388608",
+    "64,'',8388608",
+    "65,'',4194304",
+    "8,?max.partition.fetch.bytes=9000000,4194304",
+    "8,?fetch.max.bytes=1000,1000"
+  })
+  void aResponseIsLargeOnlyIfThePartitionsBoundThoseOfAllBrokers(
+      int lanes, String query, String bytes) {
+    SafeSettings settings = SafeSettings.of(config("kafka://h" + query));
+    assertEquals(bytes, String.valueOf(settings.consumer(SPEC, lanes).get("fetch.max.bytes")));
+    assertEquals(12 << 20, settings.readAhead(lanes).mostBytes());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
     "acks,1",
     "acks,0",
     "enable.idempotence,false",

@@ -278,6 +278,35 @@ final class KafkaSubscriptionTest {
     assertEquals(offset(LANE_0, 768), consumer.lastCommit);
   }
 
+  @Test
+  void onePollEmptiesTheClientSoThatItFetchesAgain() {
+    returnInParts(5, 20);
+    assertEquals(List.of("0/0"), places(subscription.poll(1, PATIENCE)));
+    assertEquals(100, consumer.position(LANE_0));
+  }
+
+  @Test
+  void theClientIsNotEmptiedBeyondTheShareOfALaneThatWaits() {
+    returnInParts(10, 64);
+    subscription.poll(1, lane -> 0, Duration.ZERO);
+    assertEquals(256, consumer.position(LANE_0));
+  }
+
+  @Test
+  void theClientKeepsWhatWouldHaveToBeFetchedAgain() {
+    returnInParts(1, 500);
+    consumer.schedulePollTask(() -> store(LANE_1, 0, 500, LARGE));
+    subscription.poll(1, lane -> 0, Duration.ZERO);
+    assertEquals(List.of(500L, 0L), List.of(consumer.position(LANE_0), consumer.position(LANE_1)));
+  }
+
+  private void returnInParts(int polls, int records) {
+    for (int poll = 0; poll < polls; poll++) {
+      int from = poll * records;
+      consumer.schedulePollTask(() -> store(LANE_0, from, from + records, LARGE));
+    }
+  }
+
   private void pollWithoutRoomUntil(BooleanSupplier holds) {
     PlainKafka.await(
         () -> {
