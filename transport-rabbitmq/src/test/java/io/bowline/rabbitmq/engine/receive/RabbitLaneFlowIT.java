@@ -26,6 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntUnaryOperator;
@@ -63,6 +64,49 @@ final class RabbitLaneFlowIT {
       Patience.until(
           "the paused lane has its first prefetch", () -> ready(0) == 92, () -> ready(0));
       assertEquals(ids(0, 7, 100), ids(take(member, 93, lane -> 5)));
+    }
+  }
+
+  @Test
+  void collectedAcknowledgementsCoverExactlyTheAcceptedMessages() {
+    env.ensure(2);
+    send(0, 300, 10);
+    send(1, 300, 10);
+    Set<String> unprocessed = new TreeSet<>(ids(0, 0, 300));
+    unprocessed.addAll(ids(1, 0, 300));
+    try (Subscription member = subscribe(env.transport())) {
+      // Each round is accepted backwards, and with holes after the first two. The last messages
+      // are prefetched but never taken.
+      for (int round = 0; round < 10; round++) {
+        List<Delivery> taken = take(member, 50, lane -> 5);
+        for (int i = taken.size() - 1; i >= 0; i--) {
+          if (round < 2 || i % 7 != 3) {
+            assertTrue(member.accept(taken.get(i)));
+            unprocessed.remove(taken.get(i).nativeId());
+          }
+        }
+      }
+    }
+    Patience.until(
+        unprocessed.size() + " messages have returned",
+        () -> ready(0) + ready(1) == unprocessed.size(),
+        () -> ready(0) + ready(1));
+    try (Subscription next = subscribe(env.transport())) {
+      assertEquals(unprocessed, new TreeSet<>(ids(take(next, unprocessed.size(), lane -> 500))));
+    }
+  }
+
+  @Test
+  void aLoneAcknowledgementIsSentWithoutFurtherTraffic() {
+    env.ensure(1);
+    send(0, 17, 10);
+    try (Subscription member = subscribe(env.transport())) {
+      Delivery first = take(member, 1, lane -> 1).get(0);
+      Patience.until("the first prefetch is used up", () -> ready(0) == 1, () -> ready(0));
+      assertTrue(member.accept(first));
+      Patience.until(
+          "the acknowledgement has made room for the last message",
+          () -> member.poll(1, lane -> 0, WAIT).isEmpty() && ready(0) == 0);
     }
   }
 
