@@ -8,6 +8,8 @@ import io.bowline.benchmarks.letters.SummaryScenario;
 import io.bowline.benchmarks.measure.Options;
 import io.bowline.benchmarks.measure.Options.Side;
 import io.bowline.benchmarks.outbox.OutboxScenarios;
+import io.bowline.benchmarks.quiet.QuietConsumers;
+import io.bowline.benchmarks.send.FarSending;
 import io.bowline.benchmarks.send.Sending;
 import io.bowline.benchmarks.uneven.Uneven;
 import java.io.PrintStream;
@@ -58,6 +60,12 @@ public final class Benchmarks {
       }
       if (options.sides().contains(Side.UNEVEN) && !broker.equals("none")) {
         new Uneven(options, out).run(broker);
+      }
+      if (options.sides().contains(Side.QUIET)) {
+        new FarSending(options, out).run(broker);
+        if (broker.equals("kafka")) {
+          new QuietConsumers(options, out).run();
+        }
       }
       if (options.sides().contains(Side.RETRIES) && List.of("kafka", "rabbitmq").contains(broker)) {
         new Uneven(options, out).runRetries(broker);

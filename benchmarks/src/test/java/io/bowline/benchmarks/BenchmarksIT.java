@@ -15,9 +15,9 @@ final class BenchmarksIT {
   @Test
   void kafkaIsMeasured() throws Exception {
     String printed = BenchmarksTest.printed("send", "kafka");
-    assertEquals(11, BenchmarksTest.lines(printed, "bare"), printed);
-    assertEquals(8, BenchmarksTest.lines(printed, "Bowline"), printed);
-    assertEquals(3, BenchmarksTest.lines(printed, "Spring"), printed);
+    assertEquals(9, BenchmarksTest.lines(printed, "bare"), printed);
+    assertEquals(3, BenchmarksTest.lines(printed, "Bowline"), printed);
+    assertEquals(2, BenchmarksTest.lines(printed, "Spring"), printed);
   }
 
   @Test
@@ -38,16 +38,16 @@ final class BenchmarksIT {
   @Test
   void readersOfKafkaAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("consume", "kafka");
-    assertEquals(1, BenchmarksTest.lines(printed, "bare"), printed);
-    assertEquals(3, BenchmarksTest.lines(printed, "Bowline"), printed);
+    assertEquals(4, BenchmarksTest.lines(printed, "bare"), printed);
+    assertEquals(6, BenchmarksTest.lines(printed, "Bowline"), printed);
     assertEquals(1, BenchmarksTest.lines(printed, "ceiling"), printed);
   }
 
   @Test
   void readersOfRabbitAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("consume", "rabbitmq");
-    assertEquals(2, BenchmarksTest.lines(printed, "bare"), printed);
-    assertEquals(2, BenchmarksTest.lines(printed, "Bowline"), printed);
+    assertEquals(3, BenchmarksTest.lines(printed, "bare"), printed);
+    assertEquals(3, BenchmarksTest.lines(printed, "Bowline"), printed);
   }
 
   @Test
@@ -66,6 +66,12 @@ final class BenchmarksIT {
   }
 
   @Test
+  void quietServicesAreMeasured() throws Exception {
+    String printed = BenchmarksTest.printed("quiet", "all");
+    assertEquals(3, Collections.frequency(ways(printed), "Bowline"), printed);
+  }
+
+  @Test
   void theSummaryOfDeadLettersIsMeasured() throws Exception {
     String printed = BenchmarksTest.printed("letters", "kafka");
     assertEquals(2, BenchmarksTest.lines(printed, "1"), printed);
@@ -81,7 +87,7 @@ final class BenchmarksIT {
   void effectsAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("effects", "all");
     List<String> all = ways(printed);
-    assertEquals("plain threads, a transaction per message", all.get(0), printed);
+    assertEquals("plain threads, JDBC batches with deduplication", all.get(0), printed);
     assertEquals("Bowline's inbox, across keys", all.get(3), printed);
     List<String> ways = all.subList(5, all.size());
     List<String> inbox =

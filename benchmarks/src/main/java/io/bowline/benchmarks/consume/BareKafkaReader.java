@@ -3,30 +3,41 @@ package io.bowline.benchmarks.consume;
 
 import io.bowline.benchmarks.servers.Kafka;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 
-/**
- * Kafka's own consumer with the same guarantees as Bowline's: it commits after each handled poll.
- */
+/** Kafka's own consumer with the same guarantees as Bowline's: it commits only handled polls. */
 final class BareKafkaReader implements Reader {
   private static final Duration WAIT = Duration.ofMillis(100);
 
   private final KafkaConsumer<String, byte[]> consumer;
   private final Task task;
+  private final boolean autoCommit;
   private final CompletableFuture<Void> done;
   private volatile boolean closed;
 
-  private BareKafkaReader(KafkaConsumer<String, byte[]> consumer, Task task) {
+  private BareKafkaReader(KafkaConsumer<String, byte[]> consumer, Task task, boolean autoCommit) {
+    this.autoCommit = autoCommit;
     this.consumer = consumer;
     this.task = task;
     this.done = CompletableFuture.runAsync(this::read, work -> new Thread(work, "bare").start());
   }
 
-  static Opener opener(Kafka kafka) {
-    return task -> new BareKafkaReader(kafka.consumer(task.source.group()), task);
+  /**
+   * With Bowline's socket buffer, and a commit after each poll unless the client commits itself.
+   */
+  static Opener opener(String address, boolean autoCommit) {
+    return task -> {
+      Map<String, Object> settings =
+          new HashMap<>(Kafka.consumerSettings(address, task.source.group()));
+      settings.put("receive.buffer.bytes", -1);
+      settings.put("enable.auto.commit", autoCommit);
+      return new BareKafkaReader(new KafkaConsumer<>(settings), task, autoCommit);
+    };
   }
 
   private void read() {
@@ -34,7 +45,7 @@ final class BareKafkaReader implements Reader {
     while (!closed) {
       ConsumerRecords<String, byte[]> records = consumer.poll(WAIT);
       records.forEach(record -> task.handle());
-      if (!records.isEmpty()) {
+      if (!records.isEmpty() && !autoCommit) {
         consumer.commitSync();
       }
     }

@@ -31,10 +31,10 @@ final class BareRabbitReader implements Reader {
   }
 
   /** Acknowledges after this many messages. */
-  static Opener opener(Rabbit rabbit, List<String> queues, int each) {
+  static Opener opener(String address, List<String> queues, int each) {
     return task -> {
       BareRabbitReader reader =
-          new BareRabbitReader(rabbit.connections().newConnection("bare"), task, each);
+          new BareRabbitReader(Rabbit.connections(address).newConnection("bare"), task, each);
       reader.channel.basicQos(PREFETCH);
       for (String queue : queues) {
         reader.channel.basicConsume(queue, false, reader.new Counting());

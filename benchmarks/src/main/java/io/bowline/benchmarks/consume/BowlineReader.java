@@ -2,23 +2,32 @@
 package io.bowline.benchmarks.consume;
 
 import io.bowline.Bowline;
+import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
+import java.util.function.UnaryOperator;
 
 /** Bowline's consumer with its default settings. */
 final class BowlineReader {
 
   private BowlineReader() {}
 
+  static Reader.Opener opener(String address) {
+    return opener(address, consumer -> consumer);
+  }
+
   /** With this many concurrent handlers. */
   static Reader.Opener opener(String address, int concurrency) {
+    return opener(address, consumer -> consumer.concurrency(concurrency));
+  }
+
+  static Reader.Opener opener(String address, UnaryOperator<ConsumerBuilder> settings) {
     return task -> {
       Bowline bowline = Patience.connect(address);
       ReliableConsumer consumer =
-          bowline
-              .consumer(task.source.topic(), task.source.group())
-              .concurrency(concurrency)
+          settings
+              .apply(bowline.consumer(task.source.topic(), task.source.group()))
               .start(message -> task.handle());
       return () -> {
         DrainReport report = consumer.close(Patience.limit());

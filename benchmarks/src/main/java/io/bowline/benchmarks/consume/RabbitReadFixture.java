@@ -2,8 +2,11 @@
 package io.bowline.benchmarks.consume;
 
 import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.servers.Distance;
 import io.bowline.benchmarks.servers.Rabbit;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 
 /** One RabbitMQ node: quorum queues, filled before each turn. */
@@ -13,6 +16,7 @@ final class RabbitReadFixture implements ReadFixture {
   private static final List<String> QUEUES = Rabbit.queues(TOPIC, LANES);
 
   private final Rabbit rabbit = new Rabbit();
+  private final List<Distance> links = new ArrayList<>();
 
   @Override
   public String title() {
@@ -20,20 +24,32 @@ final class RabbitReadFixture implements ReadFixture {
   }
 
   @Override
-  public List<Discipline> disciplines() {
-    String bare = "bare, ack multiple per 100";
-    return List.of(
-        new Discipline(
-            "nothing to do, 10,000 keys",
-            50_000,
-            10_000,
-            Duration.ZERO,
-            List.of(
-                Entry.yardstick(bare, BareRabbitReader.opener(rabbit, QUEUES, 100)),
-                new Entry<>("bare, ack each", bare, BareRabbitReader.opener(rabbit, QUEUES, 1)),
-                new Entry<>("Bowline, 1 handler", bare, BowlineReader.opener(rabbit.address, 1)),
-                new Entry<>(
-                    "Bowline, 64 handlers", bare, BowlineReader.opener(rabbit.address, 64)))));
+  public List<Discipline> disciplines() throws IOException {
+    List<Discipline> all =
+        new ArrayList<>(List.of(at(rabbit.address, "nothing to do, 10,000 keys")));
+    if (Distance.isLocal(rabbit.address)) {
+      for (int millis : List.of(2, 20)) {
+        Distance link = new Distance(rabbit.address, Duration.ofMillis(millis));
+        links.add(link);
+        all.add(at(link.address(), millis + " ms away, nothing to do"));
+      }
+    }
+    return all;
+  }
+
+  private static Discipline at(String address, String name) {
+    return new Discipline(
+        name,
+        50_000,
+        10_000,
+        Duration.ZERO,
+        List.of(
+            Entry.yardstick("Spring", SpringReaders.rabbit(address, QUEUES)),
+            new Entry<>(
+                "bare, ack multiple per 100",
+                "Spring",
+                BareRabbitReader.opener(address, QUEUES, 100)),
+            new Entry<>("Bowline", "Spring", BowlineReader.opener(address))));
   }
 
   @Override
@@ -45,7 +61,10 @@ final class RabbitReadFixture implements ReadFixture {
   }
 
   @Override
-  public void close() {
+  public void close() throws IOException {
+    for (Distance link : links) {
+      link.close();
+    }
     rabbit.close();
   }
 }

@@ -2,6 +2,7 @@
 package io.bowline.benchmarks.consume;
 
 import io.bowline.benchmarks.measure.Entry;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
@@ -12,14 +13,14 @@ interface ReadFixture extends AutoCloseable {
   String title();
 
   /** The disciplines, each with settings that all its readers share. */
-  List<Discipline> disciplines();
+  List<Discipline> disciplines() throws IOException;
 
   /** Provides the messages for the next turn of this reader. */
   Task.Source source(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
       throws Exception;
 
   @Override
-  void close();
+  void close() throws IOException;
 
   /**
    * One comparison.

@@ -18,10 +18,14 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
@@ -41,11 +45,15 @@ final class KafkaInboxScenario implements Scenario {
   /** Also the number of partitions and of connections. */
   private static final int THREADS = 8;
 
-  private static final int BATCH = 100;
+  /** As many as a poll of the plain client returns. */
+  private static final int BATCH = 500;
+
   private static final int MESSAGES_PER_SECOND = 60_000;
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(1);
   private static final Duration POLL_WAIT = Duration.ofMillis(100);
-  private static final String PLAIN = "plain threads, a transaction per message";
+  private static final String PLAIN = "plain threads, JDBC batches with deduplication";
+  private static final String MARK =
+      "insert into seen select unnest(?) on conflict do nothing returning id";
 
   private final Kafka kafka = new Kafka();
   private final Database database = Database.forOutbox(THREADS);
@@ -60,13 +68,14 @@ final class KafkaInboxScenario implements Scenario {
     AutoCloseable open(String group);
   }
 
-  /** Applies the messages of a poll, given by their numbers. */
+  /** Applies the messages of a poll, given as their numbers by their ids. */
   private interface Poll {
-    void apply(List<Long> numbers) throws SQLException;
+    void apply(Map<String, Long> numbers) throws SQLException;
   }
 
   KafkaInboxScenario(Duration turn) throws Exception {
     messages = Math.max(10_000, MESSAGES_PER_SECOND * turn.toMillis() / 1_000);
+    database.execute("create table seen (id text primary key)");
     byte[] body = Messages.body(1_024);
     Random random = new Random(42);
     Messages.sendAll(
@@ -92,8 +101,8 @@ final class KafkaInboxScenario implements Scenario {
         (batch, connection) ->
             tables.deductAll(connection, batch.stream().map(KafkaInboxScenario::number).toList());
     return List.of(
-        Entry.yardstick(PLAIN, turner(plain(this::oneByOne))),
-        entry("plain threads, a transaction per poll, JDBC batches", plain(this::together)),
+        Entry.yardstick(PLAIN, turner(plain(this::together))),
+        entry("plain threads, a transaction per message, no deduplication", plain(this::oneByOne)),
         entry(
             "Bowline's inbox, a transaction per message",
             inbox(inLoop, (c, h) -> c.startBatches(1, h))),
@@ -118,6 +127,7 @@ final class KafkaInboxScenario implements Scenario {
   /** Measures from the first commit, for the time of a turn or to the end of the log. */
   private Scenario.Turner turner(Reader reader) {
     return time -> {
+      database.execute("truncate seen, bowline_inbox, deduction");
       database.tidy();
       committed.reset();
       AutoCloseable reading = reader.open(tables.group() + "-" + turn++);
@@ -156,17 +166,26 @@ final class KafkaInboxScenario implements Scenario {
     };
   }
 
-  private void oneByOne(List<Long> numbers) throws SQLException {
-    for (long number : numbers) {
+  private void oneByOne(Map<String, Long> numbers) throws SQLException {
+    for (long number : numbers.values()) {
       tables.transact(number);
       committed.increment();
     }
   }
 
-  private void together(List<Long> numbers) throws SQLException {
+  private void together(Map<String, Long> numbers) throws SQLException {
     try (Connection connection = database.source().getConnection()) {
       connection.setAutoCommit(false);
-      tables.deductAll(connection, numbers);
+      List<Long> fresh = new ArrayList<>();
+      try (PreparedStatement mark = connection.prepareStatement(MARK)) {
+        mark.setArray(1, connection.createArrayOf("text", numbers.keySet().toArray()));
+        try (ResultSet ids = mark.executeQuery()) {
+          while (ids.next()) {
+            fresh.add(numbers.get(ids.getString(1)));
+          }
+        }
+      }
+      tables.deductAll(connection, fresh);
       connection.commit();
     }
     committed.add(numbers.size());
@@ -197,10 +216,14 @@ final class KafkaInboxScenario implements Scenario {
     try (KafkaConsumer<String, byte[]> consumer = kafka.consumer(group)) {
       consumer.assign(List.of(partition));
       while (!closed.get()) {
-        List<Long> numbers = new ArrayList<>();
+        Map<String, Long> numbers = new LinkedHashMap<>();
         consumer
             .poll(POLL_WAIT)
-            .forEach(record -> numbers.add(Long.valueOf(Objects.requireNonNull(record.key()))));
+            .forEach(
+                record ->
+                    numbers.put(
+                        partition + "-" + record.offset(),
+                        Long.valueOf(Objects.requireNonNull(record.key()))));
         if (!numbers.isEmpty()) {
           work.apply(numbers);
           consumer.commitSync();

@@ -18,18 +18,12 @@ record Figure(Row row, double median, double lowest, double highest) {
 
   /** The figure in the output of a benchmark. */
   static Optional<Figure> measured(Row row, String printed) {
-    String size = row.size() == 0 ? "" : String.format(Locale.ROOT, "| %,d ", row.size());
     for (String table : printed.split("### ", -1)) {
-      if (table.startsWith(row.source().table())) {
-        return inLine(row, table, size + "| " + row.source().contestant() + " |");
+      if (table.startsWith(row.table())) {
+        return inLine(row, table, "| " + row.cells() + " |");
       }
     }
     return Optional.empty();
-  }
-
-  /** The figure in a table of {@link #line}s. */
-  static Optional<Figure> recorded(Row row, String page) {
-    return inLine(row, page, "| " + row.work() + " |");
   }
 
   private static Optional<Figure> inLine(Row row, String text, String start) {

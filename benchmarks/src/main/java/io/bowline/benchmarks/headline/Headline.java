@@ -2,9 +2,7 @@
 package io.bowline.benchmarks.headline;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
-import static java.util.stream.Collectors.toList;
 
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
@@ -13,18 +11,16 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
 /** Measures the headline figures, and writes them into the results, their chart and the README. */
 public final class Headline {
-  /** Unless the command line says otherwise. */
-  private static final String ROUNDS = "--rounds 5";
+  private static final String RESULTS = "benchmarks/RESULTS.md";
 
   /** Each is started once, so that it is warm for later runs. */
   private static final Map<String, Supplier<BrokerServer>> BROKERS =
@@ -33,7 +29,7 @@ public final class Headline {
   private final Path root;
   private final Runner runner;
 
-  /** Runs a benchmark, and returns what it printed. */
+  /** Runs a benchmark, and returns what it printed; nothing if it failed. */
   interface Runner {
     String printed(List<String> arguments) throws IOException, InterruptedException;
   }
@@ -69,81 +65,76 @@ public final class Headline {
         });
     Process run = builder.start();
     String printed = new String(run.getInputStream().readAllBytes(), UTF_8);
-    run.waitFor();
     System.out.print(printed);
-    return printed;
+    return run.waitFor() == 0 ? printed : "";
   }
 
   /**
-   * Measures rows; the others keep their figures.
+   * Repeats runs; the others keep their figures.
    *
-   * @param arguments names of rows, none for all, and then options for each benchmark
-   * @throws IllegalArgumentException if there is no such row
+   * @param arguments names of runs, none for all, and then options for each benchmark
+   * @throws IllegalArgumentException if there is no such run
    * @throws IllegalStateException at the end, if a benchmark failed
    */
   public void renew(List<String> arguments) throws IOException, InterruptedException {
     List<String> names = arguments.stream().takeWhile(one -> !one.startsWith("--")).toList();
     List<String> options = arguments.subList(names.size(), arguments.size());
-    List<Row> rows = names.isEmpty() ? Row.ALL : names.stream().map(Headline::row).toList();
     List<String> failed = new ArrayList<>();
-    for (List<Row> together :
-        rows.stream()
-            .collect(groupingBy(row -> row.source().run(), LinkedHashMap::new, toList()))
-            .values()) {
-      String printed = runner.printed(arguments(together, options));
-      List<Figure> measured = new ArrayList<>();
-      for (Row row : together) {
-        Figure.measured(row, printed).ifPresentOrElse(measured::add, () -> failed.add(row.name()));
+    for (Run run : names.isEmpty() ? Run.ALL : names.stream().map(Headline::run).toList()) {
+      List<String> command = Stream.concat(run.arguments().stream(), options.stream()).toList();
+      String printed = runner.printed(command);
+      if (printed.contains("### ")
+          && run.rows().stream().allMatch(row -> Figure.measured(row, printed).isPresent())) {
+        writeResults(run, command, printed);
+      } else {
+        failed.add(run.name());
       }
-      write(measured);
+      writeSummaries();
     }
     if (!failed.isEmpty()) {
       throw new IllegalStateException(
-          "These rows were not measured and keep their figures; see above why. To repeat them:"
+          "These runs failed and keep their figures; see above why. To repeat them:"
               + " benchmarks/run headline "
               + String.join(" ", failed));
     }
   }
 
-  private static Row row(String name) {
-    return Row.ALL.stream()
-        .filter(row -> row.name().equals(name))
+  private static Run run(String name) {
+    return Run.ALL.stream()
+        .filter(run -> run.name().equals(name))
         .findFirst()
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "There is no row "
+                    "There is no run "
                         + name
                         + "; choose from "
-                        + Row.ALL.stream().map(Row::name).toList()));
+                        + Run.ALL.stream().map(Run::name).toList()));
   }
 
-  private static List<String> arguments(List<Row> rows, List<String> options) {
-    String run = rows.get(0).source().run();
-    // The smallest first, since its many messages warm the broker up.
-    String sizes =
-        rows.stream().map(Row::size).distinct().sorted().map(String::valueOf).collect(joining(","));
-    String only = rows.stream().map(row -> row.source().only()).collect(joining("|"));
-    return Stream.of(
-            List.of((ROUNDS + " " + run).split(" ")),
-            rows.get(0).size() == 0 ? List.<String>of() : List.of("--sizes", sizes),
-            List.of("--only", only),
-            options)
-        .flatMap(List::stream)
-        .toList();
+  private void writeResults(Run run, List<String> arguments, String printed) throws IOException {
+    String results = Files.readString(root.resolve(RESULTS));
+    String command =
+        arguments.stream()
+            .map(one -> one.matches("[\\w,.-]+") ? one : "'" + one + "'")
+            .collect(joining(" ", "`benchmarks/run ", "`\n\n"));
+    String tables =
+        printed.substring(printed.indexOf("### ")).replaceAll("(?m)^\\[bowline\\].*\n", "");
+    Matcher part = run.in(results);
+    Files.writeString(
+        root.resolve(RESULTS),
+        results.substring(0, part.start(1)) + command + tables + results.substring(part.end(1)));
   }
 
-  private void write(List<Figure> measured) throws IOException {
-    Path results = root.resolve("benchmarks/RESULTS.md");
-    String before = Files.readString(results);
+  /** The README's table and the chart only repeat the results. */
+  private void writeSummaries() throws IOException {
+    String results = Files.readString(root.resolve(RESULTS));
     List<Figure> all = new ArrayList<>();
-    for (Row row : Row.ALL) {
-      Optional<Figure> fresh = measured.stream().filter(one -> one.row().equals(row)).findFirst();
-      fresh.or(() -> Figure.recorded(row, before)).ifPresent(all::add);
+    for (Run run : Run.ALL) {
+      String tables = run.in(results).group(1);
+      run.rows().forEach(row -> Figure.measured(row, tables).ifPresent(all::add));
     }
-    writeTable(results, all);
-    writeTable(
-        root.resolve("README.md"), all.stream().filter(one -> one.row().inReadme()).toList());
+    writeTable(root.resolve("README.md"), all);
     Files.writeString(root.resolve("benchmarks/headline.svg"), Chart.of(all));
   }
 

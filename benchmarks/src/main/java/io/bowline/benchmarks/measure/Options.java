@@ -42,6 +42,8 @@ public record Options(
     CONSUME,
     /** Runs of one key, hot keys, a failing key, a slow link. */
     UNEVEN,
+    /** Idle consumers, and bursts after a rest. */
+    QUIET,
     /** Consumers with a retry store. */
     RETRIES,
     /** Mechanisms for exactly-once effects, without a broker. */
@@ -57,9 +59,9 @@ public record Options(
   /** The usage text. */
   public static final String USAGE =
       """
-      benchmarks/run [send|consume|uneven|retries|effects|outbox|letters] [kafka|rabbitmq|rocketmq|none|all] [--quick]
+      benchmarks/run [send|consume|uneven|quiet|retries|effects|outbox|letters] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
-      benchmarks/run headline [row ...] [--seconds n] [--rounds 5] [--warm-ups n]
+      benchmarks/run headline [name ...] [--seconds n] [--rounds 5] [--warm-ups n]
       benchmarks/run jmh [what JMH takes]\
       """;
 
@@ -84,7 +86,7 @@ public record Options(
       switch (option) {
         case "--quick" -> {}
         case "--threads" -> threads = true;
-        case "send", "consume", "uneven", "retries", "effects", "outbox", "letters" ->
+        case "send", "consume", "uneven", "quiet", "retries", "effects", "outbox", "letters" ->
             sides = Set.of(Side.valueOf(option.toUpperCase(Locale.ROOT)));
         case "all" -> brokers = ALL;
         case "kafka", "rabbitmq", "rocketmq", "none" -> brokers = List.of(option);

@@ -5,6 +5,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Confluent's Parallel Consumer, in the order of keys. It works with an older Kafka client than
@@ -13,13 +14,16 @@ import java.util.function.Consumer;
 public final class ParallelConsumer implements Closeable {
   private static final String ENTRY = "io.bowline.benchmarks.parallel.ParallelReading";
 
-  private final ModuleApart module = new ModuleApart("parallel-consumer");
+  /** Kept for all turns, so that warm-ups compile its code as they do that of the others. */
+  private static @Nullable ModuleApart shared;
+
   private final AutoCloseable processor;
 
   /** Starts reading; the handler gets the bodies. */
   public ParallelConsumer(
       String hosts, String topic, String group, int concurrency, Consumer<byte[]> handler)
       throws Exception {
+    ModuleApart module = module();
     Map<String, String> settings = Map.of("hosts", hosts, "topic", topic, "group", group);
     processor =
         (AutoCloseable)
@@ -31,6 +35,13 @@ public final class ParallelConsumer implements Closeable {
                         .invoke(null, settings, concurrency, handler));
   }
 
+  private static synchronized ModuleApart module() throws IOException {
+    if (shared == null) {
+      shared = new ModuleApart("parallel-consumer");
+    }
+    return shared;
+  }
+
   @Override
   public void close() throws IOException {
     try {
@@ -39,8 +50,6 @@ public final class ParallelConsumer implements Closeable {
       throw failure;
     } catch (Exception failure) {
       throw new IOException("The Parallel Consumer did not close", failure);
-    } finally {
-      module.close();
     }
   }
 }

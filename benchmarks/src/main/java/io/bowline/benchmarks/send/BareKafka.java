@@ -55,17 +55,17 @@ final class BareKafka implements Contestant {
     this.completions = with.future ? new Completions() : null;
   }
 
-  static Opener opener(String hosts, int lingerMillis, int window, With with) {
-    return tally -> new BareKafka(settings(hosts, lingerMillis), window, with, tally);
+  static Opener opener(String hosts, Map<String, Object> tuning, int window, With with) {
+    return tally -> new BareKafka(settings(hosts, tuning), window, with, tally);
   }
 
-  /** The client's defaults, except for the linger; the two guarantees are set explicitly. */
-  static Map<String, Object> settings(String hosts, int lingerMillis) {
+  /** The client's defaults, except for the tuning; the two guarantees are set explicitly. */
+  static Map<String, Object> settings(String hosts, Map<String, Object> tuning) {
     Map<String, Object> settings = new HashMap<>();
     settings.put("bootstrap.servers", hosts);
     settings.put("acks", "all");
     settings.put("enable.idempotence", true);
-    settings.put("linger.ms", lingerMillis);
+    settings.putAll(tuning);
     settings.put("key.serializer", StringSerializer.class);
     settings.put("value.serializer", ByteArraySerializer.class);
     return settings;

@@ -26,8 +26,8 @@ final class BareRabbit implements Contestant {
   private final int lanes;
   private long id;
 
-  private BareRabbit(Rabbit rabbit, int lanes, int window, Tally tally) throws Exception {
-    this.connection = rabbit.connections().newConnection("bare");
+  private BareRabbit(String address, int lanes, int window, Tally tally) throws Exception {
+    this.connection = Rabbit.connections(address).newConnection("bare");
     this.channel = connection.createChannel();
     this.window = new Window(window);
     this.tally = tally;
@@ -39,8 +39,8 @@ final class BareRabbit implements Contestant {
   }
 
   /** Lane {@code n} has the routing key {@code n}. */
-  static Opener opener(Rabbit rabbit, int lanes, int window) {
-    return tally -> new BareRabbit(rabbit, lanes, window, tally);
+  static Opener opener(String address, int lanes, int window) {
+    return tally -> new BareRabbit(address, lanes, window, tally);
   }
 
   @Override

@@ -4,7 +4,6 @@ package io.bowline.benchmarks.send;
 import io.bowline.benchmarks.measure.Entry;
 import io.bowline.benchmarks.send.BareKafka.With;
 import io.bowline.benchmarks.servers.Kafka;
-import io.bowline.producer.Order;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +14,7 @@ import org.apache.kafka.common.config.ConfigResource;
 /** One Kafka broker. Each turn has its own topic, which is deleted afterwards to free the disk. */
 final class KafkaSendFixture implements SendFixture {
   private static final int WINDOW = 10_000;
+  private static final String SPRING = "Spring";
   private static final int LANES = 8;
 
   private final Kafka kafka = new Kafka();
@@ -36,45 +36,35 @@ final class KafkaSendFixture implements SendFixture {
 
   @Override
   public List<Discipline> disciplines() {
+    Entry<Contestant.Opener> spring =
+        Entry.yardstick(SPRING, SpringKafka.opener(kafka.hosts, Map.of(), WINDOW));
+    var bare =
+        new Entry<>("bare", SPRING, BareKafka.opener(kafka.hosts, Map.of(), WINDOW, With.NOTHING));
+    var tuned = new Entry<>("bare, tuned", SPRING, tuned(With.NOTHING));
+    var bowline = new Entry<>("Bowline", SPRING, BowlineContestant.opener(kafka.address, WINDOW));
+    var sendAll =
+        new Entry<>("Bowline, sendAll", SPRING, BowlineBatches.opener(kafka.address, WINDOW));
     return List.of(
-        new Discipline("pipelined, linger 0", false, entries(0)),
-        new Discipline("pipelined, linger 5", false, entries(5)),
+        new Discipline("pipelined", false, List.of(spring, bare, tuned, bowline, sendAll)),
+        new Discipline("one by one", true, List.of(spring, bare, tuned, bowline)),
         new Discipline(
-            "one by one",
-            true,
-            entries(0).stream()
-                .filter(entry -> !entry.name().matches("bare, .*|.*sendAll"))
-                .toList()));
+            "what a layer above the client needs",
+            false,
+            List.of(
+                Entry.yardstick("bare", tuned(With.NOTHING)),
+                new Entry<>("bare, header", "bare", tuned(With.HEADER)),
+                new Entry<>("bare, future", "bare", tuned(With.FUTURE)),
+                new Entry<>("bare, header and future", "bare", tuned(With.HEADER_AND_FUTURE)),
+                new Entry<>(
+                    "bare, short header and future",
+                    "bare",
+                    tuned(With.SHORT_HEADER_AND_FUTURE)))));
   }
 
-  private List<Entry<Contestant.Opener>> entries(int linger) {
-    String bare = "bare";
-    String lingering = kafka.address + lingering(linger);
-    return List.of(
-        Entry.yardstick(bare, BareKafka.opener(kafka.hosts, linger, WINDOW, With.NOTHING)),
-        new Entry<>(
-            "bare, header", bare, BareKafka.opener(kafka.hosts, linger, WINDOW, With.HEADER)),
-        new Entry<>(
-            "bare, future", bare, BareKafka.opener(kafka.hosts, linger, WINDOW, With.FUTURE)),
-        new Entry<>(
-            "bare, header and future",
-            bare,
-            BareKafka.opener(kafka.hosts, linger, WINDOW, With.HEADER_AND_FUTURE)),
-        new Entry<>(
-            "bare, short header and future",
-            bare,
-            BareKafka.opener(kafka.hosts, linger, WINDOW, With.SHORT_HEADER_AND_FUTURE)),
-        new Entry<>("Bowline", bare, BowlineContestant.opener(lingering, WINDOW)),
-        new Entry<>(
-            "Bowline, pipelined order",
-            bare,
-            BowlineContestant.opener(lingering, WINDOW, Order.PIPELINED)),
-        new Entry<>("Bowline, sendAll", bare, BowlineBatches.opener(lingering, WINDOW)),
-        new Entry<>("Spring", bare, SpringKafka.opener(kafka.hosts, linger, WINDOW)));
-  }
-
-  private String lingering(int millis) {
-    return (kafka.address.indexOf('?') < 0 ? "?" : "&") + "linger.ms=" + millis;
+  /** The bare client with the settings that Bowline gives it. */
+  private Contestant.Opener tuned(With extras) {
+    return BareKafka.opener(
+        kafka.hosts, Map.of("linger.ms", 0, "batch.size", 128 << 10), WINDOW, extras);
   }
 
   @Override

@@ -28,13 +28,13 @@ final class RabbitSendFixture implements SendFixture {
 
   private List<Entry<Contestant.Opener>> entries(int window) {
     return List.of(
-        Entry.yardstick("bare", BareRabbit.opener(rabbit, LANES, window)),
-        new Entry<>("Bowline", "bare", BowlineContestant.opener(rabbit.address, window)),
+        Entry.yardstick("Spring", SpringRabbit.opener(rabbit, LANES, window)),
+        new Entry<>("bare", "Spring", BareRabbit.opener(rabbit.address, LANES, window)),
+        new Entry<>("Bowline", "Spring", BowlineContestant.opener(rabbit.address, window)),
         new Entry<>(
             "Bowline, pipelined order",
-            "bare",
-            BowlineContestant.opener(rabbit.address, window, Order.PIPELINED)),
-        new Entry<>("Spring", "bare", SpringRabbit.opener(rabbit, LANES, window)));
+            "Spring",
+            BowlineContestant.opener(rabbit.address, window, Order.PIPELINED)));
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
+import java.util.Map;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
 
@@ -19,10 +20,10 @@ final class SpringKafka implements Contestant {
     this.tally = tally;
   }
 
-  static Opener opener(String hosts, int lingerMillis, int window) {
+  static Opener opener(String hosts, Map<String, Object> tuning, int window) {
     return tally ->
         new SpringKafka(
-            new DefaultKafkaProducerFactory<>(BareKafka.settings(hosts, lingerMillis)),
+            new DefaultKafkaProducerFactory<>(BareKafka.settings(hosts, tuning)),
             new Window(window),
             tally);
   }

@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
  * Thread-safe.
  */
 public final class Distance implements AutoCloseable {
-  /** The name of its threads, whose processor time is not that of a contestant. */
+  /** The name of its threads, which are not those of a contestant. */
   public static final String THREADS = "distance";
 
   private static final Pattern LOCAL = Pattern.compile("(127\\.0\\.0\\.1|localhost):(\\d+)");
@@ -64,6 +64,11 @@ public final class Distance implements AutoCloseable {
     kafka = server.startsWith("kafka");
     oneWayNanos = roundTrip.toNanos() / 2;
     start(this::acceptAll);
+  }
+
+  /** Whether a server is on this machine, so that it can be put at a distance. */
+  public static boolean isLocal(String server) {
+    return LOCAL.matcher(server).find();
   }
 
   /** The server's address, by way of this proxy. */

@@ -22,7 +22,7 @@ public final class Kafka implements AutoCloseable {
   public final String title = "Kafka, " + server.origin();
 
   /** The value of {@code bootstrap.servers}. */
-  public final String hosts = String.join(",", BrokerAddress.parse(address).hosts(9092));
+  public final String hosts = hosts(address);
 
   public final Bowline bowline = Patience.connect(address);
   public final Admin admin = Admin.create(Map.of("bootstrap.servers", hosts));
@@ -41,18 +41,34 @@ public final class Kafka implements AutoCloseable {
 
   /** Kafka's own consumer, which begins with the oldest message and commits only when asked. */
   public KafkaConsumer<String, byte[]> consumer(String group) {
-    return new KafkaConsumer<>(
-        Map.of(
-            "bootstrap.servers",
-            hosts,
-            "group.id",
-            group,
-            "enable.auto.commit",
-            false,
-            "auto.offset.reset",
-            "earliest"),
-        new StringDeserializer(),
-        new ByteArrayDeserializer());
+    return new KafkaConsumer<>(consumerSettings(address, group));
+  }
+
+  /** The settings of such a consumer. */
+  public static Map<String, Object> consumerSettings(String address, String group) {
+    return Map.of(
+        "bootstrap.servers",
+        hosts(address),
+        "group.id",
+        group,
+        "enable.auto.commit",
+        false,
+        "auto.offset.reset",
+        "earliest",
+        "key.deserializer",
+        StringDeserializer.class,
+        "value.deserializer",
+        ByteArrayDeserializer.class);
+  }
+
+  /** The value of {@code bootstrap.servers} for an address. */
+  public static String hosts(String address) {
+    return String.join(",", BrokerAddress.parse(address).hosts(9092));
+  }
+
+  /** An address with further properties, such as {@code linger.ms=5}. */
+  public static String with(String address, String properties) {
+    return address + (address.contains("?") ? "&" : "?") + properties;
   }
 
   @Override

@@ -24,6 +24,11 @@ public final class Rabbit implements AutoCloseable {
 
   /** For RabbitMQ's own client, without automatic recovery. */
   public ConnectionFactory connections() throws Exception {
+    return connections(address);
+  }
+
+  /** Such connections to another address of the node. */
+  public static ConnectionFactory connections(String address) throws Exception {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(address.replaceFirst("^rabbitmq", "amqp").replaceFirst("[?].*", ""));
     factory.setAutomaticRecoveryEnabled(false);

@@ -22,11 +22,10 @@ final class HeadlineTest {
       List.of("README.md", "benchmarks/RESULTS.md", "benchmarks/headline.svg");
   private static final String PRINTED =
       """
-      ### pipelined, linger 5
-
-      | 100 | Bowline, sendAll | 5 | 9.11 (9.10 to 9.12) | 1 |
-      | 1,024 | Bowline | 5 | 9.21 (9.20 to 9.22) | 1 |
-      | 1,024 | Bowline, sendAll | 5 | 9.31 (9.30 to 9.32) | 1 |
+      ### pipelined, window 1,000
+      | 100 | Bowline | 5 | 9.11 (9.10 to 9.12) | 1 |
+      | 1,024 | Bowline, pipelined order | 5 | 9.21 (9.20 to 9.22) | 1 |
+      | 1,024 | Bowline | 5 | 9.31 (9.30 to 9.32) | 1 |
       """;
 
   @TempDir Path copy;
@@ -46,18 +45,16 @@ final class HeadlineTest {
           Options options = Options.parse(arguments.toArray(String[]::new));
           assertEquals(List.of(1024), options.sizes());
           assertEquals(9, options.rounds());
-          assertTrue(options.wants("pipelined, linger 5", "bare"));
-          assertFalse(options.wants("pipelined, linger 5", "Bowline"));
+          assertTrue(options.wants("pipelined, window 1,000", "bare"));
+          assertFalse(options.wants("one by one", "Bowline"));
           return PRINTED;
         };
-    new Headline(copy, runner).renew(List.of("sendall", "--rounds", "9"));
-    for (String page : FILES.subList(0, 2)) {
-      assertEquals(
-          Files.readString(REPOSITORY.resolve(page))
-              .replaceFirst(
-                  "(\\| `sendAll` to Kafka \\| the bare client \\|).*", "$1 9.31 (9.30 to 9.32) |"),
-          Files.readString(copy.resolve(page)));
-    }
+    new Headline(copy, runner).renew(List.of("send-rabbitmq", "--rounds", "9"));
+    assertEquals(
+        Files.readString(REPOSITORY.resolve("README.md"))
+            .replaceFirst("(sending to RabbitMQ . Spring AMQP .).*", "$1 9.31 (9.30 to 9.32) |"),
+        Files.readString(copy.resolve("README.md")));
+    assertTrue(Files.readString(copy.resolve(FILES.get(1))).contains("--rounds 9`\n\n" + PRINTED));
     assertTrue(Files.readString(copy.resolve(FILES.get(2))).contains(">9.31<"));
   }
 
@@ -65,7 +62,7 @@ final class HeadlineTest {
   @Test
   void aFailedBenchmarkIsReportedAndChangesNothing() throws IOException {
     Headline headline = new Headline(copy, arguments -> "");
-    assertThrows(IllegalStateException.class, () -> headline.renew(List.of("consume")));
+    assertThrows(IllegalStateException.class, () -> headline.renew(List.of("consume-kafka")));
     assertThrows(IllegalArgumentException.class, () -> headline.renew(List.of("no-such-row")));
     for (String file : FILES) {
       assertEquals(

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.consume;
+
+import io.bowline.benchmarks.servers.Kafka;
+import io.bowline.benchmarks.servers.Rabbit;
+import java.util.List;
+import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
+import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.KafkaMessageListenerContainer;
+import org.springframework.kafka.listener.MessageListener;
+
+/** Spring's listener containers with their default settings. */
+final class SpringReaders {
+  private SpringReaders() {}
+
+  /** One thread, which commits after each poll. */
+  static Reader.Opener kafka(String address) {
+    return task -> {
+      ContainerProperties properties = new ContainerProperties(task.source.topic());
+      properties.setMessageListener((MessageListener<String, byte[]>) record -> task.handle());
+      var consumers =
+          new DefaultKafkaConsumerFactory<String, byte[]>(
+              Kafka.consumerSettings(address, task.source.group()));
+      var container = new KafkaMessageListenerContainer<>(consumers, properties);
+      container.start();
+      return container::stop;
+    };
+  }
+
+  /** One thread with a prefetch of 250, which acknowledges each message. */
+  static Reader.Opener rabbit(String address, List<String> queues) {
+    return task -> {
+      var connections = new CachingConnectionFactory(Rabbit.connections(address));
+      var container = new SimpleMessageListenerContainer(connections);
+      container.setQueueNames(queues.toArray(String[]::new));
+      container.setMessageListener(message -> task.handle());
+      container.start();
+      return () -> {
+        container.stop();
+        connections.destroy();
+      };
+    };
+  }
+}
