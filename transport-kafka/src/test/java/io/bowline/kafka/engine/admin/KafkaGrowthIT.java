@@ -96,11 +96,24 @@ final class KafkaGrowthIT extends GrowthConformance {
     List<String> handled = new CopyOnWriteArrayList<>();
     try (Bowline before = Patience.connect(address)) {
       before.admin().ensure(TopicSpec.of(topic).lanes(1));
-      before.producer("payments").open().send(message.text("paid")).join();
+      before
+          .producer("payments")
+          .maxBlock(Patience.limit())
+          .open()
+          .send(message.text("paid"))
+          .join();
       before.admin().grow(topic, 2, Duration.ZERO, (growth, left) -> {});
     }
     try (Bowline bowline = Patience.connect(address)) {
-      assertEquals(1, bowline.producer("shop").open().send(message.text("placed")).join().lane());
+      assertEquals(
+          1,
+          bowline
+              .producer("shop")
+              .maxBlock(Patience.limit())
+              .open()
+              .send(message.text("placed"))
+              .join()
+              .lane());
       ConsumerBuilder consumer = bowline.consumer(topic, topic + "-g");
       if (stores) {
         consumer.retryStore(new InMemoryRetryStore(), Duration.ofMillis(500));
