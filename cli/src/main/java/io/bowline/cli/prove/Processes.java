@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Processes {
   private static final Logger log = LoggerFactory.getLogger(Processes.class);
-  private static final Path SHELL = Path.of("/bin/sh");
+
   private static final Duration BETWEEN_STARTS = Duration.ofSeconds(5);
 
   private final Class<?> main;
@@ -65,12 +66,7 @@ final class Processes {
     builder
         .command()
         .addAll(List.of("-Xmx512m", "-XX:+ExitOnOutOfMemoryError", main.getName(), role.name()));
-    if (Files.isExecutable(SHELL)) {
-      // Ctrl-C reaches all processes of a terminal, but the members must still finish the backlog.
-      builder
-          .command()
-          .addAll(0, List.of(SHELL.toString(), "-c", "trap '' INT; exec \"$@\"", "sh"));
-    }
+    builder.command().addAll(0, withoutCtrlC());
     builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
     Process process =
         builder
@@ -91,6 +87,18 @@ final class Processes {
           }
         });
     return new Child(role, process, System.nanoTime());
+  }
+
+  /**
+   * Ctrl-C reaches all processes of a terminal, but the members must still finish the backlog. A
+   * session of its own also gives a starting process its share of a busy processor.
+   */
+  private static List<String> withoutCtrlC() {
+    return Stream.of(
+            List.of("/usr/bin/setsid"), List.of("/bin/sh", "-c", "trap '' INT; exec \"$@\"", "sh"))
+        .filter(command -> Files.isExecutable(Path.of(command.get(0))))
+        .findFirst()
+        .orElse(List.of());
   }
 
   private interface Input {

@@ -52,6 +52,12 @@ final class ProveOptions {
   int lanes = 6;
 
   @Option(
+      names = "--batch",
+      paramLabel = "N",
+      description = "The most messages in one call of a handler, 1 by default.")
+  int batch = 1;
+
+  @Option(
       names = "--prefix",
       paramLabel = "NAME",
       description = "What the names of its topics and groups begin with, bowline-prove by default.")
@@ -78,7 +84,7 @@ final class ProveOptions {
   }
 
   Workload workload(String id) {
-    return new Workload(prefix, id, rate, keys, size, lanes);
+    return new Workload(prefix, id, rate, keys, size, lanes, batch);
   }
 
   void check() {
@@ -86,6 +92,7 @@ final class ProveOptions {
     within("--keys", keys, Workload.SENDERS, Checker.MAX_KEYS);
     within("--size", size, 0, 16 << 20);
     within("--members", members, 1, 64);
+    within("--batch", batch, 1, 1_000);
     within("--lanes", lanes, 1, TopicSpec.MAX_LANES);
     within("--duration in seconds", duration.toSeconds(), 1, LONGEST.toSeconds());
     within("--patience in seconds", patience(false).toSeconds(), 1, LONGEST.toSeconds());
@@ -122,6 +129,8 @@ final class ProveOptions {
         members,
         "lanes",
         lanes,
+        "batch",
+        batch,
         "patience",
         Spans.shown(patience(false)));
   }

@@ -86,7 +86,6 @@ final class ProveIT {
   }
 
   @Test
-  @Tag("long")
   void ctrlCEndsWithAVerdictAndLeavesNothingOnKafka() throws Exception {
     String id = proveClean(Servers.kafka(), Servers.postgres());
     assertFalse(KafkaTools.groups(Servers.kafka().address()).toString().contains(id));

@@ -34,14 +34,14 @@ public final class FaultDemo {
 
   private FaultDemo() {}
 
-  private record Options(String broker, int faults, int messages, int rate, int seed) {
+  private record Options(String broker, int faults, int messages, int rate, int batch, int seed) {
     static Optional<Options> parse(List<String> words) {
       if (words.size() % 2 == 0 || !BROKERS.containsKey(words.get(0))) {
         return Optional.empty();
       }
       Map<String, Integer> given = new HashMap<>();
       for (int at = 1; at < words.size(); at += 2) {
-        if (!words.get(at).matches("--(faults|messages|rate|seed)")
+        if (!words.get(at).matches("--(faults|messages|rate|batch|seed)")
             || !words.get(at + 1).matches("[1-9]\\d{0,8}")) {
           return Optional.empty();
         }
@@ -53,6 +53,7 @@ public final class FaultDemo {
               given.getOrDefault("--faults", 10),
               given.getOrDefault("--messages", 30_000),
               given.getOrDefault("--rate", 200),
+              given.getOrDefault("--batch", 1),
               given.getOrDefault("--seed", 1)));
     }
   }
@@ -63,7 +64,7 @@ public final class FaultDemo {
     if (options.isEmpty()) {
       System.err.println(
           "Usage: demo faults kafka|rabbitmq|rocketmq [--faults N] [--messages N] [--rate N]"
-              + " [--seed N], each N from 1");
+              + " [--batch N] [--seed N], each N from 1");
       System.exit(2);
     }
     System.exit(run(args[0], options.orElseThrow()));
@@ -76,7 +77,9 @@ public final class FaultDemo {
     Path folder =
         Files.createTempDirectory(
             Files.createDirectories(Path.of("target")), "faults-" + options.broker + "-");
-    Proof proof = new Proof(program, broker.address(), database.address(), options.rate, folder);
+    Proof proof =
+        new Proof(
+            program, broker.address(), database.address(), options.rate, options.batch, folder);
     List<Fault> possible =
         Stream.of(broker.faults(), database.faults(), proof.faults())
             .flatMap(List::stream)

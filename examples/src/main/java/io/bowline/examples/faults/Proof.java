@@ -26,7 +26,8 @@ final class Proof {
   private long confirmed;
   private long handled;
 
-  Proof(String program, String broker, String database, int rate, Path folder) throws IOException {
+  Proof(String program, String broker, String database, int rate, int batch, Path folder)
+      throws IOException {
     this.folder = folder;
     this.process =
         new ProcessBuilder(
@@ -35,6 +36,7 @@ final class Proof {
                 broker,
                 "--store=" + database,
                 "--rate=" + rate,
+                "--batch=" + batch,
                 "--duration=6h",
                 "--timeout=30s",
                 "--patience=5m",

@@ -8,7 +8,9 @@ import io.bowline.Bowline;
 import io.bowline.cli.prove.ledger.Entry.Kind;
 import io.bowline.cli.prove.ledger.LedgerWriter;
 import io.bowline.cli.terminal.Stop;
+import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.Gap;
@@ -19,7 +21,9 @@ import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.retry.Retry;
+import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -54,23 +58,32 @@ public final class Member {
             .onGap(this::reported)
             .intercept(this::record);
     if (tables.isEmpty()) {
-      runUntilStopped(builder.start(this::failIfPlanned));
+      runUntilStopped(
+          start(builder, message -> failIfPlanned(List.of(message)), this::failIfPlanned));
       return;
     }
     try (HikariDataSource pool = tables.get().pool(CONCURRENCY + 4);
         JdbcInbox inbox = JdbcInbox.in(pool, workload.group()).open()) {
       runUntilStopped(
-          builder
-              .retryStore(JdbcRetryStore.in(pool), STORED_AFTER)
-              .gapStore(JdbcGapStore.in(pool))
-              .start(
-                  inbox.handler(
-                      (message, transaction) -> {
-                        // In this order, so that a failure has an effect to roll back.
-                        RunTables.addEffect(transaction, number(message));
-                        failIfPlanned(message);
-                      })));
+          start(
+              builder
+                  .retryStore(JdbcRetryStore.in(pool), STORED_AFTER)
+                  .gapStore(JdbcGapStore.in(pool)),
+              inbox.handler((message, transaction) -> apply(List.of(message), transaction)),
+              inbox.batchHandler(this::apply)));
     }
+  }
+
+  private ReliableConsumer start(ConsumerBuilder builder, Handler single, BatchHandler batch) {
+    return workload.batch() == 1
+        ? builder.start(single)
+        : builder.startBatchesAcrossKeys(workload.batch(), batch);
+  }
+
+  /** In this order, so that a failure has an effect to roll back. */
+  private void apply(List<Received> messages, Connection transaction) throws Exception {
+    RunTables.addEffects(transaction, messages.stream().map(Member::number).toList());
+    failIfPlanned(messages);
   }
 
   private void runUntilStopped(ReliableConsumer consumer) {
@@ -81,7 +94,12 @@ public final class Member {
   }
 
   private void record(HandlerInterceptor.Invocation call) throws Exception {
-    Received message = call.messages().get(0);
+    call.messages().forEach(this::received);
+    call.proceed();
+    call.messages().forEach(message -> ledger.write(Kind.HANDLED, number(message)));
+  }
+
+  private void received(Received message) {
     long number = number(message);
     Optional<Stamp> stamp = message.stamp();
     Optional<LaneNumber> lane = stamp.flatMap(Stamp::laneNumber);
@@ -94,18 +112,20 @@ public final class Member {
     if (!workload.isIntact(number, message)) {
       ledger.write(Kind.DAMAGED, number);
     }
-    call.proceed();
-    ledger.write(Kind.HANDLED, number);
   }
 
-  private void failIfPlanned(Received message) throws PlannedFailure, Poison {
-    long number = number(message);
-    if (Workload.isPoison(number)) {
-      ledger.write(Kind.POISON, number);
-      throw new Poison();
-    }
-    if (message.attempt() <= Workload.failures(number)) {
-      throw new PlannedFailure();
+  private void failIfPlanned(List<Received> messages) throws PlannedFailure, Poison {
+    for (Received message : messages) {
+      long number = number(message);
+      if (Workload.isPoison(number)) {
+        if (messages.size() == 1) { // a batch is split first
+          ledger.write(Kind.POISON, number);
+        }
+        throw new Poison();
+      }
+      if (message.attempt() <= Workload.failures(number)) {
+        throw new PlannedFailure();
+      }
     }
   }
 

@@ -12,6 +12,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.regex.Matcher;
@@ -70,10 +71,14 @@ public final class RunTables {
     return new HikariDataSource(config);
   }
 
-  static void addEffect(Connection transaction, long message) throws SQLException {
+  static void addEffects(Connection transaction, List<Long> messages) throws SQLException {
     try (PreparedStatement insert =
-        transaction.prepareStatement("insert into bowline_effect (message) values (?)")) {
-      insert.setLong(1, message);
+        transaction.prepareStatement(
+            "insert into bowline_effect (message) values (?)"
+                + ", (?)".repeat(messages.size() - 1))) {
+      for (int at = 0; at < messages.size(); at++) {
+        insert.setLong(at + 1, messages.get(at));
+      }
       insert.executeUpdate();
     }
   }

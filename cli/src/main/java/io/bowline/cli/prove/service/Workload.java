@@ -17,8 +17,10 @@ import java.util.SplittableRandom;
  * @param id eight random hexadecimal digits, which are part of every name
  * @param rate messages per second, of all senders together
  * @param size bytes of a body
+ * @param batch the most messages in one call of a handler
  */
-public record Workload(String prefix, String id, int rate, int keys, int size, int lanes) {
+public record Workload(
+    String prefix, String id, int rate, int keys, int size, int lanes, int batch) {
   /** Each sender has its own keys, since order is promised for one sender. */
   public static final int SENDERS = 2;
 
