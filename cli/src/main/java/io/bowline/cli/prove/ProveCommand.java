@@ -15,6 +15,8 @@ import io.bowline.cli.terminal.Stop;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
@@ -83,6 +86,7 @@ public final class ProveCommand extends Subcommand.OnBroker {
       return Exit.FINE;
     }
     options.check();
+    refusePipes();
     Workload workload = options.workload(UUID.randomUUID().toString().substring(0, 8));
     Optional<RunTables> tables = tables(workload.id());
     RunFolder folder = RunFolder.of(options, workload);
@@ -140,5 +144,18 @@ public final class ProveCommand extends Subcommand.OnBroker {
           "A proof takes one --store, which its processes share: PostgreSQL, MariaDB or MySQL");
     }
     return logins.stream().findFirst().map(login -> new RunTables(login.database(), run));
+  }
+
+  private void refusePipes() {
+    for (OptionSpec option : Objects.requireNonNull(spec).options()) {
+      if (option.paramLabel().equals("FILE")
+          && option.stringValues().stream()
+              .map(Path::of)
+              .anyMatch(file -> Files.exists(file) && !Files.isRegularFile(file))) {
+        throw new WrongUsage(
+            option.longestName()
+                + " must name a regular file, since each process of a proof reads it");
+      }
+    }
   }
 }

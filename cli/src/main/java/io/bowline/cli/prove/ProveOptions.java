@@ -88,14 +88,15 @@ final class ProveOptions {
   }
 
   void check() {
-    within("--rate", rate, 1, 1_000_000);
-    within("--keys", keys, Workload.SENDERS, Checker.MAX_KEYS);
-    within("--size", size, 0, 16 << 20);
-    within("--members", members, 1, 64);
-    within("--batch", batch, 1, 1_000);
-    within("--lanes", lanes, 1, TopicSpec.MAX_LANES);
-    within("--duration in seconds", duration.toSeconds(), 1, LONGEST.toSeconds());
-    within("--patience in seconds", patience(false).toSeconds(), 1, LONGEST.toSeconds());
+    WrongUsage.requireWithin("--rate", rate, 1, 1_000_000);
+    WrongUsage.requireWithin("--keys", keys, Workload.SENDERS, Checker.MAX_KEYS);
+    WrongUsage.requireWithin("--size", size, 0, 16 << 20);
+    WrongUsage.requireWithin("--members", members, 1, 64);
+    WrongUsage.requireWithin("--batch", batch, 1, 1_000);
+    WrongUsage.requireWithin("--lanes", lanes, 1, TopicSpec.MAX_LANES);
+    WrongUsage.requireWithin("--duration in seconds", duration.toSeconds(), 1, LONGEST.toSeconds());
+    WrongUsage.requireWithin(
+        "--patience in seconds", patience(false).toSeconds(), 1, LONGEST.toSeconds());
     if (!prefix.matches("[A-Za-z0-9][\\w.-]{0,39}")) {
       throw new WrongUsage(
           "--prefix takes up to 40 letters, digits, dots, hyphens and underscores, and begins with"
@@ -106,12 +107,6 @@ final class ProveOptions {
       throw new WrongUsage(
           "This heap can check %s messages, but %s would be sent. Lower --rate or --duration, or raise -Xmx in JDK_JAVA_OPTIONS"
               .formatted(most, rate * duration.toSeconds()));
-    }
-  }
-
-  private static void within(String name, long value, long least, long most) {
-    if (value < least || value > most) {
-      throw new WrongUsage("%s must be %s to %s, but is %s".formatted(name, least, most, value));
     }
   }
 

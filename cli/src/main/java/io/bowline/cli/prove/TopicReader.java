@@ -7,6 +7,8 @@ import io.bowline.cli.text.Spans;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
@@ -14,6 +16,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
@@ -23,6 +29,7 @@ import java.util.function.LongConsumer;
  * never silence.
  */
 final class TopicReader {
+  private static final String END = "prove-end";
   private static final Duration TICK = Duration.ofMillis(200);
   private static final Duration LEAST_PATIENCE = Duration.ofSeconds(30);
 
@@ -57,17 +64,40 @@ final class TopicReader {
    */
   private void consume(String topic, String group, LongConsumer numbers) {
     BrokerAdmin admin = bowline.admin();
-    while (true) {
-      await(topic, () -> !admin.holdsUncounted(topic, group));
-      if (admin.backlog(topic, group).messages() == 0) {
-        return;
-      }
+    Set<String> unread = markEnds(topic);
+    BooleanSupplier empty = () -> unread.isEmpty() && admin.backlog(topic, group).messages() == 0;
+    do {
       ReliableConsumer member =
-          bowline.consumer(topic, group).start(message -> found(message.headers(), numbers));
+          bowline
+              .consumer(topic, group)
+              .start(
+                  message -> {
+                    found(message.headers(), numbers);
+                    unread.remove(message.headers().getOrDefault(END, ""));
+                  });
       try (member) {
-        await(topic, () -> admin.backlog(topic, group).messages() == 0);
+        await(topic, empty);
+      }
+      await(topic, () -> !admin.holdsUncounted(topic, group));
+    } while (!empty.getAsBoolean());
+  }
+
+  /** Sends a last message to each lane, since a queue without a leader is counted as empty. */
+  private Set<String> markEnds(String topic) {
+    Transport transport = bowline.producer("prove").broker().transport();
+    Set<String> marks = ConcurrentHashMap.newKeySet();
+    for (int lane = transport.lanes(topic) - 1; lane >= 0; lane--) {
+      String mark = UUID.randomUUID().toString();
+      marks.add(mark);
+      try {
+        transport
+            .send(new Outgoing(mark, topic, lane, null, Map.of(END, mark), new byte[0]))
+            .join();
+      } catch (CompletionException failed) {
+        throw TransportException.of(failed);
       }
     }
+    return marks;
   }
 
   private synchronized void found(Map<String, String> headers, LongConsumer numbers) {

@@ -42,6 +42,7 @@ final class ProveCommandTest {
         "--size=-1",
         "--members=0",
         "--lanes=0",
+        "--properties-file=/dev/null",
         "--batch=0",
         "--duration=15d",
         "--prefix=a/b",

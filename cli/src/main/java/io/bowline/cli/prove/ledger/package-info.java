@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The file in which the processes of a proof record what they intend, are told and do. */
+/** The file in which the processes of a proof record intentions, outcomes and effects. */
 @NullMarked
 package io.bowline.cli.prove.ledger;
 
