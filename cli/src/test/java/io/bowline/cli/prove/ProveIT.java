@@ -28,6 +28,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Base64;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,20 +50,26 @@ final class ProveIT {
                 folder,
                 broker.address(),
                 "--lanes=2",
+                "--rate=50",
                 "--patience=" + Patience.limit().toSeconds() + "s",
                 "--store=" + database.address());
         Bowline bowline = Patience.connect(broker.address())) {
       bowline.admin().ensure(TopicSpec.of(other).lanes(1).groups(other));
-      proof.awaitMore(1, "POISON");
+      proof.awaitMore(1, "HANDLED");
+      Patience.until(
+          "a message has failed for good",
+          () -> !proof.messages("POISON").isEmpty(),
+          proof::output);
       proof.awaitMore(20, "sender-2 CONFIRMED");
       assertTrue(hasTables(database, proof));
       proof.pressCtrlC();
       JsonNode report = proof.report(Exit.FINE);
       JsonNode counts = report.get("counts");
       assertEquals(
-          proof.messages("CONFIRMED").size(),
-          counts.get("effects").asInt() + counts.get("deadLetters").asInt(),
+          Set.copyOf(proof.messages("HANDLED")).size(),
+          counts.get("effects").asInt(),
           proof::output);
+      assertTrue(counts.get("deadLetters").asInt() > 0, proof::output);
       assertFalse(proof.output().contains("is restarted"), proof::output);
       assertFalse(report.get("audit").isEmpty());
       assertTrue(

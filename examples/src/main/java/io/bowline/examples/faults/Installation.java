@@ -85,6 +85,7 @@ record Installation(String address, List<Fault> faults) {
             LocalRocketSetup.plain()
                 .cluster()
                 .broker("brokerRole", "SYNC_MASTER")
+                .broker("flushDiskType", "ASYNC_FLUSH")
                 .broker("totalReplicas", "2")
                 .broker("inSyncReplicas", "2")
                 .broker("waitTimeMillsInSendQueue", "5000"));

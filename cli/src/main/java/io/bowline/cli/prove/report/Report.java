@@ -191,9 +191,10 @@ public final class Report {
   String summary() {
     return String.format(
         Locale.ROOT,
-        "confirmed %,d, took effect %,d, dead letters %,d, still waiting %,d, not found %,d,"
-            + " outages %,d",
+        "confirmed %,d, unknown %,d, took effect %,d, dead letters %,d, still waiting %,d, not"
+            + " found %,d, outages %,d",
         counts.confirmed(),
+        counts.unknown(),
         counts.effects(),
         counts.deadLetters(),
         counts.waiting(),
