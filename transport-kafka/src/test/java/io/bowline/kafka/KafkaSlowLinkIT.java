@@ -2,12 +2,10 @@
 package io.bowline.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.bowline.Bowline;
-import io.bowline.message.Message;
-import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import io.bowline.testkit.servers.Servers;
@@ -25,7 +23,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A burst over a faultless link of 256 KiB/s, which needs twice the confirm timeout. */
+/** Bursts over a faultless, slow link, which need twice the confirm timeout. */
 @Tag("long")
 final class KafkaSlowLinkIT {
   private static final int LANES = 16;
@@ -59,28 +57,35 @@ final class KafkaSlowLinkIT {
     }
   }
 
-  /** Full batches of all lanes then need more than twice the time limit of a request. */
+  /** Full batches of all lanes need twice the time limit of a request, and small ones a quarter. */
   @Test
-  void sendsAreConfirmedAfterAFastLinkBecomesTooSlowForTheirBatches() {
+  void aBurstThatWasStuckInLargeBatchesIsConfirmedInSmallOnes() {
     Optional<Proxied> proxied = Servers.kafka().proxied();
     assumeTrue(proxied.isPresent(), "this broker has no proxy");
     Proxied link = proxied.orElseThrow();
-    try (Bowline bowline = Patience.connect(link.address());
-        ReliableProducer producer =
-            bowline.producer("shop").deadline(Duration.ofMinutes(4)).open()) {
-      bowline.admin().ensure(TopicSpec.of(topic).lanes(8));
-      link.proxy().latency(Duration.ofMillis(25)); // so that much is in flight
-      burst(producer, 40_000).forEach(CompletableFuture::join);
-      link.proxy().bandwidth(30 << 10);
+    try (Transport transport =
+        Transports.open(Patience.config(link.address()).confirmTimeout(Duration.ofSeconds(20)))) {
+      transport.admin().ensure(TopicSpec.of(topic).lanes(8));
+      assertEquals(8, transport.lanes(topic));
+      assertTrue(confirms(transport, 8));
+      link.proxy().bandwidth(50 << 10);
 
-      burst(producer, 1_500).forEach(CompletableFuture::join);
+      assertFalse(confirms(transport, 2_500), "the large batches were not stuck");
+      Patience.until("all lanes move again", () -> confirms(transport, 8));
+      assertTrue(confirms(transport, 1_000));
     } finally {
       link.proxy().forward();
     }
   }
 
-  private List<CompletableFuture<Receipt>> burst(ReliableProducer producer, int messages) {
-    Message message = Message.to(topic).body(new byte[1 << 10]);
-    return IntStream.range(0, messages).mapToObj(i -> producer.send(message.key("k" + i))).toList();
+  private boolean confirms(Transport transport, int messages) {
+    return CompletableFuture.allOf(
+            IntStream.range(0, messages)
+                .mapToObj(
+                    i -> new Outgoing("m" + i, topic, i % 8, "k", Map.of(), new byte[1 << 10]))
+                .map(transport::send)
+                .toArray(CompletableFuture<?>[]::new))
+        .handle((all, failure) -> failure == null)
+        .join();
   }
 }
