@@ -441,7 +441,9 @@ public final class RelayEngine {
     }
     if (pending.parked() > 0) {
       reasons.add(
-          pending.parked() + " keys are parked: see parked(), fix the cause, then unpark them");
+          pending.parked()
+              + " keys are parked: see parked() or `bowline outbox list`, fix the cause, then"
+              + " unpark them");
     }
     return new OutboxHealth(
         reasons.isEmpty() ? OutboxHealth.Status.UP : OutboxHealth.Status.DEGRADED,
