@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.move.engine;
 
+import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -22,6 +23,7 @@ final class ClusterWatch {
 
   private final Connected broker;
   private final BrokerIdentity first;
+  private final SteadyClock clock;
   private final AtomicBoolean asking = new AtomicBoolean();
   private volatile long reconnects;
   private volatile long askAt;
@@ -30,13 +32,14 @@ final class ClusterWatch {
   ClusterWatch(Connected broker, BrokerIdentity first) {
     this.broker = broker;
     this.first = first;
-    this.askAt = broker.machine().clock().nanos() + USUAL_PAUSE.toNanos();
+    this.clock = broker.machine().clock();
+    this.askAt = clock.nanos() + USUAL_PAUSE.toNanos();
   }
 
   /** Does not wait: if a question is due, it is asked on a thread of its own. */
   boolean hasChanged() {
     long restored = broker.state().restored();
-    boolean due = restored != reconnects || broker.machine().clock().nanos() - askAt >= 0;
+    boolean due = restored != reconnects || clock.nanos() - askAt >= 0;
     if (due && !changed && asking.compareAndSet(false, true)) {
       reconnects = restored;
       broker.machine().start(this::ask, "bowline-cluster");
@@ -54,7 +57,7 @@ final class ClusterWatch {
     } catch (RuntimeException failure) { // the other users of the broker report that
       log.debug("The cluster at {} cannot be identified; it is retried", first, failure);
     } finally {
-      askAt = broker.machine().clock().nanos() + pause.toNanos();
+      askAt = clock.nanos() + pause.toNanos();
       asking.set(false);
     }
   }
