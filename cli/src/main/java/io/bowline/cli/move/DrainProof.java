@@ -96,8 +96,14 @@ final class DrainProof {
           return true;
         }
       }
-      return cursor.size() < counted.messages(); // the rest may be in the broker's retry topics
+      // The rest is in the broker's retry topics, unless the group has finished it since the count.
+      return cursor.size() < counted.messages() && !isEmptyNow(group);
     }
+  }
+
+  private boolean isEmptyNow(String group) {
+    Backlog left = broker.admin().backlog(topic, group);
+    return left.messages() == 0 && left.quality() != Backlog.Quality.ESTIMATE;
   }
 
   /** Joins the group and removes watermarks. Other messages return to their queues. */
