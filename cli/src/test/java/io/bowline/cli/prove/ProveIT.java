@@ -181,7 +181,10 @@ final class ProveIT {
   void aMissingRightIsNamedAndTheTablesAreRemoved() throws Exception {
     try (LocalRabbit broker =
             LocalRabbit.startNewest(
-                LocalRabbitSetup.plain().setting("default_permissions.configure = ^shop"));
+                LocalRabbitSetup.plain()
+                    .setting("default_permissions.configure = ^shop")
+                    .setting("default_permissions.read = .*")
+                    .setting("default_permissions.write = .*"));
         RunningProof proof =
             new RunningProof(folder, broker.address(), "--store=" + Servers.postgres().address())) {
       JsonNode report = proof.report(Exit.INCONCLUSIVE);
