@@ -5,16 +5,20 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.bowline.engine.Threads;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
+import java.util.function.IntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The web server of the console. Thread-safe. */
-final class Console implements AutoCloseable {
+public final class Console implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Console.class);
+  static final String LOOPBACK = "127.0.0.1";
+
   private static final int THREADS = 16;
 
   /** The JDK's server has no limits by default, and reads these once: seconds, and connections. */
@@ -30,32 +34,33 @@ final class Console implements AutoCloseable {
   private final Guard guard;
   private final Site site;
 
-  private Console(HttpServer server, ConsoleSettings settings) {
+  private Console(HttpServer server, ConsoleSettings settings, IntFunction<Guard> guardOfPort) {
     this.server = server;
-    this.guard = settings.guard().apply(server.getAddress().getPort());
+    this.guard = guardOfPort.apply(server.getAddress().getPort());
     this.site = new Site(settings, guard.root());
   }
 
   /**
-   * Starts to serve. It does not wait for the broker or the stores.
+   * Starts to serve on 127.0.0.1. It does not wait for the broker or the stores.
    *
    * @throws IllegalArgumentException if the port cannot be used
    */
-  static Console start(ConsoleSettings settings) {
+  public static Console start(ConsoleSettings settings) {
+    return start(settings, LOOPBACK, port -> new LinkGuard(port, settings.operator().orElse("")));
+  }
+
+  static Console start(ConsoleSettings settings, String host, IntFunction<Guard> guardOfPort) {
     LIMITS.forEach(System.getProperties()::putIfAbsent);
     HttpServer server;
     try {
-      server = HttpServer.create(settings.listen(), 0);
+      server = HttpServer.create(new InetSocketAddress(host, settings.port()), 0);
     } catch (IOException taken) {
       throw new IllegalArgumentException(
           "Port %d cannot be used on %s: %s. Give another --port or --listen"
-              .formatted(
-                  settings.listen().getPort(),
-                  settings.listen().getHostString(),
-                  taken.getMessage()),
+              .formatted(settings.port(), host, taken.getMessage()),
           taken);
     }
-    Console console = new Console(server, settings);
+    Console console = new Console(server, settings, guardOfPort);
     server.createContext("/", console::handle);
     server.setExecutor(console.threads);
     server.start();
@@ -63,7 +68,7 @@ final class Console implements AutoCloseable {
   }
 
   /** The address to open. It may contain a token, which admits every browser that has it. */
-  String link() {
+  public String link() {
     return guard.link();
   }
 

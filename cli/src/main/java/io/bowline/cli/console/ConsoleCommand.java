@@ -11,12 +11,13 @@ import io.bowline.cli.terminal.Stop;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.Unreachable;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Names;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntFunction;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -100,9 +101,10 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
+    Function<ConsoleSettings, Console> starter = listen.starter(who, terminal.secrets());
     ConsoleSettings settings = WrongUsage.checked(this::settings);
     try (Stop stop = Stop.atInterrupt(ENDING);
-        Console console = WrongUsage.checked(() -> Console.start(settings))) {
+        Console console = WrongUsage.checked(() -> starter.apply(settings))) {
       output.remark(
           "The console is %s. Open this link, and end it with Ctrl-C."
               .formatted(allowChanges ? "allowed to make changes" : "read-only"));
@@ -131,18 +133,18 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
     topics.forEach(topic -> Names.required("topic", topic));
     deadLetters.forEach(topic -> Names.required("dead-letter topic", topic));
     groups.forEach(group -> Names.required("group", group));
-    IntFunction<Guard> guard = listen.guard(who, terminal.secrets());
-    InetSocketAddress local = listen.address();
+    int port = listen.port();
+    String operator =
+        who == null ? ChangeLog.processUser() : Names.required("name of the operator", who);
     List<StoreLogin> logins = stores.logins(terminal, access.timeout());
     return new ConsoleSettings(
         access.address(),
         connection(),
         List.copyOf(logins),
         new ConsoleSettings.Named(topics, groups, deadLetters, keySequences),
-        local,
-        guard,
+        port,
         every,
-        allowChanges,
+        Optional.of(operator).filter(name -> allowChanges),
         terminal.secrets()::hiddenIn);
   }
 

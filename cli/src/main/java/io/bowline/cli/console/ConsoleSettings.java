@@ -2,10 +2,9 @@
 package io.bowline.cli.console;
 
 import io.bowline.Bowline;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.IntFunction;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -16,21 +15,20 @@ import java.util.function.UnaryOperator;
  * @param connect connects to the broker; called again until it succeeds
  * @param stores the stores, in the order of the arguments
  * @param named what the operator has named
- * @param listen where it listens; port 0 for a free one
- * @param guard creates the guard for the port that it got
+ * @param port the port; 0 for a free one
  * @param every the pause between two counts of the backlogs
- * @param allowsChanges false for a read-only console
+ * @param operator the name for the log of changes, unless a proxy names the users; empty if changes
+ *     are not allowed
  * @param withoutSecrets hides the secrets in a text
  */
-record ConsoleSettings(
+public record ConsoleSettings(
     String address,
     Supplier<Bowline> connect,
     List<Store> stores,
     Named named,
-    InetSocketAddress listen,
-    IntFunction<Guard> guard,
+    int port,
     Duration every,
-    boolean allowsChanges,
+    Optional<String> operator,
     UnaryOperator<String> withoutSecrets) {
 
   /**
@@ -41,7 +39,7 @@ record ConsoleSettings(
    * @param deadLetters dead-letter topics to show besides those that are found
    * @param keySequences proposed as the source of an outbox's key numbers; may be empty
    */
-  record Named(
+  public record Named(
       List<String> topics, List<String> groups, List<String> deadLetters, String keySequences) {}
 
   @Override

@@ -4,21 +4,17 @@ package io.bowline.cli.console;
 import io.bowline.cli.terminal.Secrets;
 import io.bowline.cli.terminal.TextFiles;
 import io.bowline.cli.terminal.WrongUsage;
-import io.bowline.engine.ChangeLog;
-import io.bowline.engine.Names;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.function.IntFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Where the console listens, and whom it admits. */
 final class ListenOptions {
   private static final int MAX_PORT = 65_535;
-  private static final String LOOPBACK = "127.0.0.1";
   private static final String USER_HEADER = "X-Forwarded-User";
 
   @Option(names = "--port", paramLabel = "N", description = "The port; a free one by default.")
@@ -28,8 +24,8 @@ final class ListenOptions {
       names = "--listen",
       paramLabel = "ADDRESS",
       description =
-          "The address to listen on, " + LOOPBACK + " by default. Any other needs a proxy.")
-  private String host = LOOPBACK;
+          "The address to listen on, " + Console.LOOPBACK + " by default. Any other needs a proxy.")
+  private String host = Console.LOOPBACK;
 
   @Option(
       names = "--public-url",
@@ -50,23 +46,19 @@ final class ListenOptions {
       description = "The header in which the proxy names the user, " + USER_HEADER + " by default.")
   private @Nullable String userHeader;
 
-  InetSocketAddress address() {
+  int port() {
     WrongUsage.requireWithin("--port", port, 0, MAX_PORT);
-    return new InetSocketAddress(host, port);
+    return port;
   }
 
   /**
-   * Checks the options, and returns the guard for the port that the server gets.
+   * Checks the options, and returns what starts the console.
    *
    * @param operator the name given by {@code --by}
    */
-  IntFunction<Guard> guard(@Nullable String operator, Secrets secrets) {
-    if (url == null && secretFile == null && userHeader == null && host.equals(LOOPBACK)) {
-      String name =
-          operator == null
-              ? ChangeLog.processUser()
-              : Names.required("name of the operator", operator);
-      return bound -> new LinkGuard(bound, name);
+  Function<ConsoleSettings, Console> starter(@Nullable String operator, Secrets secrets) {
+    if (url == null && secretFile == null && userHeader == null && host.equals(Console.LOOPBACK)) {
+      return Console::start;
     }
     if (url == null || secretFile == null || port == 0) {
       throw new WrongUsage(
@@ -84,7 +76,7 @@ final class ListenOptions {
           "--user-header must name a header without secrets, such as " + USER_HEADER);
     }
     Guard guard = new ProxyGuard(checked(url), secretIn(secretFile, secrets), header);
-    return bound -> guard;
+    return settings -> Console.start(settings, host, bound -> guard);
   }
 
   private static URI checked(URI url) {

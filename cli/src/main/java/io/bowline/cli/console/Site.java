@@ -38,7 +38,7 @@ final class Site implements AutoCloseable {
     broker = new Broker(shown.address(settings.address()), settings.connect());
     stores = new Stores(settings.stores(), shown);
     monitor = new Monitor(broker, settings.named());
-    changes = settings.allowsChanges() ? new Changes(this::forget) : null;
+    changes = settings.operator().isPresent() ? new Changes(this::forget) : null;
 
     DeadLetters dead =
         new DeadLetters(broker, new GroupSearch(broker, settings.named().deadLetters()));
