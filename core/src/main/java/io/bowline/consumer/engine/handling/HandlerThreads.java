@@ -114,11 +114,12 @@ public final class HandlerThreads {
 
   /** Runs user code on one more thread, and waits at most this long until all latches are open. */
   public void runApart(Runnable task, List<CountDownLatch> until, Duration longest) {
-    long end = machine.clock().nanos() + longest.toNanos();
+    SteadyClock clock = machine.clock();
+    long end = clock.nanos() + longest.toNanos();
     machine.start(() -> own(task), "bowline-handler-" + name);
     try {
       for (CountDownLatch latch : until) {
-        machine.await(latch, Duration.ofNanos(Math.max(0, end - machine.clock().nanos())));
+        machine.await(latch, Duration.ofNanos(Math.max(0, end - clock.nanos())));
       }
     } catch (InterruptedException interrupt) {
       Thread.currentThread().interrupt();
