@@ -135,7 +135,10 @@ public interface OutboxStore {
     return finishAll(ids);
   }
 
-  /** Whether confirmed messages are kept, so that they can be sent again; false by default. */
+  /**
+   * Whether confirmed messages are kept, so that they can be sent again; false by default. It must
+   * not ask the database.
+   */
   default boolean keepsSent() {
     return false;
   }

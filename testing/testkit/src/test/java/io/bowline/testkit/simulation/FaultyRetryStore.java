@@ -314,7 +314,12 @@ final class FaultyRetryStore {
 
     @Override
     public Set<String> update(Duration term, List<Progress> progress) {
-      Set<String> lost = queues.update(term, progress.stream().map(this::flawed).toList());
+      return update(term, progress, Map.of());
+    }
+
+    @Override
+    public Set<String> update(Duration term, List<Progress> progress, Map<String, Long> toFront) {
+      Set<String> lost = queues.update(term, progress.stream().map(this::flawed).toList(), toFront);
       for (Progress one : progress) {
         Grant grant = requireNonNull(byQueueAndToken.get(List.of(one.id(), one.token())));
         boolean stale = lost.contains(one.id());

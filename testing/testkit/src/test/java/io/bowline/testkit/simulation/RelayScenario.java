@@ -107,7 +107,7 @@ final class RelayScenario {
 
   /** A call may be delayed or lost on its way to the store, and so may its answer. */
   private OutboxStore storeSeenBy(SimulatedMachine machine) {
-    List<String> local = List.of("name", "lanes", "numbered", "listen");
+    List<String> local = List.of("name", "lanes", "numbered", "keepsSent", "listen");
     InvocationHandler network =
         (proxy, method, arguments) -> {
           if (local.contains(method.getName())) {
