@@ -28,6 +28,9 @@ final class ReleasedCommandsTest {
     if (today.contains("bowline backlog [2..*]: takes 0..*")) { // accepts all that it did
       today.add("bowline backlog [2..*]: takes 1..*, required");
     }
+    if (today.contains("bowline gap resend --key-sequences: takes 1")) { // became optional
+      today.add("bowline gap resend --key-sequences: takes 1, required");
+    }
     Set<String> released = Released.compare("commands.txt", today);
     List<String> demanded =
         today.stream()
