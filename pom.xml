@@ -288,6 +288,18 @@
 
   <build>
     <testSourceDirectory>${project.basedir}/${bowline.tests}/java</testSourceDirectory>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+        <targetPath>META-INF</targetPath>
+      </resource>
+    </resources>
     <testResources>
       <testResource>
         <directory>${project.basedir}/${bowline.tests}/resources</directory>
