@@ -67,7 +67,10 @@ final class ProxyGuard extends Guard {
     }
     if (!hasOrigin(exchange, origin)) {
       throw new Refusal(
-          403, "The request did not come from a page of " + link() + ", the --public-url.");
+          403,
+          "The header Origin shows that the request did not come from a page of "
+              + link()
+              + ", the --public-url.");
     }
     // A login page redirects to the console, and colleagues share links to it.
     boolean opensPage = reads(exchange) && single(exchange, "Sec-Fetch-Dest").equals("document");
