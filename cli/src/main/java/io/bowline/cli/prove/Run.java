@@ -72,6 +72,7 @@ final class Run {
     } catch (IOException failure) {
       report.incomplete("The run ended early: " + failure.getMessage());
     } finally {
+      progress.say("Stopping the processes, which may take " + Spans.shown(Role.CLOSING));
       processes.stop(role -> true);
     }
     checker.follow();

@@ -188,6 +188,27 @@ public final class Report {
     };
   }
 
+  /** What the verdict alone would hide. */
+  List<String> remarks() {
+    List<String> remarks = new ArrayList<>();
+    if (counts.gaps() == 0
+        && checks.stream()
+            .anyMatch(check -> check.promise == Promise.NOT_LOST && check.state == State.BROKEN)) {
+      remarks.add(
+          "The members reported no gap for the lost messages. That takes a later message in the"
+              + " same lane, and up to 35 s before the run ends");
+    }
+    audit.stream()
+        .filter(
+            one -> one.severity == Finding.Severity.CRITICAL && one.status == Finding.Status.FAIL)
+        .forEach(
+            one ->
+                remarks.add(
+                    "Another failure could lose messages: the audit's critical check %s found %s"
+                        .formatted(one.check, one.read)));
+    return remarks;
+  }
+
   String summary() {
     return String.format(
         Locale.ROOT,
@@ -250,6 +271,7 @@ public final class Report {
                 .formatted(check.contradictions - PRINTED_PER_PROMISE));
       }
     }
+    remarks().forEach(output::print);
     incomplete.forEach(output::print);
     leftBehind.forEach(output::print);
     Output.Colour colour =

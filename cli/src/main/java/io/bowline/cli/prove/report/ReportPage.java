@@ -8,6 +8,7 @@ import io.bowline.cli.console.Templates;
 import io.bowline.cli.prove.check.Counts;
 import io.bowline.cli.prove.check.Outage;
 import java.time.temporal.ChronoUnit;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -46,7 +47,9 @@ final class ReportPage {
                 "start", report.start().truncatedTo(ChronoUnit.SECONDS),
                 "length", Report.clock(report.timeline.end()),
                 "notices",
-                    Stream.concat(report.incomplete.stream(), report.leftBehind.stream()).toList(),
+                    Stream.of(report.incomplete, report.leftBehind, report.remarks())
+                        .flatMap(Collection::stream)
+                        .toList(),
                 "tiles",
                     pairs(
                         fields(
