@@ -45,6 +45,7 @@ final class BrokenProofIT {
             .map(found -> found.group(1))
             .toList();
     assertTrue(lost.contains(message), proof::output);
+    assertEquals(proof.messages("GAP").isEmpty(), proof.output().contains("reported no gap"));
     assertTrue(Collections.disjoint(lost, Set.copyOf(proof.messages("HANDLED"))));
     assertTrue(proof.file("report.html").contains("Message " + lost.get(0) + " of key-"));
   }

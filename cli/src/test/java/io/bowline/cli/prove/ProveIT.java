@@ -163,7 +163,8 @@ final class ProveIT {
   @Tag("long")
   void aBrokerThatStaysAwayIsInconclusive() throws Exception {
     try (LocalRabbit broker = LocalRabbit.startNewest();
-        RunningProof proof = new RunningProof(folder, broker.address(), "--patience=2s")) {
+        RunningProof proof =
+            new RunningProof(folder, broker.address(), "--patience=2s", "--timeout=10s")) {
       proof.awaitMore(50, "HANDLED");
       broker.kill();
       proof.pressCtrlC();

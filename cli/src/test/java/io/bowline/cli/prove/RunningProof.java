@@ -29,15 +29,12 @@ final class RunningProof implements AutoCloseable {
     List<String> command = new ArrayList<>(List.of("setsid", "env", "--default-signal=INT"));
     command.addAll(
         JavaCommand.of(
-                Main.class,
-                "prove",
-                address,
-                "--members=1",
-                "--duration=1h",
-                "--timeout=" + Patience.connect().toSeconds() + "s",
-                "--out=" + folder)
+                Main.class, "prove", address, "--members=1", "--duration=1h", "--out=" + folder)
             .toList());
     command.addAll(List.of(options));
+    if (command.stream().noneMatch(word -> word.startsWith("--timeout="))) {
+      command.add("--timeout=" + Patience.connect().toSeconds() + "s");
+    }
     process =
         new ProcessBuilder(command)
             .redirectErrorStream(true)
