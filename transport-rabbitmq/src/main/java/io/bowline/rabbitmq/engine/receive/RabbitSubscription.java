@@ -135,7 +135,7 @@ public final class RabbitSubscription
     letters.beginLook();
   }
 
-  /** The last member stays: nobody would take over, and a policy may delete unused queues. */
+  /** The last member stays: none would take over, and a policy may delete unused queues. */
   @Override
   public boolean mayStayAway() {
     Connection connection = consuming.awaitOpen(Duration.ZERO).orElse(null);
