@@ -17,6 +17,7 @@ import io.bowline.kafka.engine.receive.KafkaSubscription;
 import io.bowline.kafka.engine.receive.ReadingRequests;
 import io.bowline.kafka.engine.receive.SilentLanes;
 import io.bowline.kafka.engine.receive.TopicWatch;
+import io.bowline.kafka.engine.send.BatchLimits;
 import io.bowline.kafka.engine.send.CompressedCopies;
 import io.bowline.kafka.engine.send.KafkaSender;
 import io.bowline.kafka.engine.send.KafkaSenders;
@@ -114,23 +115,20 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
                     settings.checkInterval()),
             () -> made(config, settings, () -> new KafkaConsumer<>(settings.cursor())));
     ProducerOpener producers = new ProducerOpener(settings, this::producer);
+    BatchLimits limits = new BatchLimits(settings, admin::limitOf);
     this.senders =
         new KafkaSenders(
             events -> sender(producers::usual, config.events(events), copies()),
             events -> sender(producers.large(), config.events(events), copies()),
-            topic -> takesBatchesOf(topic, SafeSettings.LARGE_BATCH_BYTES),
+            limits::takesLargeBatches,
             // Without events: their trouble must not stop the connection's other producers.
             new RunSenders(
                 (number, large) ->
                     sender(
                         producers.runs(number, large), config.events(BrokerEvents.NONE), copies()),
-                topic -> takesBatchesOf(topic, SafeSettings.RUN_BATCH_BYTES)),
+                limits::takesRunBatches),
             config.events());
     this.consuming = new ConsumingConnection(config.events());
-  }
-
-  private boolean takesBatchesOf(String topic, int bytes) {
-    return settings.allowsBatchesOf(bytes) && admin.acceptsBatchesOf(topic, bytes);
   }
 
   private Producer<byte[], byte[]> producer(Map<String, Object> chosen) {

@@ -16,12 +16,16 @@ import io.bowline.testkit.servers.BrokerServer.Proxied;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TopicSpec;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import javax.management.JMException;
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -119,6 +123,29 @@ final class KafkaRunsIT {
         List<Integer> stored = storedNumbers();
         assertEquals(IntStream.range(stored.get(0), appended).boxed().toList(), stored);
       }
+    }
+  }
+
+  @Test
+  void aFirstBacklogThatBeginsInAnOutageGetsLargeBatches() throws JMException {
+    MBeanServer metrics = ManagementFactory.getPlatformMBeanServer();
+    ObjectName runs =
+        new ObjectName("kafka.producer:type=producer-metrics,client-id=" + topic + "-outbox-1");
+    try (Bowline bowline = Bowline.connect(link().address() + "?client.id=" + topic);
+        OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("shop")).start()) {
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(1));
+      outbox.append(copies(small, 1));
+      awaitRows(relay, 0);
+
+      link().proxy().refuseConnections();
+      link().proxy().cutAll();
+      outbox.append(copies(small, 2_000));
+      Patience.until("the backlog has its producer", () -> metrics.isRegistered(runs));
+      link().proxy().forward();
+      awaitRows(relay, 0);
+
+      double largest = (double) metrics.getAttribute(runs, "batch-size-max");
+      assertTrue(largest > 16 << 10, largest + " bytes");
     }
   }
 

@@ -296,19 +296,8 @@ public final class KafkaAdmin implements BrokerAdmin {
     return provision.described(topic).partitions().size();
   }
 
-  /**
-   * Whether a topic is known to accept batches of this size; false without the permission to ask.
-   */
-  public boolean acceptsBatchesOf(String topic, int bytes) {
-    try {
-      // With room to spare, since the client only estimates the size of a compressed batch.
-      return limitOf(topic).orElse(0L) >= 2L * bytes;
-    } catch (TransportException | NumberFormatException unknown) {
-      return false;
-    }
-  }
-
-  private Optional<Long> limitOf(String topic) {
+  /** The {@code max.message.bytes} of a topic; empty without the permission to ask. */
+  public Optional<Long> limitOf(String topic) {
     return audit.settings(topic).value().flatMap(all -> all.number("max.message.bytes"));
   }
 }

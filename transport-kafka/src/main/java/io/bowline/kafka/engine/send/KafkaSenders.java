@@ -30,7 +30,7 @@ public final class KafkaSenders implements AutoCloseable {
   /** For each topic, how many of its first lanes have large batches. */
   private final Map<String, Integer> largeLanes = new ConcurrentHashMap<>();
 
-  private volatile int spareLanes = MOST_LARGE_LANES;
+  private int spareLanes = MOST_LARGE_LANES;
 
   /**
    * Creates both senders, which report to the same events.
@@ -52,7 +52,8 @@ public final class KafkaSenders implements AutoCloseable {
 
   /** Chooses the sender of a new topic, and loads the partitions before the first send. */
   public void warm(String topic, int lanes) {
-    if (!largeLanes.containsKey(topic) && lanes <= spareLanes && takesLargeBatches.test(topic)) {
+    // Asked even if no lanes are spare, so that the limit is known for runs in a later outage.
+    if (!largeLanes.containsKey(topic) && takesLargeBatches.test(topic)) {
       reserve(topic, lanes);
     }
     if (largeLanes(topic) > 0) {

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.send;
+
+import io.bowline.kafka.engine.connect.SafeSettings;
+import io.bowline.transport.TransportException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Which topics take large batches. It remembers their limits, because a lane keeps its batch size,
+ * and the first backlog of an outbox often begins while Kafka cannot be asked. The methods wait for
+ * the broker. Thread-safe.
+ */
+public final class BatchLimits {
+  private static final Logger LOG = LoggerFactory.getLogger(BatchLimits.class);
+
+  private final SafeSettings settings;
+  private final Function<String, Optional<Long>> lookup;
+  private final Map<String, Long> lastKnown = new ConcurrentHashMap<>();
+
+  /**
+   * Asks nothing yet.
+   *
+   * @param lookup the {@code max.message.bytes} of a topic; empty without the permission to ask
+   */
+  public BatchLimits(SafeSettings settings, Function<String, Optional<Long>> lookup) {
+    this.settings = settings;
+    this.lookup = lookup;
+  }
+
+  /** For ordinary sends. */
+  public boolean takesLargeBatches(String topic) {
+    int bytes = SafeSettings.LARGE_BATCH_BYTES;
+    return settings.allowsBatchesOf(bytes) && limit(topic).orElse(0L) >= withMargin(bytes);
+  }
+
+  /** For the runs of outbox relays, whose rate depends on it. */
+  public boolean takesRunBatches(String topic) {
+    if (!settings.allowsBatchesOf(SafeSettings.RUN_BATCH_BYTES)) {
+      return false;
+    }
+    long needed = withMargin(SafeSettings.RUN_BATCH_BYTES);
+    Optional<Long> limit = limit(topic);
+    if (limit.orElse(0L) >= needed) {
+      return true;
+    }
+    LOG.info(
+        "An outbox backlog for topic {} moves only 16 KiB per partition and round trip, since its"
+            + " max.message.bytes {}. For more, set batch.size in the address, or {} and restart",
+        topic,
+        limit.map(bytes -> "is " + bytes).orElse("could not be read"),
+        limit.isPresent()
+            ? "raise that limit to " + needed
+            : "grant DESCRIBE_CONFIGS on the topic");
+    return false;
+  }
+
+  /** The client only estimates the size of a compressed batch. */
+  private static long withMargin(int bytes) {
+    return 2L * bytes;
+  }
+
+  private Optional<Long> limit(String topic) {
+    try {
+      lookup.apply(topic).ifPresent(bytes -> lastKnown.put(topic, bytes));
+    } catch (TransportException | NumberFormatException unknown) {
+      LOG.debug("The max.message.bytes of topic {} cannot be read now", topic, unknown);
+    }
+    return Optional.ofNullable(lastKnown.get(topic));
+  }
+}
