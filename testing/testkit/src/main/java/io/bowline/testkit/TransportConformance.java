@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.testkit.engine.broker.Arrival;
 import io.bowline.testkit.engine.broker.BreakableBroker;
@@ -23,6 +24,7 @@ import io.bowline.transport.Provisioning.Part.State;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicDeleting;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
@@ -32,8 +34,10 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -280,5 +284,32 @@ public abstract class TransportConformance extends SelectingConformance {
 
   private static boolean named(List<Part> parts, String what) {
     return names(parts).contains(what);
+  }
+
+  @Test
+  @Tag("long")
+  final void aDeletionCanBeRepeatedAndSparesTopicsWithSimilarNames() {
+    Transport transport = env().transport();
+    Optional<TopicDeleting> deleting = transport.capability(TopicDeleting.class);
+    assumeTrue(deleting.isPresent(), "this transport deletes no topics");
+    Place place = env().place(2);
+    Place similar = new Place(place.topic() + "-0", List.of(place.group() + "-0"));
+    transport.admin().ensure(new TopicSpec(similar.topic(), 2, similar.groups()));
+    transport.lanes(similar.topic());
+    env().store(place, 0, "deleted");
+    env().store(similar, 0, "spared");
+
+    TopicSpec spec = new TopicSpec(place.topic(), 2, place.groups());
+    deleting.orElseThrow().delete(spec);
+    deleting.orElseThrow().delete(spec);
+
+    Supplier<List<Part>> parts =
+        () -> transport.admin().provide(spec, Provisioning.Mode.LOOK).parts();
+    env()
+        .await(
+            "all parts are missing",
+            () -> parts.get().stream().allMatch(part -> part.state() == Part.State.MISSING),
+            parts);
+    env().awaitTexts(env().worker(similar), "spared");
   }
 }

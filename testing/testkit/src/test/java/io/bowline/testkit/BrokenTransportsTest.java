@@ -49,6 +49,7 @@ final class BrokenTransportsTest {
             BrokenReads.class,
             BrokenSharing.class,
             BrokenBacklogs.class,
+            BrokenDeletions.class,
             BrokenSelections.class)
         .flatMap(chapter -> Arrays.stream(chapter.getDeclaredClasses()))
         .filter(type -> type.isAnnotationPresent(CaughtBy.class));
