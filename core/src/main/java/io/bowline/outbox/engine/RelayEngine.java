@@ -3,6 +3,7 @@ package io.bowline.outbox.engine;
 
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Plural;
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.outbox.LaneLease;
@@ -434,16 +435,16 @@ public final class RelayEngine {
                     + what));
     if (pending.oldest().compareTo(oldestAtMost) > 0) {
       reasons.add(
-          pending.rows()
-              + " messages wait, the oldest for "
+          Plural.of(pending.rows(), "message waits", "messages wait")
+              + ", the oldest for "
               + pending.oldest()
               + ": check that the broker is available, and that a relay is running");
     }
     if (pending.parked() > 0) {
       reasons.add(
-          pending.parked()
-              + " keys are parked: see parked() or `bowline outbox list`, fix the cause, then"
-              + " unpark them");
+          Plural.of(pending.parked(), "key is", "keys are")
+              + " parked: see parked() or `bowline outbox list`, fix the cause, then"
+              + " unpark each key");
     }
     return new OutboxHealth(
         reasons.isEmpty() ? OutboxHealth.Status.UP : OutboxHealth.Status.DEGRADED,

@@ -12,6 +12,7 @@ import io.bowline.consumer.engine.held.Ending;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Plural;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -140,18 +141,19 @@ public final class DeadLettering {
   private void logDeadLetter(InFlightMessage inFlight, Throwable failure) {
     if (!(failure instanceof KeyParked)) {
       log.warn(
-          "{} was dead-lettered after {} calls of its handler, to {}",
+          "{} was dead-lettered after {} of its handler, to {}",
           inFlight.about(),
-          inFlight.failedCalls,
+          Plural.of(inFlight.failedCalls, "call"),
           destination(),
           failure);
     } else if (warnings.allows("follows")) {
       log.warn(
-          "{} was not handled: {}. {} keys are parked; unpark a key after the cause is fixed."
+          "{} was not handled: {}. {} parked; unpark a key after the cause is fixed."
               + " Logged at most once a minute",
           inFlight.about(),
           failure.getMessage(),
-          rules.parked() == null ? 0 : rules.parked().keys().size());
+          Plural.of(
+              rules.parked() == null ? 0 : rules.parked().keys().size(), "key is", "keys are"));
     }
   }
 
