@@ -30,7 +30,8 @@ final class ProveOptions {
   @Option(
       names = "--keys",
       paramLabel = "N",
-      description = "The number of keys, 1000 by default. A few of them get many messages.")
+      description =
+          "The number of keys: at least 2, and 1000 by default. A few of them get many messages.")
   int keys = 1_000;
 
   @Option(

@@ -108,8 +108,12 @@ final class Site implements AutoCloseable {
     own.create();
   }
 
+  private static Transport transportOf(Bowline bowline) {
+    return bowline.producer("prove").broker().transport();
+  }
+
   private void createTopics(Bowline bowline) {
-    Transport transport = bowline.producer("prove").broker().transport();
+    Transport transport = transportOf(bowline);
     Map<String, Step> deletions = new LinkedHashMap<>();
     for (TopicSpec topic : List.of(workload.spec(), workload.deadLetterSpec())) {
       deletions.put(
@@ -144,7 +148,7 @@ final class Site implements AutoCloseable {
   void collect(Checker checker, Duration patience) {
     patienceLeft = patience;
     Bowline bowline = Objects.requireNonNull(connected);
-    TopicReader reader = new TopicReader(bowline, patience);
+    TopicReader reader = new TopicReader(bowline, transportOf(bowline), patience);
     AtomicLong row = new AtomicLong();
     tables
         .flatMap(

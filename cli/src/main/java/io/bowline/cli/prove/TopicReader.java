@@ -34,11 +34,13 @@ final class TopicReader {
   private static final Duration LEAST_PATIENCE = Duration.ofSeconds(30);
 
   private final Bowline bowline;
+  private final Transport transport;
   private final Duration patience;
   private volatile long lastProgress;
 
-  TopicReader(Bowline bowline, Duration patience) {
+  TopicReader(Bowline bowline, Transport transport, Duration patience) {
     this.bowline = bowline;
+    this.transport = transport;
     this.patience = Collections.max(List.of(patience, LEAST_PATIENCE));
   }
 
@@ -84,7 +86,6 @@ final class TopicReader {
 
   /** Sends a last message to each lane, since a queue without a leader is counted as empty. */
   private Set<String> markEnds(String topic) {
-    Transport transport = bowline.producer("prove").broker().transport();
     Set<String> marks = ConcurrentHashMap.newKeySet();
     for (int lane = transport.lanes(topic) - 1; lane >= 0; lane--) {
       String mark = UUID.randomUUID().toString();
