@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 
 /**
  * What the released program took and answered, as lines of text files that its own code wrote.
@@ -21,6 +22,12 @@ public final class Released {
 
   /** Fails if a released line is not there today; returns the released lines. */
   public static Set<String> compare(String file, Set<String> today) throws IOException {
+    return compare(file, today, UnaryOperator.identity());
+  }
+
+  /** The same, but a line may also have changed to its more lenient form. */
+  static Set<String> compare(String file, Set<String> today, UnaryOperator<String> lenient)
+      throws IOException {
     Path written = Files.createDirectories(Path.of("target", "released")).resolve(file);
     Files.writeString(written, String.join("\n", new TreeSet<>(today)) + "\n");
     String text;
@@ -29,7 +36,7 @@ public final class Released {
     }
     Set<String> lines = new TreeSet<>(text.lines().toList());
     Set<String> gone = new TreeSet<>(lines);
-    gone.removeAll(today);
+    gone.removeIf(line -> today.contains(line) || today.contains(lenient.apply(line)));
     if (!gone.isEmpty()) {
       fail(
           ("Scripts written for the release break. Restore these lines of released/%s:\n%s\n"

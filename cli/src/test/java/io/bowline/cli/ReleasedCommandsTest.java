@@ -25,19 +25,18 @@ final class ReleasedCommandsTest {
     today.add("variable " + Terminal.PASSWORD);
     today.add("variable " + Terminal.STORE_PASSWORD);
     describe(Main.commandLine(Terminal.system()));
-    if (today.contains("bowline backlog [2..*]: takes 0..*")) { // accepts all that it did
-      today.add("bowline backlog [2..*]: takes 1..*, required");
-    }
-    if (today.contains("bowline gap resend --key-sequences: takes 1")) { // became optional
-      today.add("bowline gap resend --key-sequences: takes 1, required");
-    }
-    Set<String> released = Released.compare("commands.txt", today);
+    Set<String> released = Released.compare("commands.txt", today, ReleasedCommandsTest::optional);
     List<String> demanded =
         today.stream()
             .filter(line -> line.endsWith(REQUIRED) && !released.contains(line))
             .filter(line -> released.contains(line.replaceFirst(" [-\\[].*", "")))
             .toList();
     assertEquals(List.of(), demanded, "Released commands demand what no script gives them yet");
+  }
+
+  /** An argument that has become optional accepts all that it did. */
+  private static String optional(String line) {
+    return line.replace("takes 1..*" + REQUIRED, "takes 0..*").replace(REQUIRED, "");
   }
 
   /** A line for each command, each name of an option, and each place of an argument. */
