@@ -24,7 +24,7 @@ record Run(String name, String options, String only, List<Row> rows) {
       List.of(
           new Run(
               "send-kafka",
-              "send kafka --sizes 100,1024 --seconds 0.5 --rounds 5 --warm-ups 3",
+              "send kafka --sizes 100,1024 --seconds 1 --rounds 9 --warm-ups 4",
               "^pipelined:",
               List.of(
                   new Row("sending to Kafka", SPRING_KAFKA, "pipelined", KIB),
@@ -68,7 +68,7 @@ record Run(String name, String options, String only, List<Row> rows) {
               List.of()),
           new Run(
               "consume-rabbitmq",
-              "consume rabbitmq --sizes 1024 --seconds 0.6 --rounds 5 --warm-ups 2",
+              "consume rabbitmq --sizes 1024 --seconds 0.6 --rounds 9 --warm-ups 3",
               "^2 ms away",
               List.of(
                   new Row(
@@ -108,6 +108,27 @@ record Run(String name, String options, String only, List<Row> rows) {
                       "Bowline, 10,000 keys"),
                   new Row(
                       "outbox to Kafka 2 ms away, one key", POLLER, "Draining", "Bowline, 1 key"))),
+          new Run("trickle", "outbox none --seconds 10 --rounds 7", "^A trickle", List.of()),
+          new Run(
+              "append",
+              "outbox none --seconds 1 --rounds 5 --warm-ups 2",
+              "^Appending.* 2 statements",
+              List.of()),
+          new Run(
+              "durable",
+              "outbox none --seconds 2 --rounds 3 --warm-ups 2",
+              "^A durable",
+              List.of()),
+          new Run(
+              "send-rocketmq",
+              "send rocketmq --sizes 1024 --seconds 2 --rounds 5 --warm-ups 4",
+              "^pipelined, 64",
+              List.of()),
+          new Run(
+              "consume-rocketmq",
+              "consume rocketmq --sizes 1024 --seconds 2 --rounds 3 --warm-ups 2",
+              "",
+              List.of()),
           new Run("quiet", "quiet all --seconds 3 --rounds 3 --warm-ups 2", "", List.of()));
 
   List<String> arguments() {

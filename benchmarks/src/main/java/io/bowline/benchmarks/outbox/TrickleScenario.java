@@ -63,8 +63,8 @@ record TrickleScenario(Options options, PrintStream out) {
                     delays, number -> append(outboxes.get(number % instances), topic, number));
                 arrivals.awaitAll();
               });
-      rest();
-      double resting = roundTripsPerSecond(route, this::rest);
+      rest(options.rounds()); // several relays poll less only after a minute
+      double resting = roundTripsPerSecond(route, () -> rest(1));
       out.printf(
           "| Bowline, %s | %s | %.0f | %.0f |%n",
           instances == 1 ? "1 instance" : instances + " instances",
@@ -74,8 +74,8 @@ record TrickleScenario(Options options, PrintStream out) {
     }
   }
 
-  private void rest() {
-    Waits.until(System.nanoTime() + options.time().toNanos());
+  private void rest(int turns) {
+    Waits.until(System.nanoTime() + turns * options.time().toNanos());
   }
 
   private static void append(JdbcOutbox outbox, String topic, int number) throws Exception {
