@@ -25,7 +25,7 @@ public final class Released {
     return compare(file, today, UnaryOperator.identity());
   }
 
-  /** The same, but a line may also have changed to its more lenient form. */
+  /** Fails if neither a released line nor its more lenient form is there today. */
   static Set<String> compare(String file, Set<String> today, UnaryOperator<String> lenient)
       throws IOException {
     Path written = Files.createDirectories(Path.of("target", "released")).resolve(file);
