@@ -65,7 +65,7 @@ final class BrokenSelections {
   @CaughtBy({
     "aLongRunOfOtherTagsIsPassedAndAcknowledged",
     "aReplayPassesTheNewFilterOfItsGroupAndReachesEachGroupOnce",
-    "aReplayPassesAFilterThatIsChangedAfterIt",
+    "aReplayPassesAFilterThatIsSetAfterIt",
     "aReplayToTheGroupKeepsItsTagAndPassesAChangedFilter"
   })
   static final class ComparesOnlyWholeTags extends Filtering {
