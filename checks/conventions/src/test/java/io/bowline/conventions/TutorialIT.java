@@ -71,17 +71,25 @@ final class TutorialIT {
   }
 
   private void follow(String part, BrokerServer broker, Shell shell) {
-    shell.run("export BROKER='" + broker.address() + "'");
     List<String> steps =
         CodeBlock.of(new SourceFile(PAGE, part)).stream()
-            .filter(block -> block.language().equals("console"))
-            .flatMap(block -> Stream.of(block.code().split("(?m)^\\$ ")).skip(1))
+            .flatMap(block -> steps(block, broker))
             .toList();
     assertTrue(steps.size() > 5, () -> "Too few commands: " + steps);
     for (String step : steps) {
       int end = step.indexOf('\n');
       type(step.substring(0, end).replace(":8080", ":" + port), step.substring(end + 1), shell);
     }
+  }
+
+  /** The address changes where the reader starts a broker, since earlier steps use the old one. */
+  private static Stream<String> steps(CodeBlock block, BrokerServer broker) {
+    if (block.code().contains("./bowline broker ")) {
+      return Stream.of("export BROKER='" + broker.address() + "'\n");
+    }
+    return block.language().equals("console")
+        ? Stream.of(block.code().split("(?m)^\\$ ")).skip(1)
+        : Stream.of();
   }
 
   private static void type(String command, String shown, Shell shell) {
