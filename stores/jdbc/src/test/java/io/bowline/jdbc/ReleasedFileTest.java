@@ -43,6 +43,9 @@ final class ReleasedFileTest {
     }
     assertEquals(List.of("m0:1", "m1:2", "m2:3", "m3:4", "sent-now:5"), sent(broker, "user-1"));
     ReleasedTablesWriter.assertWhole(broker);
+    if (version >= ReleasedTables.WITH_PLACEMENTS) {
+      ReleasedTablesWriter.assertBinary(broker);
+    }
   }
 
   /** Ids and numbers of a key, in the order in which they were sent. */

@@ -24,10 +24,13 @@ final class ReleasedTables {
   static final int FIRST = 1;
 
   /** The format of the newest released commit. */
-  static final int NEWEST = 3;
+  static final int NEWEST = 4;
 
   /** The first format with the retry store and scheduled messages. */
   static final int WITH_WAITING = 3;
+
+  /** The first format with placements, the lane numbers of sent messages, and binary keys. */
+  static final int WITH_PLACEMENTS = 4;
 
   /** Stands in the scripts for each time that a clock gave. */
   static final Instant STORED_AT = Instant.parse("2026-12-18T00:00:00Z");

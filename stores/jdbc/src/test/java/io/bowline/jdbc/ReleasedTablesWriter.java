@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,11 +29,17 @@ import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Message;
+import io.bowline.message.RawMessage;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
+import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.Placement.Owner;
+import io.bowline.move.engine.Placement.State;
+import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.report.SentMark;
@@ -42,6 +49,7 @@ import io.bowline.retrystore.StoredKeys;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.Cluster;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import java.nio.file.Files;
@@ -49,8 +57,10 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -77,6 +87,34 @@ final class ReleasedTablesWriter {
           .header("tenant", "\u00e4 b")
           .header("empty", "")
           .body(new byte[] {0, -1, 127});
+
+  /** A message with everything that is not text. */
+  static final Message BINARY =
+      Message.to(TOPIC)
+          .binaryKey(new byte[] {-1, 0, 7})
+          .id("binary")
+          .binaryHeader("bytes", new byte[] {-2, 1})
+          .header("twice", "first")
+          .appendHeader("twice", null)
+          .withoutBody();
+
+  private static final BrokerIdentity KAFKA =
+      new BrokerIdentity(
+          "kafka", Set.of("one:9092", "two:0"), new Cluster("", Set.of(), Set.of("id;=")));
+  private static final BrokerIdentity RABBIT =
+      new BrokerIdentity(
+          "rabbitmq", Set.of("three:0"), new Cluster("/shop", Set.of("rabbit@\u00e4"), Set.of()));
+
+  /** A group in the middle of a move. */
+  static final Placement MOVING =
+      new Placement(
+          Owner.group(GROUP, TOPIC), TOPIC, State.MOVING, KAFKA, 4, RABBIT, Set.of("dead", "shed"));
+
+  static final List<Placement> PLACEMENTS =
+      List.of(
+          MOVING,
+          new Placement(Owner.outbox("placed"), TOPIC, State.SETTLED, RABBIT, 8, KAFKA, Set.of()),
+          new Placement(Owner.outbox("placed"), "audit", State.ANYWHERE, KAFKA, 1, null, Set.of()));
 
   static final GroupLane LANE = new GroupLane(TOPIC, GROUP, 3);
   static final SentChain SENT_CHAIN = new SentChain(TOPIC, 3, "shop", EPOCH);
@@ -119,6 +157,8 @@ final class ReleasedTablesWriter {
     storeLeases(database);
     storeScheduled(database);
     storeRetries(database);
+    storeNumbered(database);
+    PLACEMENTS.forEach(placement -> assertTrue(placements(database).replace(null, placement)));
     Path folder = Files.createDirectories(Path.of("target", "released"));
     String script = SqlScript.of(database);
     Path file = folder.resolve(ReleasedTables.file(kind, ReleasedTables.NEWEST));
@@ -136,7 +176,8 @@ final class ReleasedTablesWriter {
         assertEquals("m" + i, producer.send(message("user-1", "m" + i)));
       }
       assertEquals("whole", producer.send(WHOLE));
-      assertEquals(5, producer.pending().rows());
+      assertEquals("binary", producer.send(BINARY));
+      assertEquals(6, producer.pending().rows());
     }
   }
 
@@ -154,6 +195,42 @@ final class ReleasedTablesWriter {
     assertEquals(WHOLE.key().orElseThrow(), whole.key());
     assertArrayEquals(WHOLE.body(), whole.body());
     assertTrue(whole.headers().entrySet().containsAll(WHOLE.headers().entrySet()));
+  }
+
+  /** Looks for the message that is not text. */
+  static void assertBinary(InMemoryBroker broker) {
+    RawMessage sent =
+        broker.stored(TOPIC).stream()
+            .filter(message -> message.messageId().equals("binary"))
+            .map(message -> message.raw().orElseThrow())
+            .findFirst()
+            .orElseThrow();
+    assertArrayEquals(new byte[] {-1, 0, 7}, sent.key().orElseThrow());
+    assertFalse(sent.hasBody());
+    assertEquals(
+        List.of("bytes=fe01", "twice=6669727374", "twice=null"),
+        sent.headers().stream()
+            .filter(header -> BINARY.headers().containsKey(header.name()))
+            .filter(header -> !header.name().startsWith("bowline-"))
+            .map(h -> h.name() + "=" + h.bytes().map(HexFormat.of()::formatHex).orElse("null"))
+            .toList());
+  }
+
+  static PlacementStore placements(DataSource database) {
+    return JdbcGapStore.in(database).placements().orElseThrow();
+  }
+
+  static JdbcOutbox numberedOutbox(DataSource database) {
+    return JdbcOutbox.in(database, "numbered").keepSent(Duration.ofDays(3_650));
+  }
+
+  /** Sent messages with the numbers 11 to 13 of their lane, and one that is not sent yet. */
+  private static void storeNumbered(DataSource database) throws Exception {
+    JdbcOutbox outbox = numberedOutbox(database);
+    append(outbox, message("user-1", "n11"), message("user-1", "n12"), message("user-1", "n13"));
+    relay(outbox);
+    outbox.recordNumbers(Map.of(SENT_CHAIN, Map.of(11L, "n11", 12L, "n12", 13L, "n13")));
+    append(outbox, BINARY);
   }
 
   static Message message(String key, String id) {

@@ -35,7 +35,10 @@ final class ReleasedKeys implements AutoCloseable {
   static final int FIRST = 1;
 
   /** The format of the newest released commit. */
-  static final int NEWEST = 3;
+  static final int NEWEST = 4;
+
+  /** The first format with placements. */
+  static final int WITH_PLACEMENTS = 4;
 
   /** Stands in the commands for each time that a clock gave. */
   static final Instant STORED_AT = Instant.parse("2026-12-18T00:00:00Z");
@@ -51,6 +54,9 @@ final class ReleasedKeys implements AutoCloseable {
 
   /** Stands in the commands for what the running process of Redis calls itself. */
   private static final String RUN = "RUN_ID";
+
+  /** The one key that holds the state of other tests too. */
+  private static final String PLACEMENTS = "bowline:gap-placements:{all}";
 
   private static final long HOUR = Duration.ofHours(1).toMillis();
   private static final long MINUTE = Duration.ofMinutes(1).toMillis();
@@ -93,8 +99,16 @@ final class ReleasedKeys implements AutoCloseable {
     return List.copyOf(new TreeSet<>(keys));
   }
 
+  private List<String> placements() {
+    return redis.hkeys(PLACEMENTS).stream()
+        .filter(field -> field.contains(ReleasedKeysWriter.NAME))
+        .sorted()
+        .toList();
+  }
+
   void delete() {
     keys().forEach(redis::del);
+    placements().forEach(field -> redis.hdel(PLACEMENTS, field));
   }
 
   /** Puts the keys of a format version in place of those that are there. */
@@ -135,6 +149,10 @@ final class ReleasedKeys implements AutoCloseable {
         long minutes = (left + MINUTE - 1) / MINUTE * MINUTE;
         commands.append("PEXPIRE %s %d\n".formatted(word(key.getBytes(UTF_8)), minutes));
       }
+    }
+    for (String field : placements()) {
+      String value = word(redis.hget(PLACEMENTS, field));
+      commands.append("HSET \"%s\" \"%s\" %s\n".formatted(PLACEMENTS, field, value));
     }
     return commands.toString();
   }

@@ -20,12 +20,16 @@ import io.bowline.id.IdBlock;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
 import io.bowline.lock.LockLease;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.PlacementStore;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.servers.Servers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -93,6 +97,17 @@ final class ReleasedKeysIT {
     assertEquals(new GapStore.Claim(LANE, 2, chains), store.claim(LANE));
     assertFalse(store.save(new GapStore.Claim(LANE, 1, List.of()), List.of()));
     assertTrue(store.save(new GapStore.Claim(LANE, 2, chains), chains.subList(0, 1)));
+  }
+
+  @Test
+  void aPlacementIsReadAndItsMoveIsFinished() {
+    PlacementStore store = RedisGapStore.in(redis).placements().orElseThrow();
+    Placement moving = ReleasedKeysWriter.MOVING;
+    Placement stored = version >= ReleasedKeys.WITH_PLACEMENTS ? moving : null;
+    assertEquals(Stream.ofNullable(stored).toList(), store.read(moving.owner()));
+    Placement moved = moving.movedTo(Objects.requireNonNull(moving.other()), 8);
+    assertTrue(store.replace(stored, moved));
+    assertEquals(List.of(moved), store.read(moving.owner()));
   }
 
   @Test

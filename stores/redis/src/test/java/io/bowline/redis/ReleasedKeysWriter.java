@@ -18,12 +18,18 @@ import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
 import io.bowline.message.LaneNumber.Range;
+import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.Placement.Owner;
+import io.bowline.move.engine.Placement.State;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.Cluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -37,6 +43,18 @@ final class ReleasedKeysWriter {
   static final String GROUP = "bean-service";
   static final String OLD_OWNER = "owner-of-the-released-version";
   static final GroupLane LANE = new GroupLane(NAME, GROUP, 3);
+
+  private static final BrokerIdentity KAFKA =
+      new BrokerIdentity(
+          "kafka", Set.of("one:9092", "two:0"), new Cluster("", Set.of(), Set.of("id;=")));
+  private static final BrokerIdentity RABBIT =
+      new BrokerIdentity(
+          "rabbitmq", Set.of("three:0"), new Cluster("/shop", Set.of("rabbit@\u00e4"), Set.of()));
+
+  /** A group in the middle of a move. */
+  static final Placement MOVING =
+      new Placement(
+          Owner.group(GROUP, NAME), NAME, State.MOVING, KAFKA, 4, RABBIT, Set.of("dead", "shed"));
 
   static final ChainState PLAIN_CHAIN =
       new ChainState(
@@ -104,6 +122,7 @@ final class ReleasedKeysWriter {
 
     RedisGapStore gaps = RedisGapStore.in(redis);
     assertTrue(gaps.save(gaps.claim(LANE), List.of(PLAIN_CHAIN, RICH_CHAIN)));
+    assertTrue(gaps.placements().orElseThrow().replace(null, MOVING));
   }
 
   private static Claim claim(RedisDedupeStore store, String id) {
