@@ -63,6 +63,8 @@
     <bowline.nullaway>-Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</bowline.nullaway>
     <!-- These checks ask for Error Prone's own annotations, which are not a dependency. -->
     <bowline.suggesters>-Xep:AnnotateFormatMethod:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF</bowline.suggesters>
+    <!-- Error Prone does not know Javadoc's @hidden; doclint still finds unknown tags. -->
+    <bowline.tags>-Xep:InvalidBlockTag:OFF</bowline.tags>
     <!-- More options of Error Prone, for one module. -->
     <bowline.errorprone />
     <!-- Where a module's tests are. Two modules run the tests of the module above them. -->
@@ -332,7 +334,7 @@
               <arg>-Werror</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* ${bowline.nullaway} -Xep:ArrayRecordComponent:OFF ${bowline.suggesters} ${bowline.errorprone}</arg>
+              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* ${bowline.nullaway} -Xep:ArrayRecordComponent:OFF ${bowline.suggesters} ${bowline.tags} ${bowline.errorprone}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>

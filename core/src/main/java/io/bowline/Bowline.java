@@ -61,7 +61,6 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class Bowline implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Bowline.class);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline;
 
+import io.bowline.engine.Internal;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -12,8 +13,8 @@ import java.util.function.Supplier;
  *     themselves
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
   public static final Duration TRIED_AT_LEAST_EVERY =
       io.bowline.engine.LateStart.TRIED_AT_LEAST_EVERY;

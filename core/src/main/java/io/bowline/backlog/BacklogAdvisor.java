@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.backlog;
 
+import io.bowline.engine.Internal;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -10,8 +11,8 @@ import java.util.Optional;
  * @deprecated internal; use {@link BacklogAlert#advice}
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class BacklogAdvisor {
   private BacklogAdvisor() {}
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.backlog;
 
+import io.bowline.engine.Internal;
+
 /**
  * Whether a backlog is high. The level changes at the two thresholds of a {@link BacklogPolicy},
  * and stays the same between them and while the backlog is unknown. Pure; not thread-safe.
  *
- * @deprecated internal; use {@link BacklogAlert} and {@link BacklogView}
- * @hidden
+ * @hidden internal; use {@link BacklogAlert} and {@link BacklogView}
  */
-@Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public final class BacklogLevel {
   /** After this many unknown measurements in a row the level is outdated: 3. */
   public static final int MOST_UNKNOWN = 3;
@@ -23,6 +23,7 @@ public final class BacklogLevel {
    *
    * @hidden
    */
+  @Internal
   public enum Change {
     /** No change. */
     NONE,

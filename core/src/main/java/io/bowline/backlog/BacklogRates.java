@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.backlog;
 
+import io.bowline.engine.Internal;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -12,11 +13,9 @@ import java.util.OptionalLong;
  * The rates at which a backlog grows and is processed, over a sliding window of the last 5 minutes,
  * with at most {@value #MOST} and at least two measurements. Pure; not thread-safe.
  *
- * @deprecated internal; use {@link BacklogAlert} and {@link BacklogView}
- * @hidden
+ * @hidden internal; use {@link BacklogAlert} and {@link BacklogView}
  */
-@Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public final class BacklogRates {
   /** The most measurements in the window. */
   public static final int MOST = 64;
@@ -38,6 +37,7 @@ public final class BacklogRates {
    * @param work the sums since its start
    * @hidden
    */
+  @Internal
   public record Sample(long nanos, OptionalLong messages, long acknowledged, WorkSum work) {}
 
   /**
@@ -51,6 +51,7 @@ public final class BacklogRates {
    * @param ofOneKey the share of the key with the most messages, from 0 to 1
    * @hidden
    */
+  @Internal
   public record Rates(
       double growth, double served, double atWork, double lines, double held, double ofOneKey) {}
 

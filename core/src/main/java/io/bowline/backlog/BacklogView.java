@@ -29,7 +29,6 @@ import java.util.TreeMap;
  * @param heldBack why the broker does not deliver some of them now; empty if it does, or does not
  *     report it
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public record BacklogView(
     OptionalLong messages,
     Map<Integer, Lane> lanes,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.backlog;
 
+import io.bowline.engine.Internal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -12,11 +13,9 @@ import java.util.OptionalLong;
  * @param messages how many messages
  * @param born when the oldest one was created, in milliseconds since 1970, if its id contains the
  *     time
- * @deprecated internal; use {@link BacklogAlert} and {@link BacklogView}
- * @hidden
+ * @hidden internal; use {@link BacklogAlert} and {@link BacklogView}
  */
-@Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public record HeldLane(int messages, OptionalLong born) {
   /** No messages. */
   public static final HeldLane NOTHING = new HeldLane(0, OptionalLong.empty());

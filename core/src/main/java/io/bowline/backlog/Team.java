@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.backlog;
 
+import io.bowline.engine.Internal;
+
 /**
  * The capacity for a backlog, as one member knows it. Immutable.
  *
@@ -9,9 +11,7 @@ package io.bowline.backlog;
  * @param lanes the number of lanes of the topic if it limits the number of members; else 0
  * @param perSecond the rate limit of this member; infinite without one
  * @param heldBack why no handler is called at the moment; empty if they are
- * @deprecated internal; use {@link BacklogAlert} and {@link BacklogView}
- * @hidden
+ * @hidden internal; use {@link BacklogAlert} and {@link BacklogView}
  */
-@Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public record Team(int concurrency, int members, int lanes, double perSecond, String heldBack) {}

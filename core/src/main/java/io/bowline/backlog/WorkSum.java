@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.backlog;
 
+import io.bowline.engine.Internal;
+
 /**
  * Sums of measurements of a member since its start, so that the difference of two of them describes
  * the time between. Immutable.
@@ -10,11 +12,9 @@ package io.bowline.backlog;
  * @param lines keys with messages in memory, and messages without a key: the possible concurrency
  * @param held messages in memory
  * @param ofOneKey those of the key with the most messages
- * @deprecated internal; use {@link BacklogAlert} and {@link BacklogView}
- * @hidden
+ * @hidden internal; use {@link BacklogAlert} and {@link BacklogView}
  */
-@Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public record WorkSum(long looks, long atWork, long lines, long held, long ofOneKey) {
   /** No measurements. */
   public static final WorkSum ZERO = new WorkSum(0, 0, 0, 0, 0);

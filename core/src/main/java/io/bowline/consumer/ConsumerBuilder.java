@@ -19,6 +19,7 @@ import io.bowline.consumer.engine.handling.VirtualThreads;
 import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
+import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.gap.GapListener;
@@ -223,7 +224,7 @@ public final class ConsumerBuilder {
    *
    * @hidden for ported Spring services
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   public ConsumerBuilder orderAsReceived() {
     this.orderPerLane = true;
     return this;
@@ -235,7 +236,7 @@ public final class ConsumerBuilder {
    *
    * @hidden for ported Spring services
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   public ConsumerBuilder rejectOn(Predicate<Throwable> failure) {
     this.failures = failures.rejecting(failure);
     return this;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
+import io.bowline.engine.Internal;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.engine.Digest;
@@ -8,11 +9,9 @@ import io.bowline.message.engine.Digest;
 /**
  * Checks whether messages of a topic arrive as they were sent. Pure. Confined to one thread.
  *
- * @deprecated internal; consumers check digests themselves
- * @hidden
+ * @hidden internal; consumers check digests themselves
  */
-@Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public final class BodyCheck {
   private final Digest digest;
   private long lastTopic = Stamp.NO_DIGEST;
@@ -22,6 +21,7 @@ public final class BodyCheck {
    *
    * @hidden
    */
+  @Internal
   public enum Finding {
     /** The body is unchanged, and was sent to this topic. */
     AS_SENT,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
+import io.bowline.engine.Internal;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
 import java.time.Duration;
@@ -15,8 +16,8 @@ import java.util.function.IntPredicate;
  * @deprecated internal; every consumer detects gaps, and reports them to its {@link GapListener}
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class GapDetector {
   public static final Duration DEFAULT_GRACE = io.bowline.gap.engine.GapDetector.DEFAULT_GRACE;
 

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
+import io.bowline.engine.Internal;
+
 /**
  * What the number of an arriving message shows.
  *
  * @deprecated internal; consumers count these in their metrics
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public enum Sight {
   UNNUMBERED,
   IN_ORDER,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.machine;
 
+import io.bowline.engine.Internal;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @hidden
  */
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public interface Machine {
   /** The system's clock, threads and random numbers. */
   Machine REAL = new RealMachine();

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message;
 
+import io.bowline.engine.Internal;
+
 /**
  * Computes digests of the bodies of a topic.
  *
  * @deprecated internal; producers write digests, and consumers check them
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class Digest {
   private final io.bowline.message.engine.Digest engine;
 

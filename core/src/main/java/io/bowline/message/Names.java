@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message;
 
+import io.bowline.engine.Internal;
+
 /**
  * Checks that a name is not blank.
  *
  * @deprecated internal; the methods that take a name check it
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class Names {
   private Names() {}
 

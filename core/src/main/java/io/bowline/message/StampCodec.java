@@ -4,6 +4,7 @@ package io.bowline.message;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.Internal;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.engine.StampFields;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @hidden
  */
-@SuppressWarnings({"deprecation", "InvalidBlockTag"}) // Error Prone does not know @hidden
+@Internal
 public final class StampCodec {
   /** The header's name, the same on every broker. */
   public static final String HEADER = "bowline-stamp";
@@ -68,6 +69,7 @@ public final class StampCodec {
    *
    * @hidden
    */
+  @Internal
   public static final class Writer {
     private final String producer;
 

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message;
 
+import io.bowline.engine.Internal;
 import java.util.Arrays;
 
 /**
  * A reusable buffer for writing stamps. Not thread-safe.
  *
- * @deprecated internal; producers write stamps themselves
- * @hidden
+ * @hidden internal; producers write stamps themselves
  */
-@Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public final class StampText {
   private static final int LONGEST_NUMBER = 20;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox;
 
+import io.bowline.engine.Internal;
 import io.bowline.outbox.engine.RelayEngine;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
@@ -51,7 +52,7 @@ public final class OutboxRelay implements AutoCloseable {
    *
    * @hidden for {@code Bowline}, which closes it
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   public static Optional<OutboxRelay> sendingBy(ReliableProducer producer) {
     return RelayEngine.of(producer).map(OutboxRelay::new);
   }

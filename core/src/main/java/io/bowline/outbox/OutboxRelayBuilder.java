@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox;
 
+import io.bowline.engine.Internal;
 import io.bowline.outbox.engine.RelayEngine;
 import io.bowline.outbox.engine.RelaySettings;
 import io.bowline.producer.ProducerBuilder;
@@ -117,7 +118,7 @@ public final class OutboxRelayBuilder {
    *
    * @hidden for the durable producer, whose relay and senders take turns at one file
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   public OutboxRelayBuilder leastPause(Duration pause) {
     this.leastPause = Objects.requireNonNull(pause);
     return this;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
+import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
@@ -74,7 +75,7 @@ public final class ProducerBuilder {
    *
    * @hidden for the outbox relay
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   public Telemetry telemetry() {
     return broker.telemetry();
   }
@@ -84,7 +85,7 @@ public final class ProducerBuilder {
    *
    * @hidden for the outbox relay
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   public Connected broker() {
     return broker;
   }
@@ -96,7 +97,7 @@ public final class ProducerBuilder {
    *     not answer
    * @hidden for the outbox relay
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   public int lanesOf(String topic) {
     return broker.transport().lanes(topic);
   }
@@ -237,7 +238,7 @@ public final class ProducerBuilder {
    *
    * @hidden for the outbox relay
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   public boolean intercepts() {
     return !interceptors.all().isEmpty();
   }
@@ -247,7 +248,7 @@ public final class ProducerBuilder {
    *
    * @hidden for the outbox relay
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   public boolean ordersLanes() {
     return orderPerLane;
   }

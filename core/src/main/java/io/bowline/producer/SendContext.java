@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
+import io.bowline.engine.Internal;
 import io.bowline.message.Message;
 import io.bowline.transport.Receipt;
 import io.micrometer.observation.transport.Kind;
@@ -70,7 +71,7 @@ public final class SendContext extends SenderContext<Map<String, String>> {
    * @param receipt null unless it was confirmed
    * @hidden
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   public void ended(Outcome outcome, @Nullable Receipt receipt) {
     this.outcome = outcome;
     this.receipt = receipt;

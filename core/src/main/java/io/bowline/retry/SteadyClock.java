@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.retry;
 
+import io.bowline.engine.Internal;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,7 +15,7 @@ import java.util.function.LongSupplier;
  *
  * @hidden
  */
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public final class SteadyClock extends Clock {
   private static final Duration CENTURY = Duration.ofDays(36_525);
 

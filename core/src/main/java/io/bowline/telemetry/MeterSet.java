@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.telemetry;
 
+import io.bowline.engine.Internal;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.DoubleSupplier;
@@ -12,8 +13,8 @@ import java.util.function.Function;
  * @deprecated internal; register your own meters with Micrometer
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class MeterSet implements AutoCloseable {
   private final io.bowline.telemetry.engine.MeterSet engine;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.telemetry;
 
+import io.bowline.engine.Internal;
 import io.micrometer.observation.Observation;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -11,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @deprecated internal; use Micrometer's {@link Observation}
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class Watched {
   private final io.bowline.telemetry.engine.Watched engine;
 
@@ -42,6 +43,7 @@ public final class Watched {
    *
    * @hidden
    */
+  @Internal
   @FunctionalInterface
   public interface Scope {
     void close();

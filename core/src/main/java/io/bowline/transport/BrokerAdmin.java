@@ -5,6 +5,7 @@ import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
+import io.bowline.engine.Internal;
 import io.bowline.transport.Provisioning.Mode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -199,7 +200,7 @@ public interface BrokerAdmin {
    *     for this topic and group
    * @hidden for the listeners of Spring
    */
-  @SuppressWarnings("InvalidBlockTag")
+  @Internal
   default void useQueue(String topic, String group, String queue) {
     throw new TransportException(
         Verdict.REFUSED,

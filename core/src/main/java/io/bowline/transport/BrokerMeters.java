@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.Internal;
 import io.micrometer.core.instrument.MeterRegistry;
 
 /**
@@ -9,8 +10,8 @@ import io.micrometer.core.instrument.MeterRegistry;
  * @deprecated internal; {@code Bowline} registers them if it has a meter registry
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class BrokerMeters implements BrokerEvents, AutoCloseable {
   public static final int MAX_NAMES = io.bowline.transport.engine.BrokerMeters.MAX_NAMES;
   public static final String OTHER = io.bowline.transport.engine.BrokerMeters.OTHER;

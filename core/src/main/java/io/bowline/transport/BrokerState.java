@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.Internal;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,11 +22,9 @@ import java.util.stream.Collectors;
  *
  * <p>It keeps {@value #MAX_CAUSES} causes at the same time; further ones are ignored.
  *
- * @deprecated internal; implement {@link BrokerEvents}
- * @hidden
+ * @hidden internal; implement {@link BrokerEvents}
  */
-@Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public final class BrokerState implements BrokerEvents {
   /** The most causes of a blocked broker that are kept at the same time. */
   public static final int MAX_CAUSES = 64;
@@ -48,6 +47,7 @@ public final class BrokerState implements BrokerEvents {
    * @param since when it was first reported
    * @hidden
    */
+  @Internal
   public record Blocked(String cause, String why, Instant since) {}
 
   /**
@@ -58,6 +58,7 @@ public final class BrokerState implements BrokerEvents {
    * @param since when it was lost
    * @hidden
    */
+  @Internal
   public record Lost(String connection, String why, Instant since) {}
 
   /** The state of a broker that accepts messages, with the system's clock. */

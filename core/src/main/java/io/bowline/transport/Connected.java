@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.Internal;
 import io.bowline.machine.Machine;
 import io.bowline.telemetry.Telemetry;
 import java.util.function.Consumer;
@@ -18,7 +19,7 @@ import java.util.function.Consumer;
  * @param retentions how long topics keep messages, as far as audits have read it
  * @hidden
  */
-@SuppressWarnings({"deprecation", "InvalidBlockTag"}) // Error Prone does not know @hidden
+@Internal
 public record Connected(
     Transport transport,
     TransportConfig config,

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.Internal;
 import java.util.function.BiConsumer;
 
 /**
  * Headers whose values are at hand in UTF-8; see {@link Outgoing#eachHeader}.
  *
- * @deprecated internal; use {@link Outgoing#eachHeader}
- * @hidden
+ * @hidden internal; use {@link Outgoing#eachHeader}
  */
-@Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public interface EncodedHeaders {
 
   /** Calls this with each name and its value, in their order. */

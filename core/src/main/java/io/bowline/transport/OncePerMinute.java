@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.Internal;
+
 /**
  * Limits warnings to one per cause and minute.
  *
  * @deprecated internal; use a filter of your logging library
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class OncePerMinute {
   private final io.bowline.engine.OncePerMinute engine;
 

@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  *     instead of their text; the remaining headers are in {@link RawMessage#rest}. A transport
  *     whose deliveries are only text may ignore it
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public record Outgoing(
     String messageId,
     String topic,

@@ -2,6 +2,7 @@
 package io.bowline.transport;
 
 import io.bowline.audit.TopicAudit;
+import io.bowline.engine.Internal;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -11,11 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * How long topics keep messages, as far as audits have read it; consumers of this process check
  * their settings against it. Thread-safe.
  *
- * @deprecated internal; read the retention from a {@link TopicAudit}
- * @hidden
+ * @hidden internal; read the retention from a {@link TopicAudit}
  */
-@Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+@Internal
 public final class Retentions {
   private final Map<String, Duration> byTopic = new ConcurrentHashMap<>();
 

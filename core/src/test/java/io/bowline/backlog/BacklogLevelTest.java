@@ -15,7 +15,6 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** When a backlog is high, and when it is low again. */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 class BacklogLevelTest {
   private static final BacklogPolicy POLICY = BacklogPolicy.above(100).below(20);
   private static final BacklogView NOTHING_KNOWN =

@@ -8,7 +8,6 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** What is measured from look to look. */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 class BacklogRatesTest {
   private static final long SECOND = 1_000_000_000L;
   private final BacklogRates rates = new BacklogRates();

@@ -16,7 +16,6 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** What the broker says and what a member holds, put together. */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 class BacklogViewTest {
   private static final Instant NOW = Instant.ofEpochMilli(100_000);
 

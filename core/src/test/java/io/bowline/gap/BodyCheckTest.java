@@ -12,7 +12,6 @@ import io.bowline.message.engine.Digest;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 class BodyCheckTest {
   private final BodyCheck check = new BodyCheck("orders");
 

@@ -23,7 +23,6 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 /** A broker that takes nothing for now holds callers back, and the figures show it. */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 class ProducerPressureTest {
   private static final Message MESSAGE = Message.to("orders").key("k").text("0123456789");
   private final ScriptedTransport broker = new ScriptedTransport().topic("orders", 1);

@@ -17,7 +17,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 final class BrokerStateTest {
   private static final Duration LONG = Await.limit();
 

@@ -79,7 +79,6 @@ final class RetryingService implements AutoCloseable {
     return start(topic, new Breakpoint(topic.step(), () -> {}), settings);
   }
 
-  @SuppressWarnings("deprecation") // deprecated only for users
   private ReliableConsumer start(
       FailingTopic topic, Breakpoint breakpoint, UnaryOperator<ConsumerBuilder> settings) {
     RetryStore store = JdbcRetryStore.in(breakpoint.around(DataSource.class, database));

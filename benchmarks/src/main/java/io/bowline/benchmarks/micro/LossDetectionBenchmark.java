@@ -25,7 +25,6 @@ import org.openjdk.jmh.infra.Blackhole;
  * Compare it with the end-to-end benchmarks.
  */
 @State(Scope.Thread)
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public class LossDetectionBenchmark extends MicroBenchmark {
   private static final int LANES = 8;
   private static final int KEYS = 10_000;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.compatibility;
 
+import io.bowline.engine.Internal;
 import japicmp.model.AccessModifier;
 import japicmp.model.JApiBehavior;
 import japicmp.model.JApiChangeStatus;
@@ -8,14 +9,19 @@ import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
 import japicmp.model.JApiCompatibilityChange;
 import japicmp.model.JApiCompatibilityChangeType;
+import japicmp.model.JApiConstructor;
+import japicmp.model.JApiField;
 import japicmp.model.JApiHasAccessModifier;
+import japicmp.model.JApiMethod;
 import java.lang.reflect.Modifier;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javassist.CtClass;
 import javassist.CtField;
+import javassist.CtMember;
 import javassist.NotFoundException;
 
 /**
@@ -26,12 +32,28 @@ import javassist.NotFoundException;
  * @param remedy what to do instead
  */
 record ApiChange(String what, String effect, String remedy) {
+  private static final String INTERNAL = Internal.class.getName();
+
+  /**
+   * The classes of the command line that 0.3 made public. Its others are no API: scripts depend on
+   * its commands and answers, which have tests of their own.
+   */
+  private static final Pattern RELEASED_COMMAND_LINE =
+      Pattern.compile(
+          "io\\.bowline\\.cli\\.(Main|console\\.(Console|ConsoleSettings|Store)"
+              + "|repair\\.(KeyRepair|Operator|OutboxRepair|ReportedGaps)"
+              + "|text\\.(BodyText|Spans))(\\$.*)?");
+
+  /** Whether a class of this name may be API. Packages named engine, and those below, are not. */
+  static boolean mayBeApi(String name) {
+    return !name.contains(".engine.")
+        && (!name.startsWith("io.bowline.cli.") || RELEASED_COMMAND_LINE.matcher(name).matches());
+  }
 
   /** Those of a class; a removed class is one change, whatever it had. */
   static Stream<ApiChange> of(JApiClass type) {
     String name = type.getFullyQualifiedName();
-    // Packages named engine, and those below them, are no API.
-    if (!wasOpen(type) || name.contains(".engine.")) {
+    if (!mayBeApi(name) || !wasOpen(type)) {
       return Stream.empty();
     }
     Stream<ApiChange> own = of(name, type);
@@ -60,7 +82,7 @@ record ApiChange(String what, String effect, String remedy) {
   private static boolean wasOpen(JApiClass type) {
     try {
       CtClass old = type.getOldClass().orElse(null);
-      while (old != null && isOpen(old.getModifiers())) {
+      while (old != null && isOpen(old.getModifiers()) && !old.hasAnnotation(INTERNAL)) {
         old = old.getDeclaringClass();
       }
       return old == null;
@@ -75,11 +97,21 @@ record ApiChange(String what, String effect, String remedy) {
 
   /** Whether programs could use a member, or there was none. */
   private static boolean wasOpenMember(JApiHasAccessModifier member) {
-    return member
-        .getAccessModifier()
-        .getOldModifier()
-        .filter(old -> old != AccessModifier.PUBLIC && old != AccessModifier.PROTECTED)
-        .isEmpty();
+    return released(member).filter(old -> old.hasAnnotation(INTERNAL)).isEmpty()
+        && member
+            .getAccessModifier()
+            .getOldModifier()
+            .filter(old -> old != AccessModifier.PUBLIC && old != AccessModifier.PROTECTED)
+            .isEmpty();
+  }
+
+  private static Optional<? extends CtMember> released(JApiHasAccessModifier member) {
+    if (member instanceof JApiMethod method) {
+      return method.getOldMethod();
+    }
+    return member instanceof JApiConstructor constructor
+        ? constructor.getOldConstructor()
+        : ((JApiField) member).getOldFieldOptional();
   }
 
   private static Stream<ApiChange> of(String where, JApiCompatibility element) {
@@ -151,6 +183,7 @@ record ApiChange(String what, String effect, String remedy) {
   /** Names of headers and properties: the compiler copies them into the programs that use them. */
   private static Stream<ApiChange> texts(JApiClass type) {
     return type.getFields().stream()
+        .filter(ApiChange::wasOpenMember)
         .filter(field -> field.getChangeStatus() != JApiChangeStatus.NEW)
         .filter(field -> text(field.getOldFieldOptional()).isPresent())
         .filter(

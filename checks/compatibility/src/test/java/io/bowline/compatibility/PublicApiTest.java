@@ -163,7 +163,8 @@ final class PublicApiTest {
         for (Path old :
             files
                 .map(Path::toString)
-                .filter(name -> name.endsWith(".class") && !name.contains("/engine/"))
+                .filter(name -> name.endsWith(".class"))
+                .filter(name -> ApiChange.mayBeApi(name.replace(".class", "").replace('/', '.')))
                 .map(jar::getPath)
                 .toList()) {
           Path today = Path.of(classes(module), old.toString());

@@ -9,7 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.javaparser.StaticJavaParser;
 import com.github.javaparser.ast.CompilationUnit;
-import com.github.javaparser.ast.comments.JavadocComment;
+import com.github.javaparser.ast.body.BodyDeclaration;
+import com.github.javaparser.ast.comments.Comment;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -21,6 +22,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
+import io.bowline.engine.Internal;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -426,26 +428,34 @@ final class ArchitectureTest {
   }
 
   @Test
-  void deprecatedInternalTypesAreHiddenFromTheJavadoc() {
-    List<String> visible =
+  void internalElementsAreMarkedAndHiddenFromTheJavadoc() {
+    List<String> halfMarked =
         Repository.files().stream()
             .filter(file -> file.isMain() && file.isJava())
-            .filter(file -> isVisibleInternal(file.tree()))
+            .filter(file -> isHalfMarked(file.tree()))
             .map(SourceFile::name)
             .toList();
-    assertTrue(visible.isEmpty(), () -> "Add @hidden to the Javadoc of " + visible);
+    assertTrue(
+        halfMarked.isEmpty(),
+        () -> "What is internal needs both @Internal and @hidden in its Javadoc: " + halfMarked);
   }
 
   @Test
-  void aVisibleInternalTypeIsCaught() {
-    assertTrue(isVisibleInternal(StaticJavaParser.parse("/** @deprecated internal */ class A {}")));
+  void aHalfMarkedElementIsCaught() {
+    assertTrue(isHalfMarked(StaticJavaParser.parse("/** @deprecated internal */ class A {}")));
+    assertTrue(isHalfMarked(StaticJavaParser.parse("@Internal class A {}")));
+    assertTrue(isHalfMarked(StaticJavaParser.parse("class A { /** @hidden */ void b() {} }")));
   }
 
-  private static boolean isVisibleInternal(CompilationUnit unit) {
-    return unit.getTypes().stream()
-        .flatMap(type -> type.getJavadocComment().stream())
-        .map(JavadocComment::getContent)
-        .anyMatch(text -> text.contains("@deprecated internal") && !text.contains("@hidden"));
+  private static boolean isHalfMarked(CompilationUnit unit) {
+    return unit.findAll(BodyDeclaration.class).stream().anyMatch(ArchitectureTest::isHalfMarked);
+  }
+
+  private static boolean isHalfMarked(BodyDeclaration<?> element) {
+    String javadoc = element.getComment().map(Comment::getContent).orElse("");
+    boolean hidden = javadoc.contains("@hidden");
+    return hidden != element.isAnnotationPresent("Internal")
+        || (!hidden && javadoc.contains("@deprecated internal"));
   }
 
   @Test
@@ -457,6 +467,8 @@ final class ArchitectureTest {
         .ignoreDependency(
             DescribedPredicate.describe("forwarders", ArchitectureTest::isForwarder),
             DescribedPredicate.alwaysTrue())
+        .ignoreDependency(
+            DescribedPredicate.alwaysTrue(), JavaClass.Predicates.equivalentTo(Internal.class))
         .check(ALL);
   }
 

@@ -83,8 +83,8 @@ final class DocRules {
   }
 
   /**
-   * What users depend on: all that is not an engine, a deprecated internal type, the command line,
-   * an example, a benchmark, a server of the tests or a test.
+   * What users depend on: all that is not an engine, an internal type, the command line, an
+   * example, a benchmark, a server of the tests or a test.
    */
   private static boolean published(SourceFile file) {
     String module = file.module();
@@ -92,6 +92,7 @@ final class DocRules {
         && file.isMain()
         && !file.path().contains("/engine/")
         && !file.text().contains("\n * @deprecated internal")
+        && !file.text().contains("\n * @hidden internal")
         && !module.equals("examples")
         && !module.equals("cli")
         && !module.startsWith("benchmarks")

@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /** The text of an advice. Pure. */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 final class AdviceText {
   private final Team team;
   private final Duration drainWithin;

@@ -15,7 +15,6 @@ import java.util.OptionalInt;
  * members must grow in proportion, by Little's law (messages being handled = rate × time of a
  * message). Gives no number if something else limits the throughput. Pure.
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class BacklogAdvisor {
   /** The average share of busy workers from which all count as busy. */
   static final double BUSY = 0.75;

@@ -64,7 +64,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the parts of a consumer and connects them. */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class ConsumerAssembly {
   /** The most threads that call asynchronous handlers. */
   public static final int MAX_CALLING_THREADS = 16;

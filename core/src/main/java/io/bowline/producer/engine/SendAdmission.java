@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * Blocks callers while the broker accepts no messages or the window is full. Sends wait for the
  * broker nowhere else. Thread-safe.
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 final class SendAdmission {
   /** How often a caller that waits for a blocked broker checks whether the producer is closed. */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);

@@ -173,7 +173,6 @@ public final class SendEngine implements ReliableProducer, ImmediateSends {
     return topics.lastFailure(topic, lane).or(this::lostConnection);
   }
 
-  @SuppressWarnings("deprecation") // uses a type that is deprecated only for users
   private Optional<TransportException> lostConnection() {
     return broker.state().away().stream()
         .findFirst()

@@ -20,7 +20,6 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** What is advised for a backlog of 6,000 messages that is to be drained within 10 minutes. */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 class BacklogAdvisorTest {
   private static final Duration TARGET = Duration.ofMinutes(10);
   private static final double NO_LIMIT = Double.POSITIVE_INFINITY;

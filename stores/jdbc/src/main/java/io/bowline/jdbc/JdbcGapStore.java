@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.Internal;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.GapStore;
@@ -219,8 +220,8 @@ public final class JdbcGapStore implements GapStore, PlacementStore.Source {
    *
    * @hidden for Bowline's engine
    */
+  @Internal
   @Override
-  @SuppressWarnings("InvalidBlockTag")
   public Optional<PlacementStore> placements() {
     return Optional.of(placements);
   }

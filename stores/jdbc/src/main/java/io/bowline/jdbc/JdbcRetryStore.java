@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.Internal;
 import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.retry.KeyRows;
 import io.bowline.jdbc.engine.retry.LaneRows;
@@ -71,8 +72,8 @@ public final class JdbcRetryStore implements RetryStore, PlacementStore.Source {
    *
    * @hidden for Bowline's engine
    */
+  @Internal
   @Override
-  @SuppressWarnings("InvalidBlockTag")
   public Optional<PlacementStore> placements() {
     return Optional.of(placements);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.Internal;
 import io.bowline.jdbc.engine.durable.H2File;
 import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.outbox.IdleKeys;
@@ -30,7 +31,6 @@ import javax.sql.DataSource;
  * The operations of a {@link JdbcOutbox} that only relays call. They are public because a relay
  * takes the outbox as its store, and hidden from the Javadoc.
  */
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.Source {
   private static final Duration PURGED_EVERY = Duration.ofMinutes(1);
 
@@ -64,6 +64,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public Listening listen(Runnable woken) {
     Runnable own = () -> woken.run(); // a separate object for each relay
@@ -85,6 +86,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public int lanes() {
     return OutboxTables.LANES;
@@ -93,6 +95,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public boolean numbered() {
     return settings.source() != null;
@@ -101,6 +104,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public Standing beat(String relay, Duration lease) {
     return transactions.run(
@@ -110,6 +114,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public List<LaneLease> take(String relay, int most, Duration lease) {
     return transactions.run(
@@ -119,6 +124,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public Optional<String> lockedLanes() {
     return transactions.run(
@@ -128,6 +134,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public void giveBack(List<LaneLease> leases) {
     transactions.run(
@@ -137,6 +144,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public void leave(String relay) {
     transactions.run("Leaving outbox " + name, t -> new OutboxLanes(t, name).leave(relay));
@@ -150,6 +158,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public List<Integer> ready(String relay) {
     return transactions.run("Querying outbox " + name, t -> new OutboxRows(t, name).ready(relay));
@@ -158,6 +167,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
     return transactions.run(
@@ -168,6 +178,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
     return transactions.run(
@@ -178,6 +189,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readAfter(
       Map<LaneLease, Long> positions, int most, long bytes) {
@@ -190,6 +202,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public List<OutboxRow> readExcept(
       LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
@@ -201,6 +214,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public long sumOfIds(LaneLease lease, long last) {
     return transactions.run(
@@ -211,6 +225,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public boolean finish(LaneLease lease, List<Long> ids) {
     return finishAll(Map.of(lease, ids)).isEmpty();
@@ -219,6 +234,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
     return transactions.run(
@@ -229,6 +245,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
     return transactions.run(
@@ -242,6 +259,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public boolean keepsSent() {
     return settings.kept() != null;
@@ -250,6 +268,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public void recordNumbers(Map<SentChain, Map<Long, String>> confirmed) {
     numbers.run(
@@ -260,6 +279,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public boolean park(LaneLease lease, OutboxRow row, String reason) {
     return transactions.run(
@@ -270,6 +290,7 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   /**
    * @hidden
    */
+  @Internal
   @Override
   public int releaseDue() {
     return schedule.releaseDue();
@@ -280,8 +301,9 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
    *
    * @hidden for Bowline's engine
    */
+  @Internal
   @Override
-  @SuppressWarnings({"InvalidBlockTag", "exports"})
+  @SuppressWarnings("exports")
   public Optional<PlacementStore> placements() {
     // A durable producer's file is locked, so no command could release its relay.
     return database instanceof H2File ? Optional.empty() : Optional.of(new PlacementRows(database));

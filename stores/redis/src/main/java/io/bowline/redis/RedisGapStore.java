@@ -3,6 +3,7 @@ package io.bowline.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.Internal;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.GapStore;
@@ -157,8 +158,8 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
    *
    * @hidden for Bowline's engine
    */
+  @Internal
   @Override
-  @SuppressWarnings("InvalidBlockTag")
   public Optional<PlacementStore> placements() {
     return Optional.of(new RedisPlacements(redis));
   }

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests what a subscription does for the flow control of a consumer. */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 abstract class LaneRoomConformance extends FaultConformance {
   private static final Duration WAIT = Duration.ofMillis(50);
   private static final int MAX_POLL = 50;

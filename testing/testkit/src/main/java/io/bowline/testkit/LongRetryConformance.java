@@ -91,7 +91,6 @@ public abstract class LongRetryConformance extends Conformance {
     ahead = BACKOFF;
   }
 
-  @SuppressWarnings("deprecation") // deprecated only for users
   private Connected connected(Transport transport) {
     return new Connected(transport, fixture().config(), opened -> {});
   }

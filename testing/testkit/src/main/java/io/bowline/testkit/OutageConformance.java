@@ -44,7 +44,6 @@ import org.junit.jupiter.api.Test;
  * IsolationConformance}, with a fixture that has {@link BrokerFixture#topicOutage} and, if a lane
  * can fail alone, {@link BrokerFixture#laneOutage}.
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public abstract class OutageConformance extends FaultConformance {
   private static final Duration BACKOFF = Duration.ofMillis(100);
 

@@ -68,7 +68,6 @@ import org.junit.jupiter.api.Test;
  * settling, sharing, backlogs, copies, filters and new groups are in the superclasses of this
  * class.
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public abstract class TransportConformance extends SelectingConformance {
   /** For subclasses. */
   protected TransportConformance() {}

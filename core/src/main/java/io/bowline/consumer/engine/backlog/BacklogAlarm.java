@@ -20,7 +20,6 @@ import org.slf4j.event.Level;
  * Notifies when the backlog crosses a threshold, with advice. Confined to the thread of {@link
  * BacklogMonitor}, except {@link #close}.
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class BacklogAlarm {
   private static final Logger log = LoggerFactory.getLogger(BacklogAlarm.class);
 

@@ -14,7 +14,6 @@ import java.util.Map;
  * What is in memory, by lane, and how busy the handlers are, as of the last check by the polling
  * thread. Written by that thread, read by any.
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class HeldBacklog {
   /** The most messages whose keys are counted, so that a check stays short. */
   private static final int MAX_SCANNED = 10_000;

@@ -20,7 +20,6 @@ import org.slf4j.LoggerFactory;
  * decided once, before its first attempt. Switched on and off by {@link BacklogMonitor}, asked by
  * handler threads.
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 public final class LoadShedder {
   private static final Logger log = LoggerFactory.getLogger(LoadShedder.class);
 

@@ -12,7 +12,6 @@ import org.slf4j.LoggerFactory;
  * Warns of messages whose header, digest or lane is not as expected. Confined to the polling
  * thread.
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 final class ArrivalChecks {
   private static final Logger log = LoggerFactory.getLogger(ArrivalChecks.class);
 

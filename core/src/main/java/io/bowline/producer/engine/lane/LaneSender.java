@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  * confirms that arrive in order are applied by the next thread that has the lock, unless messages
  * wait for them. Thread-safe.
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final LaneId laneId;
   private final SendDispatcher dispatcher;

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * The headers of a message, with Bowline's own first, which stays bytes until its text is
  * requested.
  */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 final class StampedHeaders extends AbstractMap<String, String> implements EncodedHeaders {
   private final byte[] stamp;
   private final Map<String, String> userHeaders;

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Writes the headers of one producer's messages. Thread-safe. */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 final class Stamping {
   private static final byte[] NO_BODY = {};
 

@@ -25,7 +25,6 @@ import org.slf4j.LoggerFactory;
 
 /** The advice on a backlog that is high before any rate is known. */
 @Isolated("reads the log")
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 final class BacklogAlarmTest {
   @Test
   void aBacklogThatIsHighFromTheStartGetsItsAdviceLaterAndOnce() {

@@ -18,7 +18,6 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** What a look at the memory sees. */
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 class HeldBacklogTest {
   private final HeldMessages held = new HeldMessages();
   private final HeldBacklog heldBacklog = new HeldBacklog(true);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.engine.Internal;
 import io.bowline.testkit.engine.servers.LocalKafkaNode;
 import io.bowline.testkit.engine.servers.LocalKafkaNode.Listener;
 import io.bowline.testkit.engine.servers.ServerClasspath;
@@ -108,8 +109,8 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
    * @deprecated use {@link #hostOf(LocalKafkaListener)}
    * @hidden
    */
+  @Internal
   @Deprecated
-  @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
   public String hostOf(LocalKafkaDoor listener) {
     return hostOf(LocalKafkaListener.valueOf(listener.name()));
   }

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.engine.Internal;
+
 /**
  * The former name of {@link LocalKafkaListener}.
  *
  * @deprecated use {@link LocalKafkaListener}
  * @hidden
  */
+@Internal
 @Deprecated
-@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public enum LocalKafkaDoor {
   TLS,
   MUTUAL_TLS,

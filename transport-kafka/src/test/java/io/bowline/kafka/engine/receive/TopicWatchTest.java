@@ -14,7 +14,6 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.junit.jupiter.api.Test;
 
-@SuppressWarnings("deprecation") // uses types that are deprecated only for users
 final class TopicWatchTest {
   private static final Uuid FIRST = Uuid.randomUuid();
   private static final Uuid SECOND = Uuid.randomUuid();

@@ -88,7 +88,6 @@ public final class Environment implements AutoCloseable {
   }
 
   /** The default transport, for Bowline's own producers and consumers. */
-  @SuppressWarnings("deprecation") // deprecated only for users
   public Connected connected() {
     return new Connected(transport, fixture.config(), opened -> {});
   }

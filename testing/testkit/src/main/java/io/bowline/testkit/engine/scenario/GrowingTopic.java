@@ -69,7 +69,6 @@ public final class GrowingTopic {
     return place.topic();
   }
 
-  @SuppressWarnings("deprecation") // deprecated only for users
   private Connected connected(Transport transport) {
     return new Connected(
             transport, env.connected().config(), opened -> env.atEnd(() -> close(opened)))
