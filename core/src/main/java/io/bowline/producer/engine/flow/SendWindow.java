@@ -4,6 +4,7 @@ package io.bowline.producer.engine.flow;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -11,8 +12,8 @@ import java.util.function.LongUnaryOperator;
 
 /**
  * Limits the sends without an outcome, by messages and by bytes of bodies. The last sixteenth is a
- * reserve for lanes that hold little, and a topic gets at most half of what is left of it: so lanes
- * that get no confirms leave room for the others.
+ * reserve for lanes that hold little. The first topic in it gets at most half of what is left, the
+ * second a third, and so on: so even dozens of topics that get no confirms leave room for others.
  *
  * <p>Both counts are one {@link Load}, so that entering and leaving need no lock while there is
  * room. Different threads enter and leave: each side has its own counter, and a thread that finds
@@ -45,6 +46,9 @@ public final class SendWindow {
    * says whether the window is closed. WAITING is the number of waiting threads.
    */
   private final AtomicLongArray counts = new AtomicLongArray(64);
+
+  /** How many topics hold a part of the reserve. */
+  private final AtomicInteger reservingTopics = new AtomicInteger();
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
@@ -138,8 +142,8 @@ public final class SendWindow {
         Entry entry = entry(held, share, size);
         if (entry.isIn() && counts.compareAndSet(HELD, held, held + load)) {
           share.held.add(load);
-          if (entry == Entry.RESERVED) {
-            share.reservedByTopic.addAndGet(load);
+          if (entry == Entry.RESERVED && share.reservedByTopic.getAndAdd(load) == 0) {
+            reservingTopics.incrementAndGet();
           }
           return entry;
         }
@@ -177,13 +181,14 @@ public final class SendWindow {
   }
 
   /** Decides for one unit: messages or bytes. */
-  private static boolean mayReserve(
+  private boolean mayReserve(
       WindowShare share, LongUnaryOperator unit, long most, long held, int size) {
     long free = most - unit.applyAsLong(held);
     long wanted = unit.applyAsLong(Load.of(size));
     long ofTopic = unit.applyAsLong(share.reservedByTopic.get());
     return unit.applyAsLong(share.held.get()) <= Math.min(most / share.lanes, free) / 2
-        && (ofTopic == 0 || ofTopic + wanted <= free - wanted);
+        && (ofTopic == 0
+            || ofTopic + wanted <= (free - wanted) / Math.max(1, reservingTopics.get()));
   }
 
   /** Enters, and waits at most this long for room. */
@@ -215,8 +220,8 @@ public final class SendWindow {
   public void leave(WindowShare share, int size, boolean reserved) {
     long load = Load.of(size);
     share.held.subtract(load);
-    if (reserved) {
-      share.reservedByTopic.addAndGet(-load);
+    if (reserved && share.reservedByTopic.addAndGet(-load) == 0) {
+      reservingTopics.decrementAndGet();
     }
     counts.addAndGet(GONE, load);
     if (counts.get(WAITING) > 0) {

@@ -155,11 +155,29 @@ class SendWindowTest {
   }
 
   @Test
-  void eachFurtherTopicGetsHalfOfWhatIsLeftOfTheReserve() {
+  void eachFurtherTopicGetsASmallerPartOfWhatIsLeftOfTheReserve() {
     SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
-    for (long expected : List.of(9_375L, 312L, 156L, 78L)) {
+    for (long expected : List.of(9_375L, 312L, 104L, 52L)) {
       assertEquals(expected, fill(usual, 1, topicOf(16)));
     }
+  }
+
+  @Test
+  void fortyTopicsWithoutConfirmsLeaveRoomForAnother() {
+    SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
+    for (int i = 0; i < 40; i++) {
+      fill(usual, 1, topicOf(8));
+    }
+    assertEquals(Entry.RESERVED, usual.tryEnter(lane, 1));
+  }
+
+  @Test
+  void aTopicThatHasLeftTheReserveNoLongerReducesThePartOfOthers() {
+    SendWindow usual = new SendWindow(new Window(10_000, 16 << 20));
+    fill(usual, 1, topicOf(16));
+    assertEquals(Entry.RESERVED, usual.tryEnter(lane, 1));
+    usual.leave(lane, 1, true);
+    assertEquals(312, fill(usual, 1, topicOf(16)));
   }
 
   @Test
