@@ -1,20 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.bowline.kafka.engine.audit.TopicFindings;
 import io.bowline.testkit.BrokerFault;
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.OutageConformance;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.ServerFixture;
 import io.bowline.testkit.engine.servers.GivenServer;
 import io.bowline.testkit.servers.LocalKafkaCluster;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.Transport;
+import io.bowline.transport.Transports;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
@@ -22,6 +34,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * An outage stays local on a real Kafka. No partition of a single broker can fail alone, so this is
@@ -61,6 +75,55 @@ final class KafkaOutageIT extends OutageConformance {
         return 1_100_000;
       }
     };
+  }
+
+  /** Each lane of the failing topics keeps a batch in the client; large ones would fill it. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "?batch.size=16384"})
+  void runsOfAHealthyTopicPassManyFailingTopicsWithAndWithoutLargeBatches(String batches) {
+    List<String> failing = Stream.generate(() -> ledByNode1(8, 3)).limit(12).toList();
+    String healthy = ledByNode1(4, 2);
+    try (Transport transport =
+        Transports.open(
+            Patience.config(cluster.address() + batches).confirmTimeout(Patience.limit()))) {
+      List<CompletableFuture<Receipt>> stuck = new ArrayList<>();
+      try {
+        failing.forEach(topic -> stuck.addAll(sendRuns(transport, topic, 1)));
+        sendRuns(transport, healthy, 500).forEach(CompletableFuture::join);
+        assertEquals(List.of(), stuck.stream().filter(CompletableFuture::isDone).toList());
+      } finally {
+        failing.forEach(topic -> kafka.set(topic, TopicFindings.MIN_IN_SYNC, "1"));
+      }
+      stuck.forEach(CompletableFuture::join);
+    } finally {
+      PlainKafka.get(kafka.admin.deleteTopics(failing).all());
+    }
+  }
+
+  /** Creates a topic that stores nothing without this follower. */
+  private String ledByNode1(int lanes, int follower) {
+    Map<Integer, List<Integer>> replicas = new HashMap<>();
+    IntStream.range(0, lanes).forEach(lane -> replicas.put(lane, List.of(1, follower)));
+    NewTopic topic =
+        new NewTopic(PlainKafka.name(), replicas).configs(Map.of(TopicFindings.MIN_IN_SYNC, "2"));
+    PlainKafka.get(kafka.admin.createTopics(List.of(topic)).all());
+    return topic.name();
+  }
+
+  /** Sends a run of this length to each lane, as an outbox relay does. */
+  private static List<CompletableFuture<Receipt>> sendRuns(
+      Transport transport, String topic, int length) {
+    PlainKafka.await(() -> transport.admin().topics().contains(topic));
+    List<CompletableFuture<Receipt>> sends = new ArrayList<>();
+    for (int lane = 0; lane < transport.lanes(topic); lane++) {
+      transport.prepareRuns(topic, lane);
+      for (int i = 0; i < length; i++) {
+        InRun send = new InRun();
+        transport.handOver(PlainKafka.message(topic, lane, "k", "m" + i), send);
+        sends.add(send.result);
+      }
+    }
+    return sends;
   }
 
   private List<Integer> listedNodes() {

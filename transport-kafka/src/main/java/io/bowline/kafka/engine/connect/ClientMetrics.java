@@ -136,11 +136,11 @@ public final class ClientMetrics {
         .anyMatch(one -> FAILED_LOGINS.contains(one.getKey().name()) && read(one.getValue()) > 0);
   }
 
-  /** Whether a quarter of the buffer is free; true if unknown. */
-  public boolean hasRoom() {
+  /** Whether this part of the buffer is free; true if unknown. */
+  public boolean hasRoom(double part) {
     double free = read(available);
     double all = read(total);
-    return !(free < all / 4);
+    return !(free < all * part);
   }
 
   private static double read(@Nullable Metric metric) {

@@ -187,7 +187,7 @@ final class KafkaLane {
     boolean mayFollow =
         known
             && !limits.mayRefuse(message)
-            && (credit > size(message) || (!silent && instance.metrics().hasRoom()));
+            && (credit > size(message) || (!silent && instance.hasRoom()));
     return mayFollow || isDrained();
   }
 

@@ -57,6 +57,9 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
 
   private static final long AWAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
+  /** A buffer of which this part is free is not full. Lanes without answers leave it to others. */
+  private static final double RESERVE = 0.25;
+
   /** For how many confirm timeouts the client may keep messages whose sends have ended. */
   static final int MOST_STALLED_TIMEOUTS = 10;
 
@@ -214,7 +217,8 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     long now = System.nanoTime();
     if (instance == null && !closed && retiring == null && now - reopenAt >= 0) {
       reopenAt = now + REOPEN_NANOS;
-      ProducerClient opened = new ProducerClient(opener.get(), this, clock);
+      double reserve = opener instanceof LargeBatches ? LargeBatches.RESERVE : RESERVE;
+      ProducerClient opened = new ProducerClient(opener.get(), reserve, this, clock);
       if (lastEnd != null) {
         opened.trouble();
         LOG.info("Opened a new Kafka producer for {} in place of the last one", config.address());
@@ -292,7 +296,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     if (instance == storing) {
       connection.stored();
     }
-    if (pressure.full() && storing.metrics().hasRoom()) {
+    if (pressure.full() && storing.metrics().hasRoom(RESERVE)) {
       pressure.over();
     }
     return !pressure.full();
@@ -314,7 +318,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
 
   private void check(ProducerClient current, long now) {
     current.metrics().update(now);
-    if (pressure.full() && current.metrics().hasRoom()) {
+    if (pressure.full() && current.metrics().hasRoom(RESERVE)) {
       pressure.over();
     }
     long timeout = config.confirmTimeout().toNanos();

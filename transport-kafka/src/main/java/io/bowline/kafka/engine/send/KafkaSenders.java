@@ -19,9 +19,6 @@ import java.util.function.Predicate;
  * opens its producer only when it is used. Thread-safe.
  */
 public final class KafkaSenders implements AutoCloseable {
-  /** With five batches in flight and one open, they take three quarters of the client's buffer. */
-  static final int MOST_LARGE_LANES = 32;
-
   private final KafkaSender usual;
   private final KafkaSender large;
   private final RunSenders runs;
@@ -30,7 +27,7 @@ public final class KafkaSenders implements AutoCloseable {
   /** For each topic, how many of its first lanes have large batches. */
   private final Map<String, Integer> largeLanes = new ConcurrentHashMap<>();
 
-  private int spareLanes = MOST_LARGE_LANES;
+  private int spareLanes = LargeBatches.MOST_LANES;
 
   /**
    * Creates both senders, which report to the same events.

@@ -10,9 +10,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Opens the producers of one sender with large batches, until those have proved too large for a
- * topic or for the link. Thread-safe.
+ * topic or for the link.
+ *
+ * <p>A batch takes its full size of the client's buffer, however little it holds. So a sender has
+ * at most {@link #MOST_LANES} lanes, of all topics together, and its buffer has a reserve for what
+ * these can take while they get no answers: six batches of 128 KiB each, or two of 384 KiB with one
+ * request in flight. Thread-safe.
  */
 final class LargeBatches implements Supplier<Producer<byte[], byte[]>> {
+  static final int MOST_LANES = 32;
+
+  /** The part of the buffer in which a lane may only begin a batch if it has none. */
+  static final double RESERVE = 0.5;
+
+  private static final long BUFFER_BYTES = 48L << 20;
+
   private final int bytes;
   private final Supplier<Map<String, Object>> settings;
   private final Function<Map<String, Object>, Producer<byte[], byte[]>> clients;
@@ -34,6 +46,7 @@ final class LargeBatches implements Supplier<Producer<byte[], byte[]>> {
   @Override
   public synchronized Producer<byte[], byte[]> get() {
     Map<String, Object> chosen = settings.get();
+    chosen.put("buffer.memory", BUFFER_BYTES);
     givenUp |= wereSplit();
     if (givenUp) {
       return clients.apply(chosen);

@@ -39,6 +39,10 @@ final class ProducerClient {
   static final long MOST_WAITING_BYTES = 32L << 20;
 
   private final Producer<byte[], byte[]> producer;
+
+  /** The part of the client's buffer that is left to lanes that have nothing in it. */
+  private final double reserve;
+
   private final Listener listener;
   private final ClientMetrics metrics;
   private final Map<String, KafkaLane[]> lanes = new ConcurrentHashMap<>();
@@ -84,7 +88,9 @@ final class ProducerClient {
     boolean isOver(ProducerClient instance);
   }
 
-  ProducerClient(Producer<byte[], byte[]> producer, Listener listener, LongSupplier clock) {
+  ProducerClient(
+      Producer<byte[], byte[]> producer, double reserve, Listener listener, LongSupplier clock) {
+    this.reserve = reserve;
     this.producer = producer;
     this.listener = listener;
     this.clock = clock;
@@ -113,6 +119,11 @@ final class ProducerClient {
 
   ClientMetrics metrics() {
     return metrics;
+  }
+
+  /** Whether the client's buffer has room besides its reserve. */
+  boolean hasRoom() {
+    return metrics.hasRoom(reserve);
   }
 
   /**

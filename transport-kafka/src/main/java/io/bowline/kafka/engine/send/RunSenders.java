@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The senders of an outbox relay's runs. Each serves one broker, with one request in flight. So no
@@ -20,11 +22,10 @@ import org.jspecify.annotations.Nullable;
  * that sender has a request in flight to each of the two. Thread-safe.
  */
 public final class RunSenders {
+  private static final Logger LOG = LoggerFactory.getLogger(RunSenders.class);
+
   /** Further brokers share the senders of the first 16, since each sender has threads. */
   static final int MOST_BROKERS = 16;
-
-  /** An offline topic with a large batch in so many lanes leaves most of the buffer to others. */
-  static final int MOST_LARGE_LANES = 32;
 
   static final int UNKNOWN_BROKER = -1;
 
@@ -45,6 +46,10 @@ public final class RunSenders {
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
   private final Map<Kind, KafkaSender> senders = new HashMap<>();
   private final List<Integer> brokers = new ArrayList<>();
+
+  /** For each broker, how many lanes have asked for large batches. They share one buffer. */
+  private final int[] largeLanes = new int[MOST_BROKERS];
+
   private boolean closed;
 
   /**
@@ -86,10 +91,23 @@ public final class RunSenders {
     if (!brokers.contains(broker)) {
       brokers.add(broker);
     }
-    Kind kind =
-        new Kind(
-            brokers.indexOf(broker) % MOST_BROKERS, large && topic.lanes.size() < MOST_LARGE_LANES);
-    return topic.lanes.computeIfAbsent(lane, first -> senders.computeIfAbsent(kind, this::create));
+    int index = brokers.indexOf(broker) % MOST_BROKERS;
+    return topic.lanes.computeIfAbsent(
+        lane,
+        first -> senders.computeIfAbsent(new Kind(index, large && addLarge(index)), this::create));
+  }
+
+  /** Counts a lane; returns whether the broker's sender with large batches has room for it. */
+  private boolean addLarge(int index) {
+    int before = largeLanes[index]++;
+    if (before == LargeBatches.MOST_LANES) {
+      LOG.info(
+          "{} partitions of one Kafka broker have large batches for outbox backlogs. Further ones"
+              + " move only 16 KiB per partition and round trip. For more, set batch.size and"
+              + " buffer.memory in the address",
+          before);
+    }
+    return before < LargeBatches.MOST_LANES;
   }
 
   private KafkaSender create(Kind kind) {

@@ -5,16 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.kafka.InRun;
 import io.bowline.kafka.ScriptedProducer;
 import io.bowline.kafka.engine.connect.LoginWatch;
 import io.bowline.kafka.engine.connect.SafeSettings;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.Outgoing;
-import io.bowline.transport.Receipt;
-import io.bowline.transport.SendCallback;
 import io.bowline.transport.TransportConfig;
-import io.bowline.transport.TransportException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,7 +86,7 @@ final class KafkaSendersTest {
   void onlyLanesThatFitTheBufferAndTheirTopicGetThem() {
     senders.warm("wide", 500);
     senders.warm("limited", 1);
-    senders.warm("orders", KafkaSenders.MOST_LARGE_LANES);
+    senders.warm("orders", LargeBatches.MOST_LANES);
     senders.warm("late", 1);
     assertEquals(
         List.of(USUAL, USUAL, LARGE, USUAL),
@@ -152,24 +152,51 @@ final class KafkaSendersTest {
     assertTrue(opened.keySet().stream().allMatch(ScriptedProducer::closed));
   }
 
+  @Test
+  void allTopicsOfABrokerShareItsLanesWithLargeBatches() {
+    List<Object> sizes = new ArrayList<>();
+    for (int i = 0; i < 40; i++) {
+      senders.warm("topic" + i, 2);
+      senders.prepareRuns("topic" + i, 0);
+      senders.prepareRuns("topic" + i, 0);
+      sizes.add(ofRun("topic" + i, 0).get(2));
+    }
+    assertEquals(Collections.nCopies(32, SafeSettings.RUN_BATCH_BYTES), sizes.subList(0, 32));
+    assertEquals(Collections.nCopies(8, USUAL), sizes.subList(32, 40));
+
+    senders.prepareRuns("topic39", 1); // on another broker
+    assertEquals(SafeSettings.RUN_BATCH_BYTES, ofRun("topic39", 1).get(2));
+  }
+
+  @Test
+  void halfOfTheBufferForLargeBatchesIsLeftToLanesThatHaveNothingInIt() {
+    senders.warm("orders", 2);
+    assertEquals(LARGE, batchSize("orders", 0));
+    ScriptedProducer producer = opened.keySet().iterator().next();
+    producer.roomInBuffer = 490;
+    for (int lane = 0; lane < 2; lane++) {
+      byte[] body = new byte[4_000];
+      body[0] = (byte) ('a' + lane);
+      Outgoing message = new Outgoing("m", "orders", lane, "k", Map.of(), body);
+      for (int i = 0; i < 100; i++) {
+        var unused = senders.of(message).send(message);
+      }
+    }
+    assertEquals("a".repeat(7) + "b", producer.sent().substring(1));
+
+    producer.roomInBuffer = 1_000;
+    SenderFixture.await(
+        () -> {
+          while (producer.completeNext()) {}
+          return producer.sent().length() == 201;
+        });
+  }
+
   private List<Object> ofRun(String topic, int lane) {
     senders.handOver(new Outgoing("m", topic, lane, "k", Map.of(), new byte[1]), new InRun());
     Map<String, Object> settings = confirmedBy();
     return Stream.of("client.id", "max.in.flight.requests.per.connection", "batch.size")
         .map(name -> settings.getOrDefault(name, USUAL))
         .toList();
-  }
-
-  private static final class InRun implements SendCallback {
-    @Override
-    public void confirmed(Receipt receipt) {}
-
-    @Override
-    public void failed(TransportException failure) {}
-
-    @Override
-    public boolean isInRun() {
-      return true;
-    }
   }
 }
