@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.receive;
 
+import io.bowline.engine.Durations;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.kafka.engine.connect.KafkaVerdicts;
 import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
@@ -473,6 +474,11 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     paused.park(fresh);
   }
 
+  /** These lanes were assigned while it closes, and are never read. */
+  void ignore(Set<Integer> fresh) {
+    paused.park(fresh);
+  }
+
   /** The assigned lanes. */
   Set<Integer> held() {
     return lanes.lanes();
@@ -480,13 +486,11 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   /** Commits what was accepted, whether or not the thread was interrupted. */
   void commitLast(Duration atMost) {
-    Uninterrupted.once(
-        () -> commits.commit(atMost),
-        e ->
-            LOG.warn(
-                "The last commit of {} failed; messages will be redelivered: {}",
-                who,
-                e.toString()));
+    Uninterrupted.once(() -> commits.commit(atMost), this::warnOfLastCommit);
+  }
+
+  private void warnOfLastCommit(RuntimeException e) {
+    LOG.warn("The last commit of {} failed; messages will be redelivered: {}", who, e.toString());
   }
 
   Duration patience() {
@@ -530,13 +534,12 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
     closed = true;
     watch.close();
-    long end = System.nanoTime() + patience.toNanos();
     boolean interrupted = Thread.interrupted();
     try {
-      commitLast(patience);
-      Duration left = Duration.ofNanos(Math.max(0, end - System.nanoTime()));
-      rebalances.closeBy(end);
-      closeClient(left);
+      rebalances.leave();
+      Uninterrupted.once(this::commitAfterRebalance, this::warnOfLastCommit);
+      drop(held());
+      closeClient(rebalances.patience());
     } catch (RuntimeException e) {
       interrupted |= e instanceof InterruptException;
       LOG.warn("The consumer of {} failed to close: {}", who, e.toString());
@@ -545,6 +548,26 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
+    }
+  }
+
+  /** Kafka takes no commit during a rebalance, and the client's close does not complete one. */
+  private void commitAfterRebalance() {
+    commits.commit(rebalances.patience());
+    while (commits.awaitsRebalance()) {
+      paused.update(lane -> true, lane -> true);
+      consumer.poll(Duration.ofNanos(WAITING_POLL_NANOS));
+      Duration left = rebalances.patience();
+      if (left.isZero() && !lanes.committable().isEmpty()) {
+        LOG.warn(
+            "The last commit of {} failed, since a rebalance of the group did not end within the"
+                + " connect timeout of {}; messages will be redelivered. A rebalance waits for"
+                + " members that have crashed, or whose handlers are still running",
+            who,
+            Durations.words(patience));
+        return;
+      }
+      commits.commit(left);
     }
   }
 

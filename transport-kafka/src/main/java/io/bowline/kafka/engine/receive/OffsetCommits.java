@@ -50,6 +50,7 @@ final class OffsetCommits {
   private long due = System.nanoTime();
   private boolean inTrouble;
   private boolean inFlight;
+  private boolean refused;
 
   /** Whether there may be progress that no commit has carried. */
   private boolean behind;
@@ -146,6 +147,7 @@ final class OffsetCommits {
 
   /** Commits the offsets that are not known to be committed, and waits at most this long. */
   void commit(Duration atMost) {
+    refused = false;
     Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committable();
     if (offsets.isEmpty()) {
       return;
@@ -156,16 +158,27 @@ final class OffsetCommits {
       committed.run();
       inTrouble = false;
     } catch (RuntimeException e) {
+      refused = isOfRebalance(e);
       failed(e);
       throwIfFatal();
     }
+  }
+
+  /** Whether the last {@link #commit} failed for a rebalance, which only a poll can complete. */
+  boolean awaitsRebalance() {
+    return refused;
+  }
+
+  /** With {@code group.protocol=consumer}, the second one stands for an outdated member epoch. */
+  private static boolean isOfRebalance(RuntimeException e) {
+    return e instanceof RebalanceInProgressException || e instanceof CommitFailedException;
   }
 
   private void failed(RuntimeException e) {
     if (e instanceof InterruptException) {
       // Its constructor has set the interrupt flag. Repeating the commit does no harm.
       LOG.debug("A commit was interrupted: {}", who);
-    } else if (e instanceof RebalanceInProgressException || e instanceof CommitFailedException) {
+    } else if (isOfRebalance(e)) {
       // The next poll takes part in the rebalance, and shows whether we keep the lanes.
       LOG.debug("A commit must wait for a rebalance: {}", who, e);
     } else if (KafkaVerdicts.endsSubscription(e)) {

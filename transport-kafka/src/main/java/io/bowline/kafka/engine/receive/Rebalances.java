@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
  * its messages, and they are committed before the lanes are dropped. If partitions are lost, the
  * lanes are dropped first and nothing is committed, since another member may own them. Called on
  * the polling thread, from inside the client's poll or close.
+ *
+ * <p>A member that is leaving has given up its lanes before the client knows, and reports nothing
+ * more. It only takes part in rebalances to commit.
  */
 final class Rebalances implements ConsumerRebalanceListener {
   private static final Logger LOG = LoggerFactory.getLogger(Rebalances.class);
@@ -25,7 +28,8 @@ final class Rebalances implements ConsumerRebalanceListener {
   private final LaneListener listener;
   private final String who;
   private boolean running;
-  private long closeBy = Long.MAX_VALUE;
+  private boolean leaving;
+  private long leaveBy;
 
   Rebalances(KafkaSubscription subscription, LaneListener listener, String who) {
     this.subscription = subscription;
@@ -38,14 +42,24 @@ final class Rebalances implements ConsumerRebalanceListener {
     return running;
   }
 
-  /** The subscription is closing, and has until this time. */
-  void closeBy(long nanoTime) {
-    closeBy = nanoTime;
+  /** The subscription is closing: lets the caller settle its messages, and starts the timeout. */
+  void leave() {
+    Set<Integer> lanes = new TreeSet<>(subscription.held());
+    if (!lanes.isEmpty()) {
+      report(() -> listener.revoking(lanes));
+    }
+    leaving = true;
+    leaveBy = System.nanoTime() + subscription.patience().toNanos();
   }
 
   @Override
   public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
     Set<Integer> lanes = lanes(partitions);
+    if (leaving) {
+      subscription.ignore(lanes);
+      subscription.commitLast(patience()); // the same poll may begin the next round
+      return;
+    }
     subscription.take(lanes);
     if (!lanes.isEmpty()) {
       report(() -> listener.assigned(lanes));
@@ -93,14 +107,17 @@ final class Rebalances implements ConsumerRebalanceListener {
     report(() -> listener.missed(loss));
   }
 
-  private Duration patience() {
-    if (closeBy == Long.MAX_VALUE) {
-      return subscription.patience();
-    }
-    return Duration.ofNanos(Math.max(0, closeBy - System.nanoTime()));
+  /** The longest wait for the broker: what is left of the timeout if the member is leaving. */
+  Duration patience() {
+    return leaving
+        ? Duration.ofNanos(Math.max(0, leaveBy - System.nanoTime()))
+        : subscription.patience();
   }
 
   private void report(Runnable event) {
+    if (leaving) {
+      return;
+    }
     running = true;
     try {
       event.run();

@@ -353,6 +353,57 @@ final class KafkaSubscriptionTest {
   }
 
   @Test
+  void closingWaitsForARebalanceAndCommitsWhatWasAcceptedWhileRevoking() {
+    store(LANE_0, 0, 2);
+    List<Delivery> two = subscription.poll(10, PATIENCE);
+    subscription.accept(two.get(0));
+    lanes.whileRevoking = () -> subscription.accept(two.get(1));
+    lanes.heard.clear();
+    consumer.commitFailures.add(new RebalanceInProgressException());
+    consumer.commitFailures.add(new CommitFailedException()); // as for a stale member epoch
+    subscription.close();
+    assertEquals(offset(LANE_0, 2), consumer.lastCommit);
+    assertEquals(List.of("revoking [0, 1]"), lanes.heard);
+  }
+
+  /** The client may go from one round of a rebalance to the next within one poll. */
+  @Test
+  void closingCommitsBetweenTwoRoundsOfARebalanceAndTakesNoNewLane() {
+    store(LANE_0, 0, 1);
+    subscription.accept(subscription.poll(10, PATIENCE).get(0));
+    lanes.heard.clear();
+    consumer.rebalancing = true;
+    consumer.schedulePollTask(
+        () -> {
+          consumer.rebalancing = false;
+          consumer.rebalance(List.of(LANE_0, LANE_1, new TopicPartition("orders", 2)));
+          consumer.rebalancing = true;
+        });
+    subscription.close();
+    assertEquals(offset(LANE_0, 1), consumer.lastCommit);
+    assertEquals(List.of("revoking [0, 1]"), lanes.heard);
+  }
+
+  @Test
+  void closingCommitsNothingOfALaneThatIsLostMeanwhile() {
+    store(LANE_0, 0, 1);
+    subscription.accept(subscription.poll(10, PATIENCE).get(0));
+    consumer.commitFailures.add(new CommitFailedException());
+    consumer.schedulePollTask(() -> consumer.lose(LANE_0));
+    subscription.close();
+    assertEquals(Map.of(), consumer.lastCommit);
+  }
+
+  @Test
+  void closingEndsAlthoughARebalanceDoesNot() {
+    store(LANE_0, 0, 1);
+    subscription.accept(subscription.poll(10, PATIENCE).get(0));
+    consumer.rebalancing = true;
+    subscription.close();
+    assertTrue(consumer.closed());
+  }
+
+  @Test
   void aFailedPeriodicCommitIsRepeatedWithoutFurtherMessages() {
     store(LANE_0, 0, 1);
     subscription.accept(subscription.poll(1, PATIENCE).get(0));

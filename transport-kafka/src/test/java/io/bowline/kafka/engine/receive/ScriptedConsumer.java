@@ -13,6 +13,7 @@ import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.jspecify.annotations.Nullable;
 
 /** Kafka's own stand-in for a consumer, which also fails commits and loses lanes. */
@@ -20,6 +21,9 @@ final class ScriptedConsumer extends MockConsumer<byte[], byte[]> {
   final Deque<RuntimeException> commitFailures = new ArrayDeque<>();
   Map<TopicPartition, OffsetAndMetadata> lastCommit = Map.of();
   int commits;
+
+  /** Whether synchronous commits are refused, as while the client waits to join. */
+  boolean rebalancing;
 
   /** Whether asynchronous commits are answered at once. */
   boolean answers = true;
@@ -39,6 +43,9 @@ final class ScriptedConsumer extends MockConsumer<byte[], byte[]> {
 
   @Override
   public void commitSync(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
+    if (rebalancing) {
+      throw new RebalanceInProgressException();
+    }
     RuntimeException failure = commitFailures.poll();
     if (failure != null) {
       throw failure;
