@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.bowline.testkit.engine.scenario.HandlerLog;
+import io.bowline.testkit.engine.scenario.RollingDeployment;
+import io.bowline.testkit.servers.BrokerServer.Proxied;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests a rolling deployment: the three members of a group are replaced one after another, under
+ * traffic, and a round trip of 20 ms away from the broker. No message may be lost or out of order,
+ * and none may be repeated that the broker could have been told of. It needs {@link
+ * BrokerFixture#proxied}, and prints its counts.
+ */
+public abstract class DeploymentConformance extends Conformance {
+  private static final Duration ROUND_TRIP = Duration.ofMillis(20);
+
+  /** For subclasses. */
+  protected DeploymentConformance() {}
+
+  /**
+   * Whether the broker keeps only one position for each lane, which is a number. It then has to
+   * repeat the messages that were handled ahead of an unfinished one. False by default: no message
+   * may be repeated.
+   */
+  protected boolean keepsOnePositionPerLane() {
+    return false;
+  }
+
+  @Test
+  @Tag("long")
+  final void membersThatCloseInAStableGroupHandOverCleanly() {
+    check("in a stable group", RollingDeployment::replaceOldestInStableGroup);
+  }
+
+  @Test
+  final void membersThatCloseDuringARebalanceHandOverCleanly() {
+    check("during a rebalance", RollingDeployment::replaceOldestDuringRebalance);
+  }
+
+  private void check(String when, Consumer<RollingDeployment> replacement) {
+    Optional<Proxied> proxied = fixture().proxied();
+    assumeTrue(proxied.isPresent(), "this broker has no proxy");
+    Proxied link = proxied.orElseThrow();
+    env().atEnd(link.proxy()::forward);
+    link.proxy().latency(ROUND_TRIP.dividedBy(2));
+
+    RollingDeployment deployment = new RollingDeployment(env(), fixture().config(), link.address());
+    deployment.start();
+    for (int i = 0; i < RollingDeployment.MEMBERS; i++) {
+      replacement.accept(deployment);
+    }
+    HandlerLog log = deployment.finish();
+
+    System.out.printf("[bowline] members closed %s: %s%n", when, log);
+    assertEquals(List.of(), log.outOfOrder(), "out of order");
+    assertEquals(
+        List.of(),
+        keepsOnePositionPerLane() ? log.repeatedAfterAllOlderOnes() : log.repeated(),
+        "repeated, although their acknowledgements could have reached the broker");
+  }
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka;
+
+import io.bowline.testkit.BrokerFixture;
+import io.bowline.testkit.DeploymentConformance;
+import io.bowline.transport.TransportConfig;
+import java.util.Map;
+
+/** A rolling deployment on Kafka. */
+class KafkaDeploymentIT extends DeploymentConformance {
+  /** Each round of a rebalance lasts until the next heartbeat, by default 3 s. */
+  Map<String, String> properties() {
+    return Map.of("heartbeat.interval.ms", "500");
+  }
+
+  @Override
+  protected BrokerFixture broker() {
+    return new KafkaFixture() {
+      @Override
+      public TransportConfig config() {
+        return super.config().properties(properties());
+      }
+    };
+  }
+
+  @Override
+  protected boolean keepsOnePositionPerLane() {
+    return true;
+  }
+}
