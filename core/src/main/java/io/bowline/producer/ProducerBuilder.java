@@ -65,6 +65,30 @@ public final class ProducerBuilder {
     this.source = Names.required("source", source);
   }
 
+  /**
+   * A builder with the same settings, whose changes do not affect this one.
+   *
+   * @hidden for the outbox relay
+   */
+  @Internal
+  public ProducerBuilder copy() {
+    ProducerBuilder copy = new ProducerBuilder(broker, source);
+    copy.ids = ids;
+    copy.retry = retry;
+    copy.deadline = deadline;
+    copy.deadlineFixed = deadlineFixed;
+    copy.maxBlock = maxBlock;
+    copy.window = window;
+    copy.order = order;
+    copy.orderPerLane = orderPerLane;
+    copy.watermarks = watermarks;
+    copy.epochs = epochs;
+    copy.sent = sent;
+    copy.sequences = sequences;
+    copy.interceptors = interceptors;
+    return copy;
+  }
+
   /** The stable name of the producer. */
   public String source() {
     return source;

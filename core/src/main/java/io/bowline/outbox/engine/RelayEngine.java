@@ -137,7 +137,7 @@ public final class RelayEngine {
   /** Opens the producer and starts the threads. */
   public static RelayEngine start(RelaySettings settings) {
     RowNumbers numbers = new RowNumbers();
-    ProducerBuilder producer = settings.producer();
+    ProducerBuilder producer = settings.producer().copy(); // the caller may use its own again
     producer.order(Order.STRICT).retry(settings.retry()).deadline(NO_DEADLINE);
     ProducerBuilder ready = settings.store().numbered() ? producer.keySequences(numbers) : producer;
     RelayEngine engine = new RelayEngine(settings, ready.open(), numbers);
