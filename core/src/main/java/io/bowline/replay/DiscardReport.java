@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param comesAgain how many may still be there, because their removal was not confirmed
  * @param complete whether all dead letters were seen, by the broker's own count or positions
  * @param end why it ended
- * @param trouble the failure that ended it, or why its end is not certain; otherwise null
+ * @param trouble the failure that ended it, why its end is not certain, or why the removed letters
+ *     may return later; otherwise null
  * @param losses dead letters that the broker has removed: see {@link ReplayReport#losses}
  */
 public record DiscardReport(

@@ -40,6 +40,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.ExpiringPositions;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -270,6 +271,9 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   @Override
   public <C> Optional<C> capability(Class<C> type) {
+    if (type == ExpiringPositions.class) {
+      return Optional.of(type.cast(admin));
+    }
     return type == Growable.class
         ? admin.growable().map(type::cast)
         : Transport.super.capability(type);

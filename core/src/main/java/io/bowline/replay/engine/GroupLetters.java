@@ -2,6 +2,7 @@
 package io.bowline.replay.engine;
 
 import io.bowline.engine.ChangeLog;
+import io.bowline.engine.Durations;
 import io.bowline.message.Received;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.DiscardReport;
@@ -12,10 +13,14 @@ import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.ExpiringPositions;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** One request on the dead letters of a group: chooses its passes. Confined to one thread. */
 public final class GroupLetters {
@@ -27,6 +32,9 @@ public final class GroupLetters {
   private final Consumer<ReplayProgress> progress;
   private final RunTime time;
   private final LetterScan scan;
+
+  /** Why the letters that were settled may return; null if they cannot. */
+  private @Nullable String unrecorded;
 
   public GroupLetters(
       Connected broker,
@@ -86,17 +94,20 @@ public final class GroupLetters {
   public ReplayReport replay(String who, Consumer<Entry> results) {
     ReplayTally tally = new ReplayTally(selection, results);
     Ending ending = logged(who, tally);
-    List<String> warnings =
-        selection.change().onlyToGroup()
-            ? List.of()
-            : OtherGroups.warn(broker.transport().admin(), tally.topics(), selection.group());
+    List<String> warnings = new ArrayList<>();
+    if (!selection.change().onlyToGroup()) {
+      warnings.addAll(
+          OtherGroups.warn(broker.transport().admin(), tally.topics(), selection.group()));
+    }
+    Optional.ofNullable(unrecorded).ifPresent(warnings::add);
     return tally.replayReport(limits.dryRun(), ending, warnings);
   }
 
   /** Discards, or reports what that would do. */
   public DiscardReport discard(String who, Consumer<String> ids) {
     ReplayTally tally = new ReplayTally(selection, entry -> ids.accept(entry.id()));
-    return tally.discardReport(limits.dryRun(), logged(who, tally));
+    Ending ending = logged(who, tally);
+    return tally.discardReport(limits.dryRun(), ending, unrecorded);
   }
 
   private Ending logged(String who, ReplayTally tally) {
@@ -106,7 +117,7 @@ public final class GroupLetters {
     record(who, "started");
     Ending ending;
     try {
-      ending = change(tally);
+      ending = change(tally, true);
     } catch (RuntimeException failed) {
       record(who, "failed");
       throw failed;
@@ -136,9 +147,13 @@ public final class GroupLetters {
     return unknown == null ? ending : ending.failed(unknown);
   }
 
-  private Ending change(ReplayTally tally) {
+  /**
+   * @param mayRestore whether a position that the broker has forgotten is restored first. The
+   *     search is then repeated, since it has counted letters that are settled
+   */
+  private Ending change(ReplayTally tally, boolean mayRestore) {
     int lanes = broker.transport().lanes(selection.topic());
-    Marks marks = new Marks(selection);
+    Marks marks = new Marks(selection, broker.transport());
     Survey survey = new Survey(selection, marks);
     Optional<Ending> searched =
         scan.search(
@@ -154,7 +169,27 @@ public final class GroupLetters {
       return writeBack(new ReplayRun.Start(lanes, scan.count(), marks, false), tally);
     }
     Ending found = searched.get();
-    if (!found.isComplete() || (survey.isEmpty() && found.losses().isEmpty())) {
+    if (!found.isComplete()) {
+      return found;
+    }
+    Optional<PositionMarks> position =
+        broker
+            .transport()
+            .capability(ExpiringPositions.class)
+            .map(expiring -> new PositionMarks(broker, expiring, selection, marks));
+    if (mayRestore && position.filter(PositionMarks::restore).isPresent()) {
+      found.losses().forEach(tally::missed);
+      return change(tally, false);
+    }
+    Ending ending = changeFound(found, survey, lanes, marks, tally);
+    Duration left = Durations.min(time.left(), limits.arrivalTimeout());
+    unrecorded = position.flatMap(marked -> marked.record(left)).orElse(null);
+    return ending;
+  }
+
+  private Ending changeFound(
+      Ending found, Survey survey, int lanes, Marks marks, ReplayTally tally) {
+    if (survey.isEmpty() && found.losses().isEmpty()) {
       return found;
     }
     found.losses().forEach(tally::missed);

@@ -71,7 +71,7 @@ final class LetterScan {
 
   /** Passes the letters of all groups to a visitor, as long as it returns true. */
   Ending read(Predicate<Received> visitor) {
-    Marks marks = new Marks(selection);
+    Marks marks = new Marks(selection, transport);
     return search(marks::note)
         .map(searched -> readAfter(searched, marks, visitor))
         .orElseGet(() -> readAsMember(marks, visitor));
@@ -84,14 +84,14 @@ final class LetterScan {
    * @param revoke undoes all visits, since some may have been of settled letters
    */
   Ending readRevocably(Predicate<Received> visitor, Runnable revoke) {
-    Marks marks = new Marks(selection);
+    Marks marks = new Marks(selection, transport);
     Predicate<Delivery> letters = letters(marks, visitor);
     AtomicBoolean wanted = new AtomicBoolean(true);
     Optional<Ending> searched =
         search(
             record -> {
               marks.note(record);
-              if (marks.size() == 0 && wanted.get() && !letters.test(record)) {
+              if (!marks.hidesAny() && wanted.get() && !letters.test(record)) {
                 wanted.set(false);
               }
             });
@@ -99,7 +99,8 @@ final class LetterScan {
       return readAsMember(marks, visitor);
     }
     Ending first = searched.get();
-    if (first.isComplete() && marks.size() == 0) {
+    sawGroup |= !marks.isEmpty();
+    if (first.isComplete() && !marks.hidesAny()) {
       return wanted.get() ? first : new Ending(End.LIMIT, null, null, first.losses());
     }
     revoke.run();
@@ -122,7 +123,7 @@ final class LetterScan {
 
   /** The second pass, after a {@link #search} has found the marks. */
   Ending read(Marks marks, Step step, Predicate<Received> visitor) {
-    sawGroup |= marks.size() > 0;
+    sawGroup |= !marks.isEmpty();
     BacklogCursor cursor =
         browse()
             .orElseThrow(

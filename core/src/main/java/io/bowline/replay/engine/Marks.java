@@ -8,21 +8,30 @@ import io.bowline.message.Received;
 import io.bowline.message.Watermark;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.Transport;
+import io.bowline.transport.engine.ExpiringPositions;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dead letters of a group that were replayed or discarded where they are. A broker with one
  * position for each lane cannot remove a letter from its middle, so a small record, the mark, is
- * appended for it. Pure.
+ * appended for it. Confined to one thread.
  *
  * <p>A mark is in the lane of its letter and after it. So neither the group's position nor
  * retention removes it first, and a lost mark shows a letter again, but never hides another. It has
  * the form of a watermark, which consumers skip, and names a group that does not exist, so that
  * released versions do not list or replay it.
+ *
+ * <p>A {@linkplain PositionMarks position mark} settles all letters of its lane before a position.
  */
 final class Marks {
   /** A run adds no marks beyond this number: it writes the letters back, which removes all. */
@@ -32,56 +41,113 @@ final class Marks {
   private static final int MAX_READ = 5 * MAX_WRITTEN;
 
   private static final String HEADER = DeadLetterHeaders.PREFIX + "settled";
+  private static final String POSITION_HEADER = HEADER + "-before";
+  private static final Pattern POSITION = Pattern.compile("([0-9]{1,18}) (.+)");
   private static final int MAX_ID = 100;
 
   private final String topic;
   private final String source;
   private final Set<String> settled = new HashSet<>();
 
-  Marks(Selection selection) {
+  /** Null if the broker keeps positions for good, so that there are no position marks. */
+  private final @Nullable ExpiringPositions expiring;
+
+  /** By lane: the highest position mark, and the position of the first record that was noted. */
+  private final Map<Integer, Long> settledBefore = new HashMap<>();
+
+  private final Map<Integer, Long> first = new HashMap<>();
+  private @Nullable String logId;
+
+  Marks(Selection selection, Transport transport) {
+    this.expiring = transport.capability(ExpiringPositions.class).orElse(null);
     this.topic = selection.topic();
     this.source = selection.group() + ".settled";
   }
 
   /** Notes a record if it is a mark of this group. Decodes no headers of most letters. */
   void note(Delivery record) {
-    if (record.body().length == 0 && record.key() == null && settled.size() < MAX_READ) {
-      String letter = record.headers().get(HEADER);
-      if (letter != null && source.equals(record.headers().get(DeadLetterHeaders.GROUP))) {
-        settled.add(letter);
-      }
+    if (expiring != null && !first.containsKey(record.lane())) {
+      first.put(record.lane(), position(record.asReceived()));
+    }
+    if (record.body().length > 0
+        || record.key() != null
+        || !source.equals(record.headers().get(DeadLetterHeaders.GROUP))) {
+      return;
+    }
+    String letter = record.headers().get(HEADER);
+    if (letter != null && settled.size() < MAX_READ) {
+      settled.add(letter);
+    }
+    Matcher before = POSITION.matcher(record.headers().getOrDefault(POSITION_HEADER, ""));
+    if (expiring != null && before.matches() && before.group(2).equals(logId())) {
+      long position = Math.min(Long.parseLong(before.group(1)), position(record.asReceived()));
+      settledBefore.merge(record.lane(), position, Math::max);
     }
   }
 
+  private String logId() {
+    if (logId == null) {
+      logId = Objects.requireNonNull(expiring).logId(topic);
+    }
+    return logId;
+  }
+
+  /** Only for a broker whose positions expire. */
+  static long position(Received record) {
+    return Long.parseLong(record.origin().position());
+  }
+
+  /** How many single letters are marked. */
   int size() {
     return settled.size();
   }
 
+  /** Whether no mark of this group was noted. */
+  boolean isEmpty() {
+    return settled.isEmpty() && settledBefore.isEmpty();
+  }
+
+  /** Whether any of the noted records may be a settled letter. */
+  boolean hidesAny() {
+    return !settled.isEmpty() || (!settledBefore.isEmpty() && !forgottenPositions().isEmpty());
+  }
+
+  /** The position marks that are ahead of where the reading began, by lane. */
+  Map<Integer, Long> forgottenPositions() {
+    Map<Integer, Long> ahead = new HashMap<>(settledBefore);
+    ahead.entrySet().removeIf(mark -> mark.getValue() <= first.getOrDefault(mark.getKey(), 0L));
+    return ahead;
+  }
+
+  /** The highest position mark of a lane; 0 without one. */
+  long settledBefore(int lane) {
+    return settledBefore.getOrDefault(lane, 0L);
+  }
+
   /** Whether a record is a dead letter, of any group, that no noted mark has settled. */
   boolean isLetter(Received record) {
-    return !Watermark.is(record) && (settled.isEmpty() || !settled.contains(identity(record)));
+    return !Watermark.is(record)
+        && (settled.isEmpty() || !settled.contains(identity(record)))
+        && (settledBefore.isEmpty() || position(record) >= settledBefore(record.origin().lane()));
   }
 
   /** The mark of a letter. */
   Outgoing of(Received letter, Instant now) {
-    int lane = letter.origin().lane();
+    Received.Origin at = letter.origin();
+    return mark(at.lane(), at.position(), HEADER, identity(letter), now);
+  }
+
+  /** The mark of all letters of a lane before a position. */
+  Outgoing before(int lane, long position, Instant now) {
+    return mark(lane, "before-" + position, POSITION_HEADER, position + " " + logId(), now);
+  }
+
+  private Outgoing mark(int lane, String name, String header, String value, Instant now) {
     LaneNumber nothingSent = new LaneNumber(lane, 1, 0, List.of(), 0, LaneNumber.NOT_KNOWN);
     Watermark last = new Watermark(source, 1, nothingSent, now.toEpochMilli(), 1, true);
     Map<String, String> headers =
-        Map.of(
-            Watermark.HEADER,
-            last.text(),
-            DeadLetterHeaders.GROUP,
-            source,
-            HEADER,
-            identity(letter));
-    return new Outgoing(
-        source + "/" + lane + "/" + letter.origin().position(),
-        topic,
-        lane,
-        null,
-        headers,
-        new byte[0]);
+        Map.of(Watermark.HEADER, last.text(), DeadLetterHeaders.GROUP, source, header, value);
+    return new Outgoing(source + "/" + lane + "/" + name, topic, lane, null, headers, new byte[0]);
   }
 
   /** With the id, since a mirror of the topic has other messages at the same positions. */

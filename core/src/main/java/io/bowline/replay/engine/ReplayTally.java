@@ -122,7 +122,7 @@ final class ReplayTally {
     return selection.change().discards() ? count(Fate.REPLAYED) + " discarded" : counts.toString();
   }
 
-  DiscardReport discardReport(boolean dryRun, Ending ending) {
+  DiscardReport discardReport(boolean dryRun, Ending ending, @Nullable String warning) {
     ending.losses().forEach(this::missed);
     return new DiscardReport(
         dryRun,
@@ -131,7 +131,7 @@ final class ReplayTally {
         comesAgain,
         ending.isComplete(),
         ending.end(),
-        ending.troubleOrDoubt(),
+        ending.troubleOrDoubt() == null ? warning : ending.troubleOrDoubt(),
         losses);
   }
 

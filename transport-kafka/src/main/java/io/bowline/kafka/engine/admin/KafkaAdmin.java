@@ -8,6 +8,7 @@ import io.bowline.kafka.engine.connect.BatchedRequest.Pace;
 import io.bowline.kafka.engine.connect.KafkaAnswers;
 import io.bowline.kafka.engine.connect.Lookups;
 import io.bowline.kafka.engine.connect.SharedAdmin;
+import io.bowline.kafka.engine.receive.TopicWatch;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
@@ -19,6 +20,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.ExpiringPositions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -33,12 +35,14 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Requests to a cluster other than sending and receiving. Thread-safe. */
-public final class KafkaAdmin implements BrokerAdmin {
+public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   private final SharedAdmin admin;
   private final Lookups prompt;
 
@@ -190,6 +194,40 @@ public final class KafkaAdmin implements BrokerAdmin {
   public Optional<BacklogCursor> browse(String topic) {
     GroupBacklog question = new GroupBacklog(admin, prompt, topic, GroupBacklog.NO_GROUP, patience);
     return Optional.of(cursor(question.ranges(described(topic))));
+  }
+
+  @Override
+  public String logId(String topic) {
+    return TopicWatch.commit(
+        described(topic).topicId(),
+        KafkaAnswers.await(clusterId(), patience, "Looking up the cluster on Kafka"));
+  }
+
+  @Override
+  public BacklogCursor lastAcknowledged(String topic, String group, int most) {
+    GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);
+    List<KafkaCursor.Range> read =
+        question.ranges(described(topic)).ranges().stream().map(one -> one.before(most)).toList();
+    return cursor(new KafkaCursor.Unread(topic, read, List.of()));
+  }
+
+  @Override
+  public void advance(String topic, String group, Map<Integer, Long> positions) {
+    String metadata = logId(topic);
+    GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);
+    Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
+    for (KafkaCursor.Range range : question.ranges(described(topic)).ranges()) {
+      long position = positions.getOrDefault(range.partition().partition(), 0L);
+      if (position > range.from()) {
+        commits.put(range.partition(), new OffsetAndMetadata(position, metadata));
+      }
+    }
+    if (!commits.isEmpty()) {
+      KafkaAnswers.await(
+          admin.get().alterConsumerGroupOffsets(group, commits).all(),
+          patience,
+          "Moving group " + group + " forward in topic " + topic + " on Kafka");
+    }
   }
 
   private KafkaCursor cursor(KafkaCursor.Unread unread) {

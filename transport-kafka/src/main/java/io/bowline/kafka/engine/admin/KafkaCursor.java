@@ -39,7 +39,12 @@ final class KafkaCursor implements BacklogCursor {
    * @param from the first that the group has not read
    * @param end the offset after the last
    */
-  record Range(TopicPartition partition, long oldest, long from, long end) {}
+  record Range(TopicPartition partition, long oldest, long from, long end) {
+    /** The last offsets that the group has read. */
+    Range before(int most) {
+      return new Range(partition, oldest, Math.max(oldest, from - most), from);
+    }
+  }
 
   /** What a group has not read of each partition, and what it has lost. */
   record Unread(String topic, List<Range> ranges, List<Loss> losses) {}

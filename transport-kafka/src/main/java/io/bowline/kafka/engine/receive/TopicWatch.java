@@ -179,7 +179,8 @@ public final class TopicWatch {
     return commit(read, cluster);
   }
 
-  private static String commit(Uuid read, String cluster) {
+  /** The metadata of a commit for a topic of this id in this cluster. */
+  public static String commit(Uuid read, String cluster) {
     return COMMIT + read + "@" + cluster;
   }
 
