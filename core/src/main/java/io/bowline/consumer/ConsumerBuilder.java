@@ -22,6 +22,7 @@ import io.bowline.dedupe.Remembers;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.engine.OfOneGroup;
+import io.bowline.engine.SharedConcurrency;
 import io.bowline.gap.GapListener;
 import io.bowline.gap.GapStore;
 import io.bowline.message.DeadLetterHeaders;
@@ -115,6 +116,7 @@ public final class ConsumerBuilder {
   private @Nullable SentLog sentLog;
   private double perSecond = Double.POSITIVE_INFINITY;
   private @Nullable CircuitBreaker breaker;
+  private @Nullable SharedConcurrency shared;
   private Duration stuckAfter = DEFAULT_STUCK_AFTER;
   private Duration lagEvery = DEFAULT_LAG_EVERY;
   private ConsumerSettings.@Nullable Alarm alarm;
@@ -227,6 +229,18 @@ public final class ConsumerBuilder {
   @Internal
   public ConsumerBuilder orderAsReceived() {
     this.orderPerLane = true;
+    return this;
+  }
+
+  /**
+   * Also limits the running calls together with the other consumers that are given this limit.
+   *
+   * @hidden for Spring listeners of several topics
+   */
+  @Internal
+  @SuppressWarnings("exports")
+  public ConsumerBuilder concurrencySharedBy(SharedConcurrency consumers) {
+    this.shared = consumers;
     return this;
   }
 
@@ -546,10 +560,11 @@ public final class ConsumerBuilder {
 
   /**
    * Stops calling the handler while something that it depends on, such as a database, keeps
-   * failing. The default is none. While the circuit is open, no attempt of a message is used up:
-   * single calls probe at intervals, and their failures do not count against their messages.
-   * Arriving messages wait in memory, within its limits. Choose more failures than a message has
-   * attempts, or a single bad message opens the circuit.
+   * failing. The default is none. While the circuit is open, single messages probe at intervals,
+   * and their failures do not count as attempts. Arriving messages wait in memory, within its
+   * limits. If only messages that have failed before are left to probe with, they may be bad
+   * themselves, so after 30 of the longest waits their probes do count. Unless the rule names its
+   * exceptions, the JDK's exceptions for programming errors close the circuit after 5 such waits.
    */
   public ConsumerBuilder circuitBreaker(CircuitBreaker rule) {
     this.breaker = Objects.requireNonNull(rule);
@@ -717,6 +732,7 @@ public final class ConsumerBuilder {
         new SubscriptionSpec(topic, group, maxMessages, maxSpan, commitInterval, filter),
         from,
         concurrency,
+        shared,
         virtualThreads,
         maxBytes,
         leaveWithin,

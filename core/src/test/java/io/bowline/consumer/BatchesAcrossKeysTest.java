@@ -249,7 +249,7 @@ class BatchesAcrossKeysTest {
     Duration never = Duration.ofDays(1);
     builder.deadLetters("dead").circuitBreaker(CircuitBreaker.after(5).backoff(never, never));
     confirmCopies();
-    failWith("h0", new Exception("made by the test"));
+    failWith("h0", new IllegalStateException("made by the test"));
     ScriptedSubscription member = start(64);
     deliver(member, IntStream.range(0, 64).mapToObj(i -> "h" + i).collect(Collectors.joining(" ")));
     awaitCount(member, 64);

@@ -10,7 +10,9 @@ import io.bowline.message.Received;
 import io.bowline.spring.Billing.Noting;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
-import java.util.Arrays;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -54,27 +56,27 @@ final class ListenerTopicsTest {
         .with("bowline.topics[1].name=refunds", "spring.kafka.consumer.group-id=billing");
   }
 
-  private static boolean aCallWaitsForTheLimit() {
-    return Thread.getAllStackTraces().values().stream()
-        .map(Arrays::toString)
-        .anyMatch(
-            stack -> stack.contains("Semaphore.acquire") && stack.contains("ListenerConsumers"));
+  private static double inMemory(MeterRegistry meters) {
+    return meters.find("bowline.consumer.held.messages").gauges().stream()
+        .mapToDouble(Gauge::value)
+        .sum();
   }
 
   @Test
-  void severalTopicsShareTheConcurrency() {
-    Billing billing = several(Several.class);
+  void severalTopicsShareTheConcurrencyAndACallThatWaitsForItObeysAPause() {
+    Billing billing = several(Several.class, SimpleMeterRegistry.class);
     billing.run(
         context -> {
+          MeterRegistry meters = context.getBean(MeterRegistry.class);
+          ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
           billing.send(Billing.order("1"), Message.to("refunds"));
           Patience.until(
-              "both have arrived",
-              () ->
-                  billing.seen().size() == 2
-                      || (billing.seen().size() == 1 && aCallWaitsForTheLimit()));
-          int atOnce = billing.seen().size();
+              "both have arrived", () -> inMemory(meters) == 2 && !billing.seen().isEmpty());
+          listeners.pause(Billing.GROUP, "for a test");
           context.getBean(Several.class).open.complete("");
-          assertEquals(1, atOnce);
+          Patience.until("the running call has ended", () -> inMemory(meters) < 2);
+          assertEquals(1, billing.seen().size());
+          listeners.resume(Billing.GROUP);
           Patience.until("both are handled", () -> billing.seen().size() == 2);
           assertThat(billing.seen()).containsExactlyInAnyOrder("orders", "refunds");
         });

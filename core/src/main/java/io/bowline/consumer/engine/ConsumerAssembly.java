@@ -232,8 +232,9 @@ public final class ConsumerAssembly {
     Circuit circuit =
         breaker == null
             ? null
-            : new Circuit(breaker, settings.failures(), broker.machine().random());
-    return new Gate(who(), limit, circuit, clock::nanos, threads::after);
+            : new Circuit(
+                breaker, settings.retry(), settings.failures(), broker.machine().random());
+    return new Gate(who(), limit, circuit, settings.shared(), clock::nanos, threads::after);
   }
 
   private HealthMonitor monitor(

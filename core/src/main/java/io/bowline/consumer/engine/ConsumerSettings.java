@@ -10,6 +10,7 @@ import io.bowline.consumer.engine.gap.GapSettings;
 import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.engine.SharedConcurrency;
 import io.bowline.message.Received;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param start null if a new group starts with the oldest message
  * @param concurrency the most messages at work at once
+ * @param shared null if no other consumer shares a limit on running calls
  * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
  * @param maxBytes the most bytes of messages in memory
  * @param leaveWithin how long a revoked lane waits for its running handlers
@@ -46,6 +48,7 @@ public record ConsumerSettings(
     SubscriptionSpec subscription,
     @Nullable GroupStart start,
     int concurrency,
+    @Nullable SharedConcurrency shared,
     @Nullable Boolean virtualThreads,
     long maxBytes,
     Duration leaveWithin,

@@ -179,7 +179,8 @@ final class KeyQueueRunner {
 
   private Turn work(Call call) {
     try {
-      if (batching != null) {
+      // A probe of an open circuit must not fail because of another message.
+      if (batching != null && hooks.gate().state().broken() == null) {
         batching.fill(call);
       }
       return invoke(call);

@@ -292,6 +292,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       }
       gaps.close();
       shared.threads().stop();
+      shared.gate().close();
       shared.copies().forEach(DeadLetterSender::close);
       shared.early().close();
       hold.close();

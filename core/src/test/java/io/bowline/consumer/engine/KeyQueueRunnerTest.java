@@ -49,7 +49,7 @@ class KeyQueueRunnerTest {
 
   private KeyQueueRunner worker(HandlerThreads threads) {
     FailurePolicy handling = new FailurePolicy(Retry.attempts(3), FailureClasses.DEFAULT, false);
-    Gate gate = new Gate("test", null, null, System::nanoTime, threads::after);
+    Gate gate = new Gate("test", null, null, null, System::nanoTime, threads::after);
     HealthMonitor monitor =
         new HealthMonitor("test", Long.MAX_VALUE, 0, 4, System::nanoTime, gate, List::of);
     CallHooks watch =

@@ -5,6 +5,8 @@ import io.bowline.consumer.engine.admission.WaitingLine.Waiting;
 import io.bowline.consumer.engine.held.Call;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.SharedConcurrency;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,11 +37,13 @@ public final class Gate {
   private final String who;
   private final @Nullable TokenBucket limit;
   private final @Nullable Circuit circuit;
+  private final SharedConcurrency.@Nullable Share shared;
   private final LongSupplier nanos;
   private final Later later;
   private final ReentrantLock lock = new ReentrantLock();
   private final WaitingLine line = new WaitingLine();
   private final RecentFailures failures = new RecentFailures();
+  private final OncePerMinute warnings = new OncePerMinute();
   private @Nullable Call probe;
   private boolean timerSet;
   private long wakesAt;
@@ -69,11 +73,13 @@ public final class Gate {
    * @param who for the log
    * @param limit null for no rate limit
    * @param circuit null for no circuit breaker
+   * @param shared null if no other consumer shares the limit on running calls
    */
   public Gate(
       String who,
       @Nullable TokenBucket limit,
       @Nullable Circuit circuit,
+      @Nullable SharedConcurrency shared,
       LongSupplier nanos,
       Later later) {
     this.who = who;
@@ -81,12 +87,14 @@ public final class Gate {
     this.limit = limit;
     this.nanos = nanos;
     this.later = later;
-    this.free = limit == null;
+    this.shared =
+        shared == null ? null : shared.join(() -> later.after(Duration.ZERO, this::wakeWaiting));
+    this.free = limit == null && shared == null;
     this.state = new State(null, null, nanos.getAsLong());
   }
 
   private void updateFree() {
-    free = !isPaused() && limit == null && !isBroken();
+    free = !isPaused() && limit == null && shared == null && !isBroken();
   }
 
   private boolean isBroken() {
@@ -111,7 +119,7 @@ public final class Gate {
     lock.lock();
     try {
       Waiting asking = line.add(call, wake);
-      if (!asking.equals(line.first(isBroken()))) {
+      if (!asking.equals(next())) {
         return false;
       }
       long now = nanos.getAsLong();
@@ -120,6 +128,11 @@ public final class Gate {
         wakeIn(wait);
         return false;
       }
+      if (shared != null && !shared.take()) {
+        wakeIn(SharedConcurrency.OFFERED_FOR.toNanos());
+        return false;
+      }
+      call.hasPermit = shared != null;
       line.remove(asking);
       if (limit != null) {
         limit.take(now);
@@ -131,6 +144,12 @@ public final class Gate {
     } finally {
       lock.unlock();
     }
+  }
+
+  private @Nullable Waiting next() {
+    return circuit == null || circuit.isClosed()
+        ? line.first()
+        : line.probe(circuit.probesNewest());
   }
 
   /**
@@ -171,17 +190,22 @@ public final class Gate {
       long now = nanos.getAsLong();
       boolean broken = isBroken();
       int permits = broken ? 1 : limit == null ? Integer.MAX_VALUE : limit.available(now);
-      for (Waiting next = line.first(broken); next != null; next = line.first(broken)) {
+      int slots = shared == null ? Integer.MAX_VALUE : shared.available();
+      int started = 0;
+      for (Waiting next = next(); next != null; next = next()) {
         if (next.call().first.lane.isOpen()) {
           long wait = untilStart(next, now);
-          if (wait == 0 && permits == 0) {
+          if (wait == 0 && started == permits) {
             wait = broken || limit == null ? PROBE_START_NANOS : limit.untilOneMore();
+          } else if (wait == 0 && started == slots && shared != null) {
+            shared.await(started);
+            wait = SharedConcurrency.OFFERED_FOR.toNanos();
           }
           if (wait > 0) {
             wakeIn(wait);
             break;
           }
-          permits--;
+          started++;
         }
         woken.add(next);
         line.remove(next);
@@ -257,9 +281,10 @@ public final class Gate {
   /**
    * A call of the handler has ended.
    *
-   * @return whether a failure counts against its message: not if every message would have failed
+   * @return whether a failure counts against its message: not if an outage may be its cause
    */
   public boolean ended(Call call, @Nullable Throwable failure) {
+    releasePermit(call);
     if (circuit == null || (failure == null && calm)) {
       return true;
     }
@@ -292,6 +317,7 @@ public final class Gate {
 
   /** An admitted call has no result. */
   public void cancel(Call call) {
+    releasePermit(call);
     boolean probed;
     lock.lock();
     try {
@@ -301,6 +327,20 @@ public final class Gate {
     }
     if (probed) {
       wakeWaiting();
+    }
+  }
+
+  private void releasePermit(Call call) {
+    if (shared != null && call.hasPermit) {
+      call.hasPermit = false;
+      shared.release();
+    }
+  }
+
+  /** The consumer has stopped, so calls that still run will not report their ends. */
+  public void close() {
+    if (shared != null) {
+      shared.leave();
     }
   }
 
@@ -315,18 +355,45 @@ public final class Gate {
   }
 
   private boolean failed(Circuit circuit, Call call, Throwable failure) {
-    if (!call.first.lane.isOpen() || !circuit.counts(failure)) {
+    long now = nanos.getAsLong();
+    if (!call.first.lane.isOpen() || !circuit.counts(failure) || circuit.ignores(failure, now)) {
       return true;
     }
     boolean mayBeOutage = failures.failed(call);
-    return (circuit.isClosed() && !mayBeOutage) || circuit.failed(probe == call, nanos.getAsLong());
+    boolean closed = circuit.isClosed();
+    if (closed && !mayBeOutage) {
+      return true;
+    }
+    boolean counts = circuit.failed(probe == call, failure, now);
+    if (closed && circuit.sparesLastAttempt(call, failure)) {
+      call.waitIfExcused = circuit.isClosed() ? circuit.waitIfSpared() : Duration.ZERO;
+      return false;
+    }
+    if (counts && !closed && !circuit.isClosed() && warnings.allows("attempts")) {
+      log.warn(
+          "{} has had only messages that failed before to probe with for a long time, so they may"
+              + " be bad themselves. Each failed probe now uses up an attempt of its message, to"
+              + " reach the messages behind it. If a dependency is down, pause the consumer. Logged"
+              + " at most once a minute",
+          who);
+    }
+    return counts;
   }
 
   private void turned(Circuit circuit, @Nullable Throwable failure) {
     long now = nanos.getAsLong();
     if (circuit.isClosed()) {
       state = new State(state.paused(), null, now);
-      log.info("{} continues: a probe was successful", who);
+      if (failure == null) {
+        log.info("{} continues: a probe was successful", who);
+      } else {
+        log.warn(
+            "{} closed its circuit breaker: the same messages keep failing with {}, which looks"
+                + " like a bug and not like an outage. They use up their attempts now. If this"
+                + " exception does mean that a dependency is down, name it in CircuitBreaker.on",
+            who,
+            failure.getClass().getName());
+      }
     } else {
       String last = failure == null ? "nothing" : failure.getClass().getName();
       state = new State(state.paused(), new Obstacle(last, now), state.open());

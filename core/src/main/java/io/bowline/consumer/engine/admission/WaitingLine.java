@@ -42,17 +42,27 @@ final class WaitingLine {
     waiting.call.first.lane.gatedKeys.addAndGet(waiting.counted ? -1 : 0);
   }
 
-  /**
-   * The next one; null if none waits.
-   *
-   * @param freshFirst whether messages that have failed stand behind all others
-   */
-  @Nullable Waiting first(boolean freshFirst) {
+  /** The one that has waited longest; null if none waits. */
+  @Nullable Waiting first() {
     boolean isFresh =
-        !fresh.isEmpty()
-            && (freshFirst || retries.isEmpty() || fresh.firstKey() < retries.firstKey());
-    Map.Entry<Long, Waiting> first = (isFresh ? fresh : retries).firstEntry();
-    return first == null ? null : first.getValue();
+        !fresh.isEmpty() && (retries.isEmpty() || fresh.firstKey() < retries.firstKey());
+    return value((isFresh ? fresh : retries).firstEntry());
+  }
+
+  /**
+   * The one to probe with; null if none waits. Messages that have failed stand behind all others.
+   *
+   * @param newest whether to take the newest message that has not failed, instead of the oldest
+   */
+  @Nullable Waiting probe(boolean newest) {
+    if (fresh.isEmpty()) {
+      return value(retries.firstEntry());
+    }
+    return value(newest ? fresh.lastEntry() : fresh.firstEntry());
+  }
+
+  private static @Nullable Waiting value(Map.@Nullable Entry<Long, Waiting> entry) {
+    return entry == null ? null : entry.getValue();
   }
 
   /** The first one whose front is fresh and passes the test; null if there is none. */

@@ -69,8 +69,8 @@ public final class BatchesAcrossKeys implements Batching {
   @Override
   public void fill(Call call) {
     int limit = limit(call.first);
-    if (limit == 1 || gate.state().broken() != null) {
-      return; // a probe should not fail by another message
+    if (limit == 1) {
+      return;
     }
     List<InFlightMessage> own = part(call, call.queue, limit);
     call.add(call.queue, own.subList(1, own.size()));

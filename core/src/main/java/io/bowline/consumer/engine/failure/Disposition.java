@@ -16,7 +16,7 @@ sealed interface Disposition {
   /** It is out of turn, so later messages of its key go first. */
   record LetPass() implements Disposition {}
 
-  /** Every call would have failed. It waits until the circuit closes, and has used no attempt. */
+  /** The circuit breaker suspects an outage. It has used no attempt, and waits at the gate. */
   record AwaitCircuit() implements Disposition {}
 
   /** It has failed for good and has nowhere to go. It must not be lost, so it is retried rarely. */

@@ -79,7 +79,7 @@ public final class FailureHandler {
     } else if (next instanceof Disposition.LetPass) {
       letPass(queue, message, failure);
     } else if (next instanceof Disposition.AwaitCircuit) {
-      steps.pause(queue, message, Duration.ZERO); // and then at the gate
+      steps.pause(queue, message, call.waitIfExcused); // and then at the gate
     } else if (next instanceof Disposition.Hold held) {
       hold(queue, message, held.delay(), failure);
     } else if (next instanceof Disposition.Park) {

@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.held;
 
 import io.bowline.message.Received;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,6 +26,12 @@ public final class Call {
 
   /** How many failures the circuit breaker had seen when the call was admitted. */
   public long failuresBefore;
+
+  /** Whether it holds a permit of a concurrency that several consumers share. */
+  public boolean hasPermit;
+
+  /** The wait before the next call, if this one's failure does not count against its message. */
+  public Duration waitIfExcused = Duration.ZERO;
 
   /** A value of {@link System#nanoTime}, set only if there are metrics. */
   public long began;

@@ -198,6 +198,11 @@ public final class InFlightMessage {
     return Math.max(failedCalls - forgiven, recorded);
   }
 
+  /** The {@link #countedCalls} if the call that has just ended counts as a failure. */
+  public int countedWithLastCall() {
+    return Math.max(failedCalls + 1 - forgiven, recorded);
+  }
+
   public boolean isDone() {
     return ending != null;
   }

@@ -10,6 +10,7 @@ import io.bowline.Seed;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.consumer.engine.handling.FailureClasses;
+import io.bowline.retry.Retry;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,17 +24,22 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(Seed.class)
 class CircuitTest {
   private static final long SECOND = 1_000_000_000;
+  private final Exception down = new IOException("down");
   private static final Duration FIRST = Duration.ofSeconds(1);
   private static final Duration LONGEST = Duration.ofSeconds(4);
 
   /** Without jitter, since chance is none. */
   private final Circuit circuit =
-      new Circuit(CircuitBreaker.after(3).backoff(FIRST, LONGEST), FailureClasses.DEFAULT, () -> 0);
+      new Circuit(
+          CircuitBreaker.after(3).backoff(FIRST, LONGEST),
+          Retry.attempts(5),
+          FailureClasses.DEFAULT,
+          () -> 0);
 
   private void opens(long now) {
     for (int i = 0; i < 3; i++) {
       assertTrue(circuit.isClosed());
-      assertTrue(circuit.failed(false, now));
+      assertTrue(circuit.failed(false, down, now));
     }
     assertFalse(circuit.isClosed());
   }
@@ -48,8 +54,8 @@ class CircuitTest {
 
   @Test
   void aSuccessResetsTheCount() {
-    assertTrue(circuit.failed(false, 0));
-    assertTrue(circuit.failed(false, 0));
+    assertTrue(circuit.failed(false, down, 0));
+    assertTrue(circuit.failed(false, down, 0));
     assertFalse(circuit.isCalm());
     circuit.succeeded(false);
     assertTrue(circuit.isCalm());
@@ -84,14 +90,14 @@ class CircuitTest {
       assertEquals(wait * SECOND, circuit.untilNext(now, true));
       now += wait * SECOND;
       assertTrue(circuit.begin(true));
-      assertFalse(circuit.failed(true, now), "not held against its message");
+      assertFalse(circuit.failed(true, down, now), "not held against its message");
     }
   }
 
   @Test
   void anEarlierCallNeitherClosesNorProlongsAnOpenCircuit() {
     opens(0);
-    assertFalse(circuit.failed(false, SECOND / 2));
+    assertFalse(circuit.failed(false, down, SECOND / 2));
     circuit.succeeded(false);
     assertFalse(circuit.isClosed());
     assertEquals(SECOND / 2, circuit.untilNext(SECOND / 2, true));
@@ -112,9 +118,10 @@ class CircuitTest {
     Circuit random =
         new Circuit(
             CircuitBreaker.after(1).backoff(FIRST, LONGEST),
+            Retry.attempts(5),
             FailureClasses.DEFAULT,
             new Random(seed));
-    assertTrue(random.failed(false, 0));
+    assertTrue(random.failed(false, down, 0));
     long wait = random.untilNext(0, true);
     assertTrue(wait > SECOND * 79 / 100 && wait <= SECOND, "seed " + seed + ": " + wait);
   }
@@ -136,12 +143,12 @@ class CircuitTest {
   void aFatalFailureNeverCounts() {
     FailureClasses fatal = FailureClasses.DEFAULT.with(true, List.of(IOException.class));
     CircuitBreaker rule = CircuitBreaker.after(1).on(IOException.class);
-    assertFalse(new Circuit(rule, fatal, () -> 0).counts(new EOFException()));
+    assertFalse(new Circuit(rule, Retry.attempts(5), fatal, () -> 0).counts(new EOFException()));
     assertTrue(counts(rule, new EOFException()));
   }
 
   private static boolean counts(CircuitBreaker rule, Throwable failure) {
-    return new Circuit(rule, FailureClasses.DEFAULT, () -> 0).counts(failure);
+    return new Circuit(rule, Retry.attempts(5), FailureClasses.DEFAULT, () -> 0).counts(failure);
   }
 
   @Test
@@ -164,7 +171,7 @@ class CircuitTest {
   void aProbeThatHadFailedBeforeDoesNotDelayAFreshOne() {
     opens(0);
     assertTrue(circuit.begin(false));
-    assertFalse(circuit.failed(true, SECOND));
+    assertFalse(circuit.failed(true, down, SECOND));
     assertEquals(2 * SECOND, circuit.untilNext(SECOND, false));
     assertEquals(0, circuit.untilNext(SECOND, true));
   }

@@ -3,6 +3,8 @@ package io.bowline.consumer.engine.admission;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.CircuitBreaker;
@@ -11,6 +13,9 @@ import io.bowline.consumer.engine.handling.FailureClasses;
 import io.bowline.consumer.engine.held.Arrivals;
 import io.bowline.consumer.engine.held.Call;
 import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.engine.SharedConcurrency;
+import io.bowline.retry.Retry;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Who waits at the gate, in which order, and when it is their turn; at a given time. */
 class GateTest {
   private static final long SECOND = 1_000_000_000;
-  private final RuntimeException down = new IllegalStateException("down");
+  private final Exception down = new IOException("down");
 
   private final LaneMessages lane = new LaneMessages(0);
   private final List<String> gone = new ArrayList<>();
@@ -41,18 +46,18 @@ class GateTest {
   }
 
   private Gate gate(double perSecond) {
-    return new Gate("test", new TokenBucket(perSecond, 0), null, () -> now, this::later);
+    return new Gate("test", new TokenBucket(perSecond, 0), null, null, () -> now, this::later);
   }
 
   private Gate unlimited() {
-    return new Gate("test", null, null, () -> now, this::later);
+    return new Gate("test", null, null, null, () -> now, this::later);
   }
 
   private Gate breaking(int failures) {
     CircuitBreaker breaker =
         new CircuitBreaker(failures, Duration.ofSeconds(10), Duration.ofSeconds(40), List.of());
-    Circuit circuit = new Circuit(breaker, FailureClasses.DEFAULT, () -> 0);
-    return new Gate("test", null, circuit, () -> now, this::later);
+    Circuit circuit = new Circuit(breaker, Retry.attempts(5), FailureClasses.DEFAULT, () -> 0);
+    return new Gate("test", null, circuit, null, () -> now, this::later);
   }
 
   private void later(Duration delay, Runnable task) {
@@ -177,6 +182,7 @@ class GateTest {
     assertEquals(List.of("a"), gone);
     assertTrue(asks(gate, a, "a"));
     assertFalse(gate.ended(a, down), "a probe's failure is not held against its message");
+    a.first.lastFailure = down.getClass();
     assertFalse(asks(gate, a, "a"), "and it goes to the end");
     now = 30 * SECOND;
     timers.removeLast().run();
@@ -296,5 +302,148 @@ class GateTest {
     gate.ended(skipped, null);
     assertTrue(asks(gate, "the next probe"));
     assertFalse(asks(gate, "another"));
+  }
+
+  /** The gate after this message has opened the circuit. */
+  private Gate openedBy(Call call) {
+    Gate gate = breaking(1);
+    fails(gate, call);
+    return gate;
+  }
+
+  /** Probes at this second, and returns whether the failure counts against the message. */
+  private boolean probeCounts(Gate gate, Call call, long second, Throwable failure) {
+    now = second * SECOND;
+    assertTrue(asks(gate, call, "probe"));
+    return gate.ended(call, failure);
+  }
+
+  @Test
+  void probesOfAFailedMessageUseAttemptsAfterThirtyOfTheLongestWaits() {
+    Call stuck = call(lane);
+    Gate gate = openedBy(stuck);
+    assertFalse(probeCounts(gate, stuck, 1_199, down));
+    assertTrue(probeCounts(gate, stuck, 1_240, down));
+    assertFalse(probeCounts(gate, call(lane), 1_280, down), "the next message of its key");
+    assertTrue(probeCounts(gate, stuck, 1_320, down), "without another long wait");
+    assertNotNull(gate.state().broken(), "the probes keep their pace");
+  }
+
+  @Test
+  void anOutageThatFreshMessagesConfirmUsesNoAttemptsHoweverLongItIs() {
+    Call stuck = call(lane);
+    Gate gate = openedBy(stuck);
+    for (int second = 1_000; second < 100_000; second += 1_000) {
+      assertFalse(probeCounts(gate, call(lane), second, down));
+      assertFalse(probeCounts(gate, stuck, second + 100, down));
+    }
+  }
+
+  @Test
+  void failuresThatLookLikeABugCloseTheCircuitAndCountAgainAfterALull() {
+    Exception bug = new NullPointerException();
+    Call stuck = call(lane);
+    Gate gate = openedBy(stuck);
+    assertFalse(probeCounts(gate, stuck, 199, bug));
+    assertTrue(probeCounts(gate, stuck, 240, bug));
+    assertTrue(probeCounts(gate, call(lane), 439, bug));
+    assertNull(gate.state().broken());
+    probeCounts(gate, call(lane), 639, bug);
+    assertNotNull(gate.state().broken());
+  }
+
+  @Test
+  void anExceptionWithAnOutageAsItsCauseDoesNotLookLikeABug() {
+    Call stuck = call(lane);
+    assertFalse(probeCounts(openedBy(stuck), stuck, 240, new IllegalStateException(down)));
+  }
+
+  @Test
+  void theLastAttemptWaitsUntilAnotherCallHasSucceeded() {
+    Gate gate = breaking(10);
+    Call bad = call(lane);
+    for (int attempt = 1; attempt < 5; attempt++) {
+      assertTrue(gate.ended(bad, down));
+      bad.first.failed();
+    }
+    assertFalse(gate.ended(bad, down));
+    assertEquals(Duration.ofSeconds(1), bad.waitIfExcused);
+    Call good = call(lane);
+    assertTrue(asks(gate, good, "other keys do not wait"));
+    gate.ended(good, null);
+    assertTrue(gate.ended(bad, down));
+  }
+
+  @Test
+  void probesTakeTheOldestAndTheNewestFreshMessageInTurn() {
+    Gate gate = openedBy(call(lane));
+    Call oldest = call(lane);
+    assertFalse(asks(gate, oldest, "oldest"));
+    assertFalse(asks(gate, "middle"));
+    assertFalse(asks(gate, "newest"));
+    now = 10 * SECOND;
+    timers.remove().run();
+    assertFalse(probeCounts(gate, oldest, 10, down));
+    now = 30 * SECOND;
+    timers.removeLast().run();
+    assertEquals(List.of("oldest", "newest"), gone);
+  }
+
+  private Gate sharing(SharedConcurrency shared) {
+    return new Gate("test", null, null, shared, () -> now, this::later);
+  }
+
+  private void runTimers() {
+    for (int due = timers.size(); due > 0; due--) {
+      timers.remove().run();
+    }
+  }
+
+  @Test
+  void consumersThatShareAConcurrencyTakeTurns() {
+    SharedConcurrency shared = new SharedConcurrency(1, () -> now);
+    Gate busy = sharing(shared);
+    Gate other = sharing(shared);
+    Call running = call(lane);
+    Call waiting = call(lane);
+    assertTrue(asks(busy, running, "running"));
+    assertFalse(asks(other, waiting, "waiting"));
+    busy.ended(running, null);
+    assertFalse(asks(busy, "next of the busy one"));
+    runTimers();
+    assertEquals(List.of("waiting"), gone);
+    assertTrue(asks(other, waiting, "waiting"));
+    other.cancel(waiting);
+    runTimers();
+    assertEquals(List.of("waiting", "next of the busy one"), gone);
+  }
+
+  @Test
+  void aPausedConsumerStartsNoCallWithASharedPermitAndDoesNotKeepIt() {
+    SharedConcurrency shared = new SharedConcurrency(1, () -> now);
+    Gate busy = sharing(shared);
+    Gate paused = sharing(shared);
+    Call running = call(lane);
+    assertTrue(asks(busy, running, "running"));
+    assertFalse(asks(paused, "paused"));
+    assertFalse(asks(busy, "next"));
+    paused.pause("for a test");
+    busy.ended(running, null);
+    now += SharedConcurrency.OFFERED_FOR.toNanos();
+    runTimers();
+    assertEquals(List.of("next"), gone);
+  }
+
+  @Test
+  void aClosedConsumerReturnsThePermitsOfItsAbandonedCallsOnce() {
+    SharedConcurrency shared = new SharedConcurrency(1, () -> now);
+    Gate closed = sharing(shared);
+    Gate other = sharing(shared);
+    Call abandoned = call(lane);
+    assertTrue(asks(closed, abandoned, "abandoned"));
+    closed.close();
+    closed.ended(abandoned, null);
+    assertTrue(asks(other, "one"));
+    assertFalse(asks(other, "two"));
   }
 }

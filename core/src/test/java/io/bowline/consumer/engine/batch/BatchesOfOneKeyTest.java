@@ -49,7 +49,7 @@ class BatchesOfOneKeyTest {
           null,
           null,
           new Random(1));
-  private final Gate gate = new Gate("test", null, null, () -> 0, threads::after);
+  private final Gate gate = new Gate("test", null, null, null, () -> 0, threads::after);
   private final Batching batches =
       new BatchesOfOneKey(
           3,

@@ -27,7 +27,7 @@ class HealthMonitorTest {
 
   private long now = MINUTE;
   private final HeldMessages held = new HeldMessages();
-  private final Gate gate = new Gate("test", null, null, () -> now, (delay, task) -> {});
+  private final Gate gate = new Gate("test", null, null, null, () -> now, (delay, task) -> {});
   private final HealthMonitor monitor =
       new HealthMonitor("test", 5 * MINUTE, 0, 4, () -> now, gate, List::of);
   private final Subscription member = ScriptedSubscription.unused();

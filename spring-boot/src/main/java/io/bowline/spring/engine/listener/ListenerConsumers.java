@@ -7,6 +7,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
+import io.bowline.engine.SharedConcurrency;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.retrystore.RetryStore;
@@ -15,7 +16,6 @@ import io.bowline.spring.ConsumerCustomizer;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -137,8 +137,10 @@ public record ListenerConsumers(
     }
     Optional<Integer> concurrency =
         opener == null ? settings.concurrency() : Optional.of(opener.pool().concurrency(settings));
-    Optional<HandlerInterceptor> shared =
-        concurrency.filter(any -> declared.topics().maybeSeveral()).map(ListenerConsumers::limit);
+    Optional<SharedConcurrency> shared =
+        concurrency
+            .filter(any -> declared.topics().maybeSeveral())
+            .map(calls -> new SharedConcurrency(calls, System::nanoTime));
     JdbcInbox inbox = opener == null ? null : opener.open(listener);
     RunningListener.Topics topics =
         new RunningListener.Topics() {
@@ -159,9 +161,9 @@ public record ListenerConsumers(
             ConsumerBuilder builder = broker.consumer(topic, declared.group());
             settings.applyTo(builder, isNew);
             concurrency.ifPresent(builder::concurrency);
-            shared.ifPresent(builder::intercept);
+            shared.ifPresent(builder::concurrencySharedBy);
             applyBeans(builder, listener);
-            return start(builder, listener, inbox, shared.isPresent());
+            return start(builder, listener, inbox);
           }
         };
     return RunningListener.start(listener, topics, inbox);
@@ -186,19 +188,6 @@ public record ListenerConsumers(
     return found;
   }
 
-  /** Limits the calls of several consumers together, before an inbox takes a connection. */
-  private static HandlerInterceptor limit(int calls) {
-    Semaphore free = new Semaphore(calls, true);
-    return call -> {
-      free.acquire();
-      try {
-        call.proceed();
-      } finally {
-        free.release();
-      }
-    };
-  }
-
   private void applyBeans(ConsumerBuilder builder, Listener listener) {
     Boolean virtual = environment.getProperty("spring.threads.virtual.enabled", Boolean.class);
     if (virtual != null) {
@@ -214,9 +203,8 @@ public record ListenerConsumers(
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
   }
 
-  /** With a shared limit, a call waits for an asynchronous method, so that its work counts. */
   private static ReliableConsumer start(
-      ConsumerBuilder builder, Listener listener, @Nullable JdbcInbox inbox, boolean sharesLimit) {
+      ConsumerBuilder builder, Listener listener, @Nullable JdbcInbox inbox) {
     BowlineListener annotation = listener.methods().get(0).listener();
     if (inbox != null) {
       return listener.takesBatches()
@@ -228,7 +216,7 @@ public record ListenerConsumers(
     if (listener.takesBatches()) {
       return startBatches(builder, annotation, messages -> listener.handle(messages, null));
     }
-    return listener.isAsynchronous() && !sharesLimit
+    return listener.isAsynchronous()
         ? builder.startAsync(message -> listener.begin(List.of(message), null))
         : builder.start(message -> listener.handle(List.of(message), null));
   }
