@@ -596,7 +596,8 @@ public final class ConsumerBuilder {
    * reason in headers is confirmed, then the original is acknowledged. If the copy is not
    * confirmed, the original is handled, with a WARN. The default is off. Replaying the parking
    * topic brings the messages back. Choose by the key alone: later messages of a key do not wait
-   * for one that was diverted.
+   * for one that was diverted. With a version guard, which would wait for it, a message with a
+   * number of its key is never diverted.
    *
    * @param choice whether a message can wait; called by handler threads. If it throws, the message
    *     is handled, with a WARN
@@ -687,11 +688,6 @@ public final class ConsumerBuilder {
   }
 
   private ReliableConsumer join(Object handler, Function<InterceptorChain, HandlerCall> call) {
-    if (wanted.wanted() != null && handler instanceof OfOneGroup bound && bound.reorders()) {
-      throw new IllegalStateException(
-          "Consumer %s of %s is not started: a version guard waits for every version of a key, also for those that a filter drops. Return early from the guard's handler instead"
-              .formatted(group, topic));
-    }
     ConsumerSettings settings = settings();
     HandlerChecks checks = new HandlerChecks(broker, settings, handler);
     ReceiveEngine consumer;
@@ -730,6 +726,7 @@ public final class ConsumerBuilder {
     TagFilter filter = needsAll ? tags.inConsumer() : tags;
     return new ConsumerSettings(
         new SubscriptionSpec(topic, group, maxMessages, maxSpan, commitInterval, filter),
+        wanted.wanted() != null,
         from,
         concurrency,
         shared,

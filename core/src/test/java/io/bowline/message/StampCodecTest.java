@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The texts are golden: a change of them needs a page in docs/internals/decisions. */
 @ExtendWith(Seed.class)
 class StampCodecTest {
+  private static final long HIGHEST = 1L << 62;
   private static final String ID = "018f2b7c-7d3e-7a10-8f00-2f6d1a9c4b11";
 
   private static void golden(String text, Stamp stamp) {
@@ -54,9 +55,8 @@ class StampCodecTest {
   @Test
   void theLargestNumbersAreWritten() {
     golden(
-        "1;i=a;s=b;e=7fffffffffffffff;k=9223372036854775807;v=9223372036854775806",
-        new Stamp(
-            "a", "b", Long.MAX_VALUE, new KeyNumber(Long.MAX_VALUE, Long.MAX_VALUE - 1, false)));
+        "1;i=a;s=b;e=7fffffffffffffff;k=4611686018427387904;v=4611686018427387903",
+        new Stamp("a", "b", Long.MAX_VALUE, new KeyNumber(HIGHEST, HIGHEST - 1, false)));
   }
 
   @Test
@@ -103,8 +103,8 @@ class StampCodecTest {
   @Test
   void theLargestLaneNumbersAreWritten() {
     golden(
-        "1;i=a;s=b;e=1;l=2147483647;n=9223372036854775807;u=9223372036854775806;"
-            + "x=1-9223372036854775806;o=9223372036854775807;p=7fffffffffffffff;d=4294967295",
+        "1;i=a;s=b;e=1;l=2147483647;n=4611686018427387904;u=4611686018427387903;"
+            + "x=1-4611686018427387903;o=4611686018427387904;p=7fffffffffffffff;d=4294967295",
         new Stamp(
             "a",
             "b",
@@ -112,10 +112,10 @@ class StampCodecTest {
             null,
             new LaneNumber(
                 Integer.MAX_VALUE,
-                Long.MAX_VALUE,
-                Long.MAX_VALUE - 1,
-                List.of(new Range(1, Long.MAX_VALUE - 1)),
-                Long.MAX_VALUE,
+                HIGHEST,
+                HIGHEST - 1,
+                List.of(new Range(1, HIGHEST - 1)),
+                HIGHEST,
                 Long.MAX_VALUE),
             0xffff_ffffL));
   }
@@ -175,6 +175,8 @@ class StampCodecTest {
         "1;i=a;s=b;e=1;k=0",
         "1;i=a;s=b;e=1;k=-3",
         "1;i=a;s=b;e=1;k=9223372036854775808",
+        "1;i=a;s=b;e=1;k=4611686018427387905",
+        "1;i=a;s=b;e=1;l=0;n=4611686018427387905",
         "1;i=a;s=b;e=1;k=2;v=2",
         "1;i=a;s=b;e=1;k=2;v=-1",
         "1;i=a;s=b;e=1;k=2;v=",

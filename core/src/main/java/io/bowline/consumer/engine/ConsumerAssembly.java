@@ -97,12 +97,13 @@ public final class ConsumerAssembly {
     Gate gate = gate(clock, threads);
     ConsumerHold hold = hold(checks);
     StoreWatch stores = new StoreWatch(who(), settings.group(), broker.machine());
-    HealthMonitor monitor = monitor(clock, gate, stored, hold, stores);
+    HealthMonitor monitor =
+        monitor(clock, gate, stored, List.of(hold::reason, stores::reason, checks::risk));
     ConsumerMeters meters = meters(monitor);
     meters.age(clock);
     meters.waitingLanes(monitor::fencedLanes);
     meters.parkedKeys(() -> parked == null ? 0 : parked.size());
-    LoadShedder shed = shed(threads);
+    LoadShedder shed = shed(threads, checks);
     BacklogMonitor backlog = backlog(gate, shed);
     meters.lag(backlog::messages);
     EarlierDeliveries earlier = new EarlierDeliveries();
@@ -241,15 +242,13 @@ public final class ConsumerAssembly {
       SteadyClock clock,
       Gate gate,
       @Nullable StoreAssembly stored,
-      ConsumerHold hold,
-      StoreWatch stores) {
+      List<Supplier<Optional<String>>> troubles) {
     long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.perSecond())));
     long stuck = SteadyClock.nanos(settings.stuckAfter());
     Supplier<List<String>> outside =
         () -> {
           List<String> reasons = new ArrayList<>(lostConnections());
-          hold.reason().ifPresent(reasons::add);
-          stores.reason().ifPresent(reasons::add);
+          troubles.forEach(trouble -> trouble.get().ifPresent(reasons::add));
           if (stored != null) {
             reasons.addAll(stored.reasons(HealthMonitor.standstill(stuck)));
           }
@@ -310,13 +309,13 @@ public final class ConsumerAssembly {
         settings.concurrency(), members, owned == 0 ? 0 : lanes, settings.perSecond(), heldBack);
   }
 
-  private @Nullable LoadShedder shed(HandlerThreads threads) {
+  private @Nullable LoadShedder shed(HandlerThreads threads, HandlerChecks checks) {
     ConsumerSettings.Shedding said = settings.shedding();
     return said == null
         ? null
         : new LoadShedder(
             who(),
-            said.choice(),
+            message -> checks.mayShed(message) && said.choice().test(message),
             copies("parking", said.topic(), settings.group() + ".shed", threads),
             new BacklogLevel(said.policy()));
   }

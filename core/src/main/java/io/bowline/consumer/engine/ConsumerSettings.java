@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a consumer, as its builder collected them.
  *
+ * @param filters whether a predicate keeps messages from the handler
  * @param start null if a new group starts with the oldest message
  * @param concurrency the most messages at work at once
  * @param shared null if no other consumer shares a limit on running calls
@@ -46,6 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ConsumerSettings(
     SubscriptionSpec subscription,
+    boolean filters,
     @Nullable GroupStart start,
     int concurrency,
     @Nullable SharedConcurrency shared,

@@ -8,6 +8,8 @@ import io.bowline.engine.CurrentCall;
 import io.bowline.engine.NeededStore;
 import io.bowline.engine.OfOneGroup;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.transport.Connected;
 import java.util.Map;
@@ -39,6 +41,8 @@ public final class HandlerChecks {
   private final OncePerMinute warnings = new OncePerMinute();
   private Consumer<NeededStore> databases = store -> {};
   private boolean closed;
+  private volatile boolean guarded;
+  private volatile @Nullable String risk;
 
   /**
    * Must be followed by {@link #close}.
@@ -56,6 +60,7 @@ public final class HandlerChecks {
     if (handler instanceof OfOneGroup bound) {
       served.put(handler, bound.serve(settings.topic(), settings.group()));
     }
+    noteIfGuard(handler);
   }
 
   Optional<PlacementStore> placements() {
@@ -75,19 +80,67 @@ public final class HandlerChecks {
   }
 
   private Optional<String> mismatch(@Nullable Object part) {
-    boolean reorders = part instanceof OfOneGroup bound && bound.reorders();
-    if (reorders && !settings.subscription().tags().passesAll()) {
+    return starves(part)
+        .or(() -> part instanceof Remembers memory ? forgetsTooEarly(memory) : Optional.empty());
+  }
+
+  private static boolean isGuard(@Nullable Object part) {
+    return part instanceof OfOneGroup bound && bound.reorders();
+  }
+
+  /** Why a version guard would wait in vain for messages that the consumer keeps from it. */
+  private Optional<String> starves(@Nullable Object part) {
+    if (!isGuard(part)) {
+      return Optional.empty();
+    }
+    if (settings.filters()) {
+      return Optional.of(
+          "a version guard waits for every version of a key, also for those that a filter drops."
+              + " Return early from the guard's handler instead");
+    }
+    if (!settings.subscription().tags().passesAll()) {
       return Optional.of(
           "a version guard waits for every version of a key, also for those whose tags are filtered"
               + " out. Check Received.tag() in the guard's handler instead, or use an inbox");
     }
-    if (reorders && settings.retryStore() != null) {
+    if (settings.retryStore() != null) {
       return Optional.of(
           "a version guard defers a message until an earlier version has arrived, which the retry"
               + " store would queue behind it. Use an inbox with the retry store, or the guard"
               + " without it");
     }
-    return part instanceof Remembers memory ? forgetsTooEarly(memory) : Optional.empty();
+    return Optional.empty();
+  }
+
+  private void noteIfGuard(Object part) {
+    if (!isGuard(part) || guarded) {
+      return;
+    }
+    guarded = true;
+    if (settings.shedding() != null) {
+      log.warn(
+          "{} sheds only messages without a number of their key: its version guard waits for every"
+              + " version, so a shed one would stop its key",
+          who());
+    }
+    risk = starves(part).orElse(null);
+    if (risk == null && settings.dedupe() != null) {
+      risk =
+          "a version guard waits for every version of a key, also for one that the dedupe store"
+              + " skips because its id was used before. Remove the dedupe store, since the guard"
+              + " skips duplicates itself";
+      log.warn("{} is DEGRADED: {}", who(), risk);
+    }
+  }
+
+  /** Whether the message may leave the order of its key. */
+  boolean mayShed(Received message) {
+    return !guarded || message.stamp().flatMap(Stamp::keyNumber).isEmpty();
+  }
+
+  /** What may stop keys although the consumer runs, for its health. */
+  Optional<String> risk() {
+    return Optional.ofNullable(risk);
   }
 
   private Optional<String> forgetsTooEarly(Remembers memory) {
@@ -115,6 +168,7 @@ public final class HandlerChecks {
           shared);
     }
     databases.accept(hidden.database());
+    noteIfGuard(hidden);
     mismatch(hidden)
         .filter(why -> warnings.allows("hidden"))
         .ifPresent(

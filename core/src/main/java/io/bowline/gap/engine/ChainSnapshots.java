@@ -83,14 +83,15 @@ final class ChainSnapshots {
     saved.holes().forEach(hole -> lacking.add(hole.from(), hole.to()));
     long watermark = saved.extent().watermark();
     long highest = highest();
-    long behind = watermark + Completed.WINDOW;
-    for (long number = watermark + 1; number <= Math.min(behind, highest); number++) {
-      if (!completed.isSet(number)) {
-        lacking.add(number, number);
+    // Counted from the watermark: a state that 1.0.0 saved can reach the largest long.
+    long above = highest - watermark;
+    for (int i = 1; i <= Math.min(Completed.WINDOW, above); i++) {
+      if (!completed.isSet(watermark + i)) {
+        lacking.add(watermark + i, watermark + i);
       }
     }
-    if (highest > behind) {
-      lacking.add(behind + 1, highest);
+    if (above > Completed.WINDOW) {
+      lacking.add(watermark + Completed.WINDOW + 1, highest);
     }
     saved.explained().forEach(range -> lacking.remove(range.from(), range.to()));
     return lacking;

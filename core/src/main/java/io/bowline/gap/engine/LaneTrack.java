@@ -294,7 +294,7 @@ final class LaneTrack {
     ChainSnapshots restored = new ChainSnapshots(saved, Objects.requireNonNull(done.completed()));
     duplicates = saved.counts().duplicates();
     contact = saved.extent().firm() ? null : contact;
-    next = restored.highest() + 1;
+    next = Math.min(restored.highest(), Long.MAX_VALUE - 1) + 1;
     missing = restored.missing(now, inTurn);
     if (misses()) {
       observer.suspects(this);

@@ -79,7 +79,7 @@ public final class NumberSet {
     int behind = first;
     long begin = from;
     long end = to;
-    while (behind < size && ends[behind] <= to + 1) {
+    while (behind < size && ends[behind] - 1 <= to) {
       begin = Math.min(begin, ends[behind]);
       end = Math.max(end, ends[behind + 1]);
       behind += 2;

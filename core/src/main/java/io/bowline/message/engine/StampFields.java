@@ -23,6 +23,12 @@ public final class StampFields {
   /** The most digits that always fit into a long. */
   private static final int SHORT_NUMBER = 18;
 
+  /**
+   * The highest number of a lane or a key. No producer gets that far, and consumers can add to it
+   * without an overflow.
+   */
+  private static final long HIGHEST_SEQUENCE = 1L << 62;
+
   private final String text;
   private long id;
   private long source;
@@ -130,12 +136,20 @@ public final class StampFields {
     if (of > Integer.MAX_VALUE) {
       throw new IllegalArgumentException("no lane");
     }
-    long number = number(begin(chain), end(chain));
+    long number = sequence(chain);
     long before =
         previous == 0
             ? LaneNumber.NOT_KNOWN
             : Long.parseLong(text, begin(previous), end(previous), 16);
     return new LaneNumber((int) of, number, orZero(open), ranges(), orZero(opens), before);
+  }
+
+  private long sequence(long place) {
+    long number = number(begin(place), end(place));
+    if (number > HIGHEST_SEQUENCE) {
+      throw new IllegalArgumentException("no sequence number");
+    }
+    return number;
   }
 
   private long orZero(long place) {
@@ -162,7 +176,7 @@ public final class StampFields {
     if (sequence == 0) {
       return null;
     }
-    long number = number(begin(sequence), end(sequence));
+    long number = sequence(sequence);
     if (range == 0) {
       long count = voided == 0 ? 0 : number(begin(voided), end(voided));
       return new KeyNumber(number, count, first);

@@ -13,6 +13,8 @@ import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -284,5 +286,25 @@ class GapStateTest {
     restart();
     arrive(90);
     assertEquals(List.of(), afterGrace());
+  }
+
+  /** Version 1.0.0 took any long from a stamp, and saved such states. */
+  @ParameterizedTest
+  @ValueSource(longs = {Long.MAX_VALUE - 1_025, Long.MAX_VALUE - 1_024, Long.MAX_VALUE - 1})
+  void aStateThatReachesTheLargestLongLoads(long watermark) {
+    List<Long> window = new ArrayList<>(Collections.nCopies(16, 0L));
+    int bit = (int) Math.min(1_023, Long.MAX_VALUE - watermark - 1);
+    window.set(bit / Long.SIZE, 1L << bit);
+    List<Range> holes = List.of(new Range(2, watermark));
+    ChainState.Extent extent = new ChainState.Extent(1, watermark, true);
+    ChainState huge =
+        new ChainState(
+            "shop", 7, extent, window, holes, List.of(), List.of(), ChainState.Counts.NONE);
+    detector = fresh();
+    detector.restore(0, List.of(huge), now);
+    done(2, 3);
+    restart();
+    assertTrue(isCompleted(3));
+    assertFalse(isCompleted(4));
   }
 }

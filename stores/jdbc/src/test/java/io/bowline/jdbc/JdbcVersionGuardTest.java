@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.backlog.BacklogPolicy;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Handler;
+import io.bowline.consumer.Health;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
@@ -27,6 +29,7 @@ import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.Seed;
 import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.memory.InMemoryDedupeStore;
 import io.bowline.testkit.memory.MemoryTransportProvider;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Outgoing;
@@ -45,6 +48,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -342,5 +346,73 @@ final class JdbcVersionGuardTest {
     assertThrows(IllegalArgumentException.class, () -> builder.open().waiting(0));
     WaitingKey unknown = new WaitingKey("00", "t", "s", "k", 0, 2, 2, Instant.EPOCH);
     assertThrows(IllegalArgumentException.class, () -> builder.open().skip(unknown, 1));
+  }
+
+  private ConsumerBuilder consumer(Bowline bowline) {
+    bowline.admin().ensure(TopicSpec.of(fixture.topic).lanes(1).groups("billing"));
+    return bowline.consumer(fixture.topic, "billing");
+  }
+
+  @Test
+  void loadSheddingLeavesNumberedMessagesToTheGuard() throws Exception {
+    InMemoryBroker memory = InMemoryBroker.named(broker);
+    CountDownLatch shedding = new CountDownLatch(1);
+    try (Bowline bowline = Bowline.connect(memory.address())) {
+      bowline.admin().ensure(TopicSpec.of("later"));
+      consumer(bowline)
+          .lagEvery(Duration.ofMillis(5))
+          .shed(BacklogPolicy.above(1).below(0), message -> !message.text().equals("1"), "later")
+          .start(
+              guard()
+                  .passUnnumbered()
+                  .open()
+                  .handler(
+                      (message, connection) -> {
+                        if (message.key().isPresent()) {
+                          shedding.await();
+                          fixture.apply(message, connection);
+                        }
+                      }));
+      ReliableProducer producer = bowline.producer("trade").open();
+      for (int number = 1; number <= 3; number++) {
+        producer.send(Message.to(fixture.topic).key("a").text("" + number)).join();
+      }
+      Patience.until(
+          "a message without a number is shed",
+          () -> {
+            producer.send(Message.to(fixture.topic).text("news")).join();
+            return !memory.stored("later").isEmpty();
+          });
+      shedding.countDown();
+      Patience.until(
+          "all are acknowledged", () -> memory.unaccepted(fixture.topic, "billing") == 0);
+    }
+    assertEquals("1 2 3 ", fixture.reported("a"));
+  }
+
+  @Test
+  void aDedupeStoreBeforeTheGuardDegradesHealth() {
+    try (Bowline bowline = Bowline.connect("memory://" + broker)) {
+      Health health =
+          consumer(bowline)
+              .dedupe(new InMemoryDedupeStore())
+              .start(guard().open().handler(fixture::apply))
+              .health();
+      assertEquals(Health.Status.DEGRADED, health.status());
+      assertTrue(health.reason().contains("Remove the dedupe store"), health.reason());
+    }
+  }
+
+  @Test
+  void aFilterBeforeAGuardInsideTheHandlerDegradesHealth() {
+    Handler hidden = guard().open().handler(fixture::apply);
+    try (Bowline bowline = Bowline.connect("memory://" + broker)) {
+      ReliableConsumer consumer =
+          consumer(bowline).filter(message -> true).start(message -> hidden.handle(message));
+      bowline.producer("trade").open().send(Message.to(fixture.topic).key("a").text("1")).join();
+      Patience.until(
+          "health names it", () -> consumer.health().reason().contains("a filter drops"));
+      assertEquals(Health.Status.DEGRADED, consumer.health().status());
+    }
   }
 }

@@ -41,13 +41,14 @@ enum Feature {
   INBOX,
   VERSION_GUARD;
 
-  /** The builder accepts at most one feature of each of these sets. */
+  /** A healthy consumer has at most one feature of each of these sets. */
   private static final List<Set<Feature>> EXCLUSIVE =
       List.of(
           Set.of(ASYNC, BATCHES, BATCHES_ACROSS_KEYS, VERSION_GUARD),
           Set.of(ASYNC, INBOX, VERSION_GUARD),
           Set.of(VERSION_GUARD, TAGS),
           Set.of(VERSION_GUARD, FILTER),
+          Set.of(VERSION_GUARD, DEDUPE),
           Set.of(VERSION_GUARD, RETRY_STORE, DRAIN_RETRY_STORE),
           Set.of(VERSION_GUARD, SMALL_RETRY_STORE),
           Set.of(DEDUPE, BATCHES, BATCHES_ACROSS_KEYS),
