@@ -73,7 +73,7 @@ class ConsumerHealthTest {
     fixture.builder.retry(Retry.attempts(1).backoff(Duration.ofDays(1), Duration.ofDays(1)));
     ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
-    awaitHealth(Status.DEGRADED, "none of the 1 messages in memory was acknowledged");
+    awaitHealth(Status.DEGRADED, "the only message in memory was not acknowledged");
     awaitHealth(Status.DEGRADED, "has been failing for");
   }
 

@@ -112,7 +112,7 @@ class RefusedDeadLetterTest {
     member.deliver("other", "c");
     Await.until("the copy was refused again and again", () -> refusals.get() >= 20);
     Await.until("the other key went on", () -> member.accepted().equals(List.of("c")));
-    Await.until("health names it", () -> health().reason().contains("dead letters of 1 message"));
+    Await.until("health names it", () -> health().reason().contains("dead letter of 1 message"));
     assertEquals(Health.Status.DEGRADED, health().status());
     fixture.broker.sending(
         sent -> {

@@ -279,4 +279,26 @@ final class PortedServiceTest {
           assertEquals(List.of("application/json", "text/plain"), sent(service, context, "{}"));
         });
   }
+
+  static class Lists extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP)
+    void on(List<String> texts) {
+      seen().add(texts);
+    }
+  }
+
+  @Test
+  void aBatchIsARunOfItsLaneWhateverTheKeys() {
+    Billing service = from("kafka", Lists.class);
+    service.run(
+        context -> {
+          ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
+          listeners.stop(Billing.GROUP);
+          for (String key : List.of("a", "b", "a", "c")) {
+            service.send(Message.to(Billing.TOPIC).key(key).text(key));
+          }
+          listeners.start(Billing.GROUP);
+          assertEquals(List.of(List.of("a", "b", "a", "c")), service.handle());
+        });
+  }
 }

@@ -266,7 +266,8 @@ public final class RelayEngine {
     List<LaneLease> taken = share.take() > 0 ? store.take(relay, share.take(), lease) : List.of();
     if (!taken.isEmpty()) {
       grant(taken);
-      log.info("Relay {} took {} lanes of outbox {}", relay, taken.size(), store.name());
+      log.info(
+          "Relay {} took {} of outbox {}", relay, Plural.of(taken.size(), "lane"), store.name());
       wake();
     }
     leaseTrouble.took(taken.size(), share.take());

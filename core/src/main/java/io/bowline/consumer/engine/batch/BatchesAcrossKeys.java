@@ -14,6 +14,7 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Plural;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -190,9 +191,9 @@ public final class BatchesAcrossKeys implements Batching {
   private void warn(Call call, String how, Throwable failure) {
     if (warnings.allows(how + failure.getClass().getName())) {
       log.warn(
-          "A batch of {} messages, the first one {}, failed: they are handled again {}, without"
+          "A batch of {}, the first one {}, failed: they are handled again {}, without"
               + " using up attempts. Logged at most once a minute",
-          call.size(),
+          Plural.of(call.size(), "message"),
           call.first.about(),
           how,
           failure);

@@ -147,11 +147,14 @@ final class HealthRules {
     }
     if (held.undelivered() > 0) {
       degraded.add(
-          String.format(
-              Locale.ROOT,
-              "the dead letters of %,d messages are not confirmed: these messages stay at the"
-                  + " broker, and their keys wait. The WARNs in the log say why",
-              held.undelivered()));
+          held.undelivered() == 1
+              ? "the dead letter of 1 message is not confirmed: it stays at the broker, and its key"
+                  + " waits. The WARNs in the log say why"
+              : String.format(
+                  Locale.ROOT,
+                  "the dead letters of %,d messages are not confirmed: these messages stay at the"
+                      + " broker, and their keys wait. The WARNs in the log say why",
+                  held.undelivered()));
     }
   }
 
@@ -221,11 +224,13 @@ final class HealthRules {
       return;
     }
     String none =
-        String.format(
-            Locale.ROOT,
-            "none of the %,d messages in memory was acknowledged for %s",
-            held.messages(),
-            span(still));
+        held.messages() == 1
+            ? "the only message in memory was not acknowledged for " + span(still)
+            : String.format(
+                Locale.ROOT,
+                "none of the %,d messages in memory was acknowledged for %s",
+                held.messages(),
+                span(still));
     if (held.unsaved() > 0) {
       degraded.add(none + ": handled ones wait for the gap store. The WARNs in the log say why");
     } else if (held.unstored() > 0) {

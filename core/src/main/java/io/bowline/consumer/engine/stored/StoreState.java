@@ -5,6 +5,7 @@ import static io.bowline.engine.Durations.words;
 
 import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Plural;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.StoredKeys.Summary;
@@ -176,9 +177,9 @@ public final class StoreState {
     if (roomForKeys() <= 0 || roomForMessages() <= 0) {
       reasons.add(
           format(
-              "the retry store is full, with %,d messages of %,d keys: further ones wait in memory"
+              "the retry store is full, with %s of %s: further ones wait in memory"
                   + " and stay at the broker. Fix what fails, or raise maxStored",
-              now.messages(), now.keys()));
+              Plural.of(now.messages(), "message"), Plural.of(now.keys(), "key")));
     }
     if (now.parked() > 0) {
       String limit =

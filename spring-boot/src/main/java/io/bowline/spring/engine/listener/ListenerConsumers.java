@@ -205,16 +205,15 @@ public record ListenerConsumers(
 
   private static ReliableConsumer start(
       ConsumerBuilder builder, Listener listener, @Nullable JdbcInbox inbox) {
-    BowlineListener annotation = listener.methods().get(0).listener();
     if (inbox != null) {
       return listener.takesBatches()
-          ? startBatches(builder, annotation, inbox.batchHandler(listener::handle))
+          ? startBatches(builder, listener, inbox.batchHandler(listener::handle))
           : builder.start(
               inbox.handler(
                   (message, connection) -> listener.handle(List.of(message), connection)));
     }
     if (listener.takesBatches()) {
-      return startBatches(builder, annotation, messages -> listener.handle(messages, null));
+      return startBatches(builder, listener, messages -> listener.handle(messages, null));
     }
     return listener.isAsynchronous()
         ? builder.startAsync(message -> listener.begin(List.of(message), null))
@@ -222,8 +221,9 @@ public record ListenerConsumers(
   }
 
   private static ReliableConsumer startBatches(
-      ConsumerBuilder builder, BowlineListener annotation, BatchHandler handler) {
-    return annotation.acrossKeys()
+      ConsumerBuilder builder, Listener listener, BatchHandler handler) {
+    BowlineListener annotation = listener.methods().get(0).listener();
+    return annotation.acrossKeys() || listener.settings().batchesLanes()
         ? builder.startBatchesAcrossKeys(annotation.batch(), handler)
         : builder.startBatches(annotation.batch(), handler);
   }

@@ -133,6 +133,11 @@ public final class ListenerSettings {
             ported == SpringProject.KAFKA || (ported != null && ownConcurrency().orElse(1) == 1));
   }
 
+  /** Whether a batch is a run of its lane, whatever the keys, as before the port. */
+  boolean batchesLanes() {
+    return ported != null && ordersLanes();
+  }
+
   /** Empty unless it is set, or the listener had one thread before it was ported. */
   Optional<Integer> concurrency() {
     return ownConcurrency()
