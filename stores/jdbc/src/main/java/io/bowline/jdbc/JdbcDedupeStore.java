@@ -9,6 +9,7 @@ import io.bowline.jdbc.engine.lease.DedupeRows;
 import io.bowline.jdbc.engine.lease.DedupeRows.Found;
 import io.bowline.jdbc.engine.lease.LeaseOwner;
 import io.bowline.jdbc.engine.sql.OldRows;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.engine.DerivedId;
 import java.sql.SQLException;
@@ -16,14 +17,19 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Records processed messages in the table {@code bowline_dedupe} ({@link JdbcSchema}). Leases are
  * measured by the database's clock. Rows that are older than {@link #remembers} are deleted during
- * other calls, {@value #DROPPED_AT_ONCE} at a time. Thread-safe.
+ * other calls, {@value #DROPPED_AT_ONCE} at a time. A store deletes only rows of the groups that
+ * use it, so each group of each topic may have another time. Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if its {@link
  * JdbcStoreException#unknown()} is true for a claim, the claim may exist until its lease ends. If
@@ -31,6 +37,8 @@ import javax.sql.DataSource;
  * 5 s.
  */
 public final class JdbcDedupeStore implements DedupeStore {
+  private static final Logger log = LoggerFactory.getLogger(JdbcDedupeStore.class);
+
   /** The default lease: 1 min. */
   public static final Duration DEFAULT_LEASE = Duration.ofMinutes(1);
 
@@ -49,6 +57,11 @@ public final class JdbcDedupeStore implements DedupeStore {
   private final Transactions transactions;
   private final Duration lease;
   private final Duration remembers;
+
+  /** One entry for each topic and group that has used this store. */
+  private final Map<Group, List<Sweep>> sweeps = new ConcurrentHashMap<>();
+
+  private record Group(String topic, String name) {}
 
   private JdbcDedupeStore(Transactions transactions, Duration lease, Duration remembers) {
     this.transactions = transactions;
@@ -100,6 +113,7 @@ public final class JdbcDedupeStore implements DedupeStore {
 
   @Override
   public Answer claim(DedupeKey message) {
+    var unused = sweeps(message); // drop() covers the group from now on
     Claim claim = new Claim(message, LeaseOwner.stored(TOKEN + UUID.randomUUID(), lease));
     return transactions.run(
         "Claiming " + message,
@@ -167,7 +181,8 @@ public final class JdbcDedupeStore implements DedupeStore {
         transactions.run(
             "Recording as processed " + claim.message(),
             transaction -> new DedupeRows(transaction).done(claim));
-    OldRows.deleteSometimes(DONE_PER_DROP, () -> dropOnce(remembers));
+    OldRows.deleteSometimes(
+        DONE_PER_DROP, () -> sweeps(claim.message()).forEach(sweep -> dropOnce(sweep, remembers)));
     return ours;
   }
 
@@ -181,23 +196,38 @@ public final class JdbcDedupeStore implements DedupeStore {
         });
   }
 
+  private List<Sweep> sweeps(DedupeKey message) {
+    return sweeps.computeIfAbsent(
+        new Group(message.topic(), message.group()),
+        group -> DedupeRows.sweeps(group.topic, group.name, DROPPED_AT_ONCE));
+  }
+
   /**
-   * Deletes all messages that are older than this store {@link #remembers}, {@value
-   * #DROPPED_AT_ONCE} in a transaction, and returns their number. Not necessary, since other calls
+   * Deletes the messages that are older than this store {@link #remembers}, {@value
+   * #DROPPED_AT_ONCE} in a transaction, and returns their number. It does so for the groups that
+   * have used this object, since others may remember for longer. Not necessary, since other calls
    * delete old messages too; use it to do so at a quiet time.
    */
   public int drop() {
+    if (sweeps.isEmpty()) {
+      log.warn(
+          "drop() deletes nothing from table {}, because no group has used this dedupe store yet."
+              + " Call it on the object that the consumer has",
+          DedupeRows.TABLE);
+    }
     return drop(remembers);
   }
 
-  /** Deletes all messages that are older than this, and returns their number. */
+  /** Deletes the messages of its groups that are older than this, and returns their number. */
   int drop(Duration past) {
-    return (int) OldRows.deleteAll(DROPPED_AT_ONCE, () -> dropOnce(past));
+    return (int)
+        sweeps.values().stream()
+            .flatMap(List::stream)
+            .mapToLong(sweep -> Sweep.toTheEnd(() -> dropOnce(sweep, past)))
+            .sum();
   }
 
-  private int dropOnce(Duration past) {
-    return transactions.run(
-        "Deleting old messages of " + DedupeRows.TABLE,
-        transaction -> new DedupeRows(transaction).drop(past, DROPPED_AT_ONCE));
+  private Sweep.Step dropOnce(Sweep sweep, Duration past) {
+    return sweep.next(transactions, "Deleting old messages of " + DedupeRows.TABLE, past);
   }
 }

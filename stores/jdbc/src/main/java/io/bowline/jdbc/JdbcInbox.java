@@ -109,7 +109,9 @@ public final class JdbcInbox implements AutoCloseable {
   /**
    * Deletes rows of the group that are older than it remembers, 1,000 in a transaction, and returns
    * their number. This happens in the background too, unless {@link JdbcInboxBuilder#purgeByHand}
-   * is set.
+   * is set. The group may have inboxes with other times for other topics, so only rows of the
+   * topics that this object has served are deleted. If it has served none, as in a job that only
+   * purges, this call deletes those of all topics.
    *
    * @throws JdbcStoreException if the database fails; rows deleted before stay deleted
    */
@@ -154,7 +156,9 @@ public final class JdbcInbox implements AutoCloseable {
 
     @Override
     public Runnable serve(String topic, String group) {
-      return inbox.groups.serve(topic, group);
+      Runnable leave = inbox.groups.serve(topic, group);
+      inbox.purge.serves(topic);
+      return leave;
     }
   }
 
@@ -169,6 +173,7 @@ public final class JdbcInbox implements AutoCloseable {
     @Override
     public void handle(Received message) throws Exception {
       CurrentCall.announce(this, inbox);
+      inbox.purge.serves(message.topic());
       inbox.run.run(
           List.of(message), inbox.rows, (fresh, connection) -> work.handle(message, connection));
     }
@@ -185,6 +190,7 @@ public final class JdbcInbox implements AutoCloseable {
     @Override
     public void handle(List<Received> messages) throws Exception {
       CurrentCall.announce(this, inbox);
+      messages.forEach(message -> inbox.purge.serves(message.topic()));
       inbox.run.run(messages, inbox.rows, work::handle);
     }
   }

@@ -167,7 +167,7 @@ public final class JdbcVersionGuard {
       throw failure;
     }
     claim.committed();
-    purge.ifDue();
+    purge.ifDue(message.topic());
     ended(claim, UserText.escaped(RowKey.shown(message.id())));
   }
 

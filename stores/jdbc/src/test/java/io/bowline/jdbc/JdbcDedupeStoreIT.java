@@ -41,8 +41,6 @@ final class JdbcDedupeStoreIT extends DedupeStoreConformance {
   @Test
   void expiredMessagesAreDeletedInBatches() {
     JdbcDedupeStore store = JdbcDedupeStore.in(database);
-    var before = store.drop(Duration.ofMinutes(-20)); // all there is
-    assertTrue(before >= 0);
     int messages = JdbcDedupeStore.DROPPED_AT_ONCE + 5;
     for (int i = 0; i < messages; i++) {
       Answer.Mine mine = assertInstanceOf(Answer.Mine.class, store.claim(message(i)));

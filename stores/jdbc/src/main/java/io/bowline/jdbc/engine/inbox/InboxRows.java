@@ -9,6 +9,7 @@ import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.IdList;
 import io.bowline.jdbc.engine.sql.InboxInsert;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionCheck.Evidence;
@@ -17,7 +18,6 @@ import io.bowline.message.engine.DerivedId;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,13 +44,16 @@ public final class InboxRows implements InboxRun.Claim {
   public static final Table TABLE = new Table(NAME, InboxInsert.COLUMNS);
 
   private static final String OLD =
-      "select message_key from " + NAME + " where group_key = ? and done_at < ? order by done_at";
+      "select message_key, done_at, topic from "
+          + NAME
+          + " where group_key = ? and done_at > ? and done_at < ? order by done_at";
   private static final String SERIALIZATION_FAILURE = "40001";
   private static final String SOME =
       "select message_id, done_at, group_key, message_key from "
           + NAME
           + " where message_key in (%s)";
-  private static final String DELETE = "delete from " + NAME + " where message_key = ?";
+  private static final String DELETE =
+      "delete from " + NAME + " where message_key = ? and done_at = ?";
 
   private final String group;
   private final byte[] groupKey;
@@ -235,22 +238,27 @@ public final class InboxRows implements InboxRun.Claim {
     return inserted;
   }
 
-  /**
-   * Deletes rows that are older than this by the database's clock, the oldest first, and returns
-   * their number.
-   */
-  int delete(Transaction transaction, Duration older, int most) throws SQLException {
-    long before = transaction.now() - older.toMillis();
-    List<byte[]> old = old(transaction, releasedGroupKey, before, most);
-    if (old.size() < most) {
-      old.addAll(old(transaction, groupKey, before, most - old.size()));
-    }
-    transaction.batch(DELETE, old, key -> List.of(key));
-    return old.size();
+  /** The rows of the group, each owned by its topic: those of earlier versions, and the others. */
+  List<Sweep.Range> ranges() {
+    return List.of(new OfGroup(releasedGroupKey), new OfGroup(groupKey));
   }
 
-  private static List<byte[]> old(Transaction transaction, byte[] groupKey, long before, int most)
-      throws SQLException {
-    return transaction.limit(OLD, row -> row.getBytes(1), groupKey, before, most);
+  private record OfGroup(byte[] groupKey) implements Sweep.Range {
+    @Override
+    public List<Sweep.Row> read(Transaction transaction, long after, long before, int most)
+        throws SQLException {
+      return transaction.limit(
+          OLD,
+          row -> new Sweep.Row(row.getBytes(1), row.getLong(2), row.getString(3)),
+          groupKey,
+          after,
+          before,
+          most);
+    }
+
+    @Override
+    public void delete(Transaction transaction, List<Sweep.Row> rows) throws SQLException {
+      transaction.batch(DELETE, rows, row -> List.of(row.key(), row.time()));
+    }
   }
 }

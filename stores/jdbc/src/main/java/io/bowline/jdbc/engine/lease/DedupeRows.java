@@ -4,15 +4,23 @@ package io.bowline.jdbc.engine.lease;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
+import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** The rows of claimed and processed messages, in one transaction. */
+/**
+ * The rows of claimed and processed messages, in one transaction.
+ *
+ * <p>The last 13 digits of {@code until_at} are a time. In the row of a processed message, the
+ * digits before them come from its topic and group. So each group has a range of the index for
+ * itself, beyond the reach of versions up to 1.0.0, which delete every row with an early time.
+ */
 public final class DedupeRows {
   /** The table. */
   public static final String TABLE = "bowline_dedupe";
@@ -25,6 +33,11 @@ public final class DedupeRows {
 
   private static final int CLAIMED = 0;
   private static final int DONE = 1;
+
+  private static final long RANGE = 10_000_000_000_000L;
+
+  /** As many as fit into a {@code bigint}. Groups that share one are told apart by their names. */
+  private static final int RANGES = 900_000;
 
   private final Transaction transaction;
   private final String now;
@@ -91,7 +104,11 @@ public final class DedupeRows {
             .formatted(now, TABLE);
     return transaction.first(
         select,
-        row -> new Found(row.getInt(1) == DONE, row.getLong(2), row.getString(3), row.getLong(4)),
+        row -> {
+          boolean done = row.getInt(1) == DONE;
+          long until = done ? row.getLong(4) % RANGE : row.getLong(4);
+          return new Found(done, row.getLong(2), row.getString(3), until);
+        },
         key(message));
   }
 
@@ -121,11 +138,12 @@ public final class DedupeRows {
 
   public boolean done(Claim claim) throws SQLException {
     String update =
-        "update %s set done = 1, until_at = %s where message_key = ? and token = ?"
+        "update %s set done = 1, until_at = %s + ? where message_key = ? and token = ?"
             .formatted(TABLE, now);
-    boolean ours = transaction.update(update, key(claim.message()), claim.token()) == 1;
+    long range = range(claim.message().topic(), claim.message().group());
+    boolean ours = transaction.update(update, range, key(claim.message()), claim.token()) == 1;
     if (!ours) {
-      inserted(claim, DONE, 0);
+      inserted(claim, DONE, range);
     }
     return ours;
   }
@@ -136,17 +154,54 @@ public final class DedupeRows {
     transaction.update(delete, key(claim.message()), claim.token());
   }
 
+  private static long range(String topic, String group) {
+    long hash = ByteBuffer.wrap(RowKey.of(topic, group)).getLong();
+    return (1 + Math.floorMod(hash, RANGES)) * RANGE;
+  }
+
   /**
-   * Deletes rows that expired, or were processed, longer ago than this, and returns their number.
+   * The sweeps for the rows of one group: for its processed messages, and for its abandoned claims
+   * together with what earlier versions have recorded.
    */
-  public int drop(Duration past, int most) throws SQLException {
-    String select =
-        "select message_key from %s where until_at < %s - ? order by until_at"
-            .formatted(TABLE, now);
-    String delete =
-        "delete from %s where message_key = ? and until_at < %s - ?".formatted(TABLE, now);
-    List<byte[]> old = transaction.limit(select, row -> row.getBytes(1), past.toMillis(), most);
-    transaction.batch(delete, old, key -> List.of(key, past.toMillis()));
-    return old.size();
+  public static List<Sweep> sweeps(String topic, String group, int atOnce) {
+    List<Sweep> sweeps =
+        List.of(new Sweep(new From(range(topic, group)), atOnce), new Sweep(new From(0), atOnce));
+    sweeps.forEach(sweep -> sweep.own(owner(RowKey.shown(topic), RowKey.shown(group))));
+    return sweeps;
+  }
+
+  /** No stored name has the separator. */
+  private static String owner(String topic, String group) {
+    return topic + '\0' + group;
+  }
+
+  /** The range of the index that begins with this value. */
+  private record From(long start) implements Sweep.Range {
+    private static final String OLD =
+        "select message_key, until_at, topic, group_name from "
+            + TABLE
+            + " where until_at > ? and until_at < ? order by until_at";
+    private static final String DELETE =
+        "delete from " + TABLE + " where message_key = ? and until_at = ?";
+
+    @Override
+    public List<Sweep.Row> read(Transaction transaction, long after, long before, int most)
+        throws SQLException {
+      return transaction.limit(
+          OLD,
+          row ->
+              new Sweep.Row(
+                  row.getBytes(1),
+                  row.getLong(2) - start,
+                  owner(row.getString(3), row.getString(4))),
+          start + after,
+          start + before,
+          most);
+    }
+
+    @Override
+    public void delete(Transaction transaction, List<Sweep.Row> rows) throws SQLException {
+      transaction.batch(DELETE, rows, row -> List.of(row.key(), start + row.time()));
+    }
   }
 }

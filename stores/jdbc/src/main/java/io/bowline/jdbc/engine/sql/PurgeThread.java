@@ -33,7 +33,7 @@ public final class PurgeThread implements AutoCloseable {
    * Starts the thread.
    *
    * @param what where the rows are, for the log: {@code "the inbox of group a"}
-   * @param some deletes at most {@link #ROWS_AT_ONCE} rows and returns their number
+   * @param some deletes some rows; returns {@link #ROWS_AT_ONCE} if more may follow, or else less
    * @param every the pause after fewer rows were found
    */
   public PurgeThread(String threadName, String what, IntSupplier some, Duration every) {

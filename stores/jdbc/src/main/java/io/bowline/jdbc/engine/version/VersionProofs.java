@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.version;
 
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Received;
 import io.bowline.message.engine.Digest;
@@ -15,7 +16,7 @@ import java.util.List;
  * Their {@code waits_since} is their time, negated: it is indexed, and no key has a negative one.
  * Earlier versions read rows only by key or by {@code waits_since > 0}, so they miss these.
  */
-public final class VersionProofs {
+public final class VersionProofs implements Sweep.Range {
   private static final String INSERT =
       "insert into "
           + VersionRows.NAME
@@ -31,11 +32,12 @@ public final class VersionProofs {
           + VersionRows.NAME
           + " set waits_since = -(%1$s), touched_at = %1$s where version_key = ?";
   private static final String OLD =
-      "select version_key from "
+      "select version_key, -waits_since, topic from "
           + VersionRows.NAME
-          + " where group_key = ? and waits_since < 0 and waits_since > ?"
+          + " where group_key = ? and waits_since < ? and waits_since > ?"
           + " order by waits_since desc";
-  private static final String DELETE = "delete from " + VersionRows.NAME + " where version_key = ?";
+  private static final String DELETE =
+      "delete from " + VersionRows.NAME + " where version_key = ? and waits_since = ?";
 
   private final String group;
   private final byte[] groupKey;
@@ -135,14 +137,21 @@ public final class VersionProofs {
         state.code);
   }
 
-  /**
-   * Deletes rows that are older than {@link #remembers}, the oldest first, and returns their
-   * number.
-   */
-  int delete(Transaction transaction, int most) throws SQLException {
-    long negated = remembers.toMillis() - transaction.now();
-    List<byte[]> old = transaction.limit(OLD, row -> row.getBytes(1), groupKey, negated, most);
-    transaction.batch(DELETE, old, key -> List.of(key));
-    return old.size();
+  /** Each row is owned by its topic. The rows of keys, from 0 up, are never in the range. */
+  @Override
+  public List<Sweep.Row> read(Transaction transaction, long after, long before, int most)
+      throws SQLException {
+    return transaction.limit(
+        OLD,
+        row -> new Sweep.Row(row.getBytes(1), row.getLong(2), row.getString(3)),
+        groupKey,
+        Math.min(0, -after),
+        -before,
+        most);
+  }
+
+  @Override
+  public void delete(Transaction transaction, List<Sweep.Row> rows) throws SQLException {
+    transaction.batch(DELETE, rows, row -> List.of(row.key(), -row.time()));
   }
 }

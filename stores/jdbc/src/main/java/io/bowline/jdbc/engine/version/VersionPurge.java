@@ -3,6 +3,8 @@ package io.bowline.jdbc.engine.version;
 
 import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.jdbc.engine.sql.PurgeThread;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Sweep;
 import io.bowline.jdbc.engine.sql.Transactions;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -11,7 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Deletes old {@link VersionProofs} on the threads of handlers, since a guard is never closed and
- * so cannot own a thread. Thread-safe.
+ * so cannot own a thread. For other topics the group may have a guard that remembers for longer, so
+ * their rows stay. Thread-safe.
  */
 public final class VersionPurge {
   private static final Logger log = LoggerFactory.getLogger(JdbcVersionGuard.class);
@@ -24,28 +27,32 @@ public final class VersionPurge {
 
   private final Transactions transactions;
   private final VersionProofs proofs;
+  private final Sweep sweep;
   private final String group;
   private final AtomicLong due = new AtomicLong(System.nanoTime());
 
   public VersionPurge(Transactions transactions, VersionProofs proofs, String group) {
     this.transactions = transactions;
     this.proofs = proofs;
+    this.sweep = new Sweep(proofs, PurgeThread.ROWS_AT_ONCE);
     this.group = group;
   }
 
-  /** Deletes some rows in one transaction, if that is due. A failure is logged. */
-  public void ifDue() {
+  /**
+   * Deletes some rows in one transaction, if that is due. A failure is logged.
+   *
+   * @param topic one that the guard serves
+   */
+  public void ifDue(String topic) {
+    sweep.own(RowKey.shown(topic));
     long begun = System.nanoTime();
     long at = due.get();
     if (begun - at < 0 || !due.compareAndSet(at, begun + EVERY_NANOS)) {
       return;
     }
     try {
-      int deleted =
-          transactions.run(
-              "Deleting old rows of the version guard of group " + group,
-              transaction -> proofs.delete(transaction, PurgeThread.ROWS_AT_ONCE));
-      if (deleted == PurgeThread.ROWS_AT_ONCE) {
+      String what = "Deleting old rows of the version guard of group " + group;
+      if (sweep.next(transactions, what, proofs.remembers()).more()) {
         long now = System.nanoTime();
         due.set(now + REST * (now - begun));
       }
