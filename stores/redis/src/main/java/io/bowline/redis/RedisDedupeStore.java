@@ -65,6 +65,8 @@ public final class RedisDedupeStore implements DedupeStore {
   /**
    * Reads the key that an earlier version may have written. Returns 0; the remaining time of its
    * lease; or -1 and the time at which it was done, which follows from the time that it has left.
+   * If that is in the future, the store remembered for longer then, and 0 stands for the unknown
+   * time.
    */
   private static final Script EARLIER =
       Script.of(
@@ -72,7 +74,8 @@ public final class RedisDedupeStore implements DedupeStore {
               + """
               if not token or string.sub(token, 1, #ARGV[1]) == ARGV[1] then return {0} end
               if ends ~= 'done' then return {math.max(0, tonumber(ends) - now)} end
-              return {-1, now + redis.call('PTTL', KEYS[1]) - tonumber(ARGV[3])}
+              local at = now + redis.call('PTTL', KEYS[1]) - tonumber(ARGV[3])
+              return {-1, at <= now + 1000 and at or 0}
               """);
 
   private static final Script IS_PROCESSED =

@@ -83,6 +83,10 @@ final class RedisDedupeStoreIT extends DedupeStoreConformance {
     assertInstanceOf(Answer.Mine.class, claim.apply("done", now));
     assertInstanceOf(Answer.Busy.class, claim.apply("busy", 0L));
     assertInstanceOf(Answer.Mine.class, claim.apply("expired", 0L));
+
+    RedisDedupeStore hasty = store.remembers(Duration.ofDays(8));
+    DedupeKey newer = new DedupeKey(topic, "billing", "done~" + now + ".fedcba9876543210");
+    assertInstanceOf(Answer.Mine.class, hasty.claim(newer), "the record's time is unknown");
   }
 
   @Test
