@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import io.bowline.Bowline;
 import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.durable.BrokerLink;
+import io.bowline.jdbc.engine.durable.FileDamage;
 import io.bowline.jdbc.engine.durable.H2File;
 import io.bowline.jdbc.engine.outbox.OutboxBound;
 import io.bowline.telemetry.Telemetry;
@@ -91,8 +92,8 @@ public final class DurableProducerBuilder {
    * @param broker connects, such as {@code () -> Bowline.connect("kafka://…")}. The connection is
    *     closed with the producer
    * @throws IllegalStateException if H2 is not on the class path, or this process has the file open
-   * @throws JdbcStoreException if the file cannot be opened: another process has it, or it cannot
-   *     be written
+   * @throws JdbcStoreException if the file cannot be opened: another process has it, it is damaged,
+   *     or it cannot be written
    */
   public DurableProducer open(Supplier<Bowline> broker) {
     Objects.requireNonNull(broker);
@@ -106,7 +107,7 @@ public final class DurableProducerBuilder {
       return new DurableProducer(file, keeping, link, forced, telemetry);
     } catch (RuntimeException failure) {
       file.close();
-      throw failure;
+      throw FileDamage.reported(path, failure);
     }
   }
 }

@@ -119,7 +119,7 @@ public final class DurableWriter implements AutoCloseable {
 
   private JdbcStoreException failed(List<Message> messages, Throwable why, boolean unknown) {
     return new JdbcStoreException(
-        "Storing %d messages in %s.mv.db %s: is there room on the disk? H2 says: %s"
+        "Storing %d messages in %s.mv.db %s: is there room on the disk, and is the file intact? H2 says: %s"
             .formatted(
                 messages.size(),
                 file.path(),

@@ -97,7 +97,7 @@ public final class H2File implements DataSource, AutoCloseable {
           "The file " + this.path + ".mv.db is open in this process already: share that producer");
     }
     try {
-      this.holder = opened();
+      this.holder = opened(this::checkAndOpen);
     } catch (RuntimeException failure) {
       OPEN.remove(this.path);
       throw failure;
@@ -139,10 +139,13 @@ public final class H2File implements DataSource, AutoCloseable {
     }
   }
 
-  private Connection opened() {
+  private Connection opened(Callable<Connection> opening) {
     try {
-      return uninterrupted(this::open);
+      return uninterrupted(opening);
     } catch (SQLException failure) {
+      if (FileDamage.explains(failure)) {
+        throw FileDamage.refusal(path, failure);
+      }
       throw new JdbcStoreException(
           "The file "
               + path
@@ -154,6 +157,11 @@ public final class H2File implements DataSource, AutoCloseable {
           failure,
           false);
     }
+  }
+
+  private Connection checkAndOpen() throws SQLException {
+    FileDamage.check(Path.of(path + ".mv.db"));
+    return open();
   }
 
   private Connection open() throws SQLException {
@@ -211,7 +219,7 @@ public final class H2File implements DataSource, AutoCloseable {
       }
       if (holder.isClosed()) {
         spare = null;
-        holder = opened(); // H2 closes a file that it could not write
+        holder = opened(this::open); // H2 closes a file that it could not write
       }
       Connection kept = spare;
       spare = null;

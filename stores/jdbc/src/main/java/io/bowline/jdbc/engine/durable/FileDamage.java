@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.durable;
+
+import io.bowline.jdbc.DurableProducer;
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.sql.Dialect;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Recognises that the file of a durable producer is damaged. */
+public final class FileDamage {
+  private static final Logger log = LoggerFactory.getLogger(DurableProducer.class);
+
+  /** H2's error codes for a corrupt file, and for an exception that it did not expect. */
+  private static final int CORRUPT = 90_030;
+
+  private static final int UNEXPECTED = 50_000;
+
+  /** The longest chain of causes that is followed, since it may be circular. */
+  private static final int DEEPEST = 16;
+
+  private FileDamage() {}
+
+  /**
+   * The commits of a file, as H2 counts them.
+   *
+   * @param written the last one, according to the file's header
+   * @param whole the last one that H2 can find
+   * @param closed whether the file was closed in order
+   */
+  private record Commits(long written, long whole, boolean closed) {}
+
+  /**
+   * Checks a file before H2 opens it for writing. H2 would return to the last commit that is whole
+   * without a word, and overwrite the evidence.
+   *
+   * @throws SQLException if commits of a file that was closed are missing
+   */
+  static void check(Path file) throws SQLException {
+    if (!Files.isRegularFile(file)) {
+      return;
+    }
+    if (file.toFile().length() == 0) { // as after a crash during its creation
+      log.warn("The file {} is empty. If it had messages, it was damaged, and they are lost", file);
+      return;
+    }
+    Commits commits = commits(file).filter(found -> found.whole < found.written).orElse(null);
+    if (commits == null) {
+      return;
+    }
+    String missing =
+        "it had %d commits, of which the last %d are missing or unreadable"
+            .formatted(commits.written, commits.written - commits.whole);
+    if (commits.closed) {
+      throw new SQLException(missing, null, CORRUPT);
+    }
+    log.error(
+        "The file {} is incomplete: {}. A power failure does that to writes that had not reached"
+            + " the disk. Otherwise the file was damaged, and messages may be lost",
+        file,
+        missing);
+  }
+
+  /**
+   * Reads the file without changing it, by reflection, since H2 is optional. Empty if H2 cannot:
+   * opening it then reports why.
+   */
+  private static Optional<Commits> commits(Path file) {
+    try {
+      Class<?> builder = Class.forName("org.h2.mvstore.MVStore$Builder");
+      Object settings = builder.getConstructor().newInstance();
+      builder.getMethod("fileName", String.class).invoke(settings, "async:" + file);
+      builder.getMethod("readOnly").invoke(settings);
+      Object store = builder.getMethod("open").invoke(settings);
+      try {
+        Map<?, ?> header = (Map<?, ?>) call(store, "getStoreHeader");
+        long written = header.get("version") instanceof String hex ? Long.parseLong(hex, 16) : 0;
+        long whole = (Long) call(store, "getCurrentVersion");
+        return Optional.of(new Commits(written, whole, header.containsKey("clean")));
+      } finally {
+        store.getClass().getMethod("closeImmediately").invoke(store);
+      }
+    } catch (ReflectiveOperationException failure) {
+      log.debug("The file {} could not be examined", file, failure);
+      return Optional.empty();
+    }
+  }
+
+  private static Object call(Object store, String method) throws ReflectiveOperationException {
+    return store.getClass().getMethod(method).invoke(store);
+  }
+
+  /**
+   * Whether opening a file failed because of its content, and not because of the disk. Errors of
+   * syntax or data count too: H2 runs the definitions of the tables that it reads from the file.
+   */
+  static boolean explains(Throwable failure) {
+    boolean unreadable = false;
+    Throwable cause = failure;
+    for (int depth = 0; cause != null && depth < DEEPEST; depth++, cause = cause.getCause()) {
+      if (cause instanceof SQLException sql) {
+        if (sql.getErrorCode() == CORRUPT) {
+          return true;
+        }
+        unreadable |= sql.getErrorCode() == UNEXPECTED || Dialect.state(sql).matches("(22|42).*");
+      } else if (cause instanceof IOException || cause instanceof OutOfMemoryError) {
+        return cause instanceof EOFException;
+      }
+    }
+    return unreadable;
+  }
+
+  /** The failure of an opening, reported as damage if it is that. */
+  public static RuntimeException reported(Path path, RuntimeException failure) {
+    return explains(failure) ? refusal(path, failure) : failure;
+  }
+
+  /** For the path without its ending. */
+  static JdbcStoreException refusal(Path path, Exception failure) {
+    return new JdbcStoreException(
+        ("The file %s.mv.db is damaged, so messages may be lost: %s. Restore it from a copy, or"
+                + " move it away to begin with an empty one. H2's tool org.h2.tools.Recover extracts"
+                + " what is still readable")
+            .formatted(path, failure.getMessage()),
+        failure,
+        false);
+  }
+}

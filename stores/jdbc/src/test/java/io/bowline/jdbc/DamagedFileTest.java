@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.Bowline;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Files of a durable producer that were damaged while no process had them. They are the released
+ * samples, because H2 does not mark a file as closed while assertions are enabled.
+ */
+final class DamagedFileTest {
+  private static final int BLOCK = 4_096;
+
+  /** The two blocks at the start of a file have its header. */
+  private static final int HEADER = 2 * BLOCK;
+
+  /** The samples with and without the mark of a file that was closed. */
+  private static final int CLOSED = 1;
+
+  private static final int NOT_CLOSED = 3;
+
+  @TempDir private Path folder;
+
+  private static byte[] sample(int version) throws IOException {
+    String name = "/released/" + ReleasedTables.durableFile(version) + ".mv.db";
+    try (InputStream in = DamagedFileTest.class.getResourceAsStream(name)) {
+      return Objects.requireNonNull(in, name).readAllBytes();
+    }
+  }
+
+  private Path file() {
+    return folder.resolve("shop.mv.db");
+  }
+
+  private long pendingIn(byte[] content) throws IOException {
+    Files.write(file(), content);
+    try (DurableProducer producer =
+        DurableProducer.at(folder.resolve("shop"), "shop").open(DamagedFileTest::noBroker)) {
+      return producer.pending().rows();
+    }
+  }
+
+  private static Bowline noBroker() {
+    throw new IllegalStateException("The broker is away");
+  }
+
+  private void assertDamaged(JdbcStoreException refusal) {
+    String said = String.valueOf(refusal.getMessage());
+    assertTrue(said.contains(file() + " is damaged"), said);
+    assertFalse(said.contains("disk"), said);
+  }
+
+  @Test
+  void aFileThatWasCutShortIsRefusedAndStaysAsItIs() throws IOException {
+    byte[] whole = sample(CLOSED);
+    for (int length = BLOCK; length < whole.length; length += BLOCK) {
+      byte[] cut = Arrays.copyOf(whole, length);
+      assertDamaged(assertThrows(JdbcStoreException.class, () -> pendingIn(cut), "at " + length));
+      assertArrayEquals(cut, Files.readAllBytes(file()));
+    }
+    assertEquals(5, pendingIn(whole));
+  }
+
+  @Test
+  void aFileWithAnErasedBlockHasAllItsMessagesOrIsRefused() throws IOException {
+    byte[] whole = sample(CLOSED);
+    int refused = 0;
+    for (int at = HEADER; at < whole.length; at += BLOCK) {
+      byte[] erased = whole.clone();
+      Arrays.fill(erased, at, at + BLOCK, (byte) 0);
+      try {
+        assertEquals(5, pendingIn(erased), "at " + at);
+      } catch (JdbcStoreException refusal) {
+        assertDamaged(refusal);
+        refused++;
+      }
+    }
+    assertTrue(refused > 0);
+  }
+
+  /** A power failure can leave such files too, and the service must start after one. */
+  @Test
+  void anIncompleteFileThatWasNotClosedIsReportedAndOpened() throws IOException {
+    try (Warnings warnings = new Warnings(DurableProducer.class)) {
+      assertEquals(5, pendingIn(sample(NOT_CLOSED)));
+      assertFalse(warnings.contain(file().toString()));
+      assertEquals(0, pendingIn(Arrays.copyOf(sample(NOT_CLOSED), HEADER)));
+      assertTrue(warnings.contain(file() + " is incomplete"));
+      assertEquals(0, pendingIn(new byte[0]));
+      assertTrue(warnings.contain(file() + " is empty"));
+    }
+  }
+}

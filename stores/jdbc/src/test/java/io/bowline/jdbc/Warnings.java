@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.slf4j.LoggerFactory;
+
+/** The warnings and errors that a class logs until this is closed, also for other tests. */
+final class Warnings implements AutoCloseable {
+  private final Logger log;
+  private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
+
+  Warnings(Class<?> of) {
+    log = (Logger) LoggerFactory.getLogger(of);
+    logged.list = new CopyOnWriteArrayList<>();
+    logged.start();
+    log.addAppender(logged);
+  }
+
+  boolean contain(String text) {
+    return logged.list.stream()
+        .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
+        .anyMatch(event -> event.getFormattedMessage().contains(text));
+  }
+
+  @Override
+  public void close() {
+    log.detachAppender(logged);
+  }
+}
