@@ -322,11 +322,27 @@ final class CaughtFailuresIT {
 
   @Test
   void aCaughtLockTimeoutNeverEndsInSuccessWithoutTheEffect() throws Exception {
-    if (kind == TestDatabases.POSTGRESQL) {
-      assertRefused(this::catchLockTimeout);
-      return;
-    }
     between(once(this::catchLockTimeout));
+    assertAppliedOnce();
+  }
+
+  @Test
+  void aLockTimeoutRepeatsTheTransaction() throws Exception {
+    String lock = "select n from " + name + " where id = 1 for update";
+    between(
+        once(
+            connection -> {
+              try (Connection other = fixture.database.getConnection()) {
+                other.setAutoCommit(false);
+                execute(other, lock);
+                try {
+                  execute(connection, lock + " nowait");
+                } finally {
+                  other.rollback();
+                }
+              }
+            }));
+    assertEquals(2, calls.get());
     assertAppliedOnce();
   }
 

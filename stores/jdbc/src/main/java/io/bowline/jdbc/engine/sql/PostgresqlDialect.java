@@ -52,6 +52,7 @@ final class PostgresqlDialect extends Dialect {
   private static final int LOCK_ATTEMPTS = 30;
 
   private static final String LOCK_NOT_AVAILABLE = "55P03";
+  private static final String DEADLOCK = "40P01";
   private static final String ABORTED = "25P02";
   private static final String READ_ONLY_TRANSACTION = "25006";
   private static final String IO_ERROR = "58030";
@@ -316,7 +317,7 @@ final class PostgresqlDialect extends Dialect {
 
   @Override
   public boolean lost(SQLException failure) {
-    return super.lost(failure) || state(failure).equals("40P01"); // deadlock
+    return super.lost(failure) || Set.of(DEADLOCK, LOCK_NOT_AVAILABLE).contains(state(failure));
   }
 
   @Override

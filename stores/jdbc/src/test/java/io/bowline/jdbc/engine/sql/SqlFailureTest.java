@@ -17,6 +17,7 @@ final class SqlFailureTest {
   @CsvSource({
     "postgresql, 40001, 0, LOST",
     "postgresql, 40P01, 0, LOST",
+    "postgresql, 55P03, 0, LOST",
     "mysql, 40001, 1213, LOST",
     "mysql, HY000, 1205, LOST",
     "h2, 40001, 40001, LOST",
