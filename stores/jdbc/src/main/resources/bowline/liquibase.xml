@@ -16,6 +16,9 @@
     <sqlFile path="bowline/retry-mysql.sql" stripComments="true"/>
     <sqlFile path="bowline/scheduled-mysql.sql" stripComments="true"/>
     <sqlFile path="bowline/resend-mysql.sql" stripComments="true"/>
+    <modifySql>
+      <replace replace=") character set utf8mb4" with=") engine=InnoDB character set utf8mb4"/>
+    </modifySql>
   </changeSet>
   <changeSet id="tables-h2" author="bowline" dbms="h2" runOnChange="true">
     <sqlFile path="bowline/schema-h2.sql" splitStatements="false"/>

@@ -16,6 +16,13 @@ public interface NeededStore {
   void probe();
 
   /**
+   * Checks the store's settings before a consumer starts, waiting briefly for an answer.
+   *
+   * @throws IllegalStateException if they are unsafe; not if the store does not answer
+   */
+  default void checkAtStart() {}
+
+  /**
    * Whether an outage of this store explains why the consumer finishes nothing. Running handlers
    * speak against that: they may be slow, and hold all connections. For the polling thread.
    */

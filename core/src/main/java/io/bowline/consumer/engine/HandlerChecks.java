@@ -58,6 +58,7 @@ public final class HandlerChecks {
       throw new IllegalStateException(who() + " is not started: " + refusal.get());
     }
     if (handler instanceof OfOneGroup bound) {
+      bound.database().checkAtStart();
       served.put(handler, bound.serve(settings.topic(), settings.group()));
     }
     noteIfGuard(handler);

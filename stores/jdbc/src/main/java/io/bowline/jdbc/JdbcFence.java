@@ -7,11 +7,13 @@ import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.LockWait;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.UnsafeDatabase;
 import io.bowline.lock.FencedOff;
 import io.bowline.lock.HeldLock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +42,7 @@ public final class JdbcFence {
   private final String realm;
   private final LockWait lockWait;
   private volatile @Nullable Dialect dialect;
+  private volatile boolean checked;
 
   private JdbcFence(String realm, Duration lockTimeout) {
     this.realm = realm;
@@ -76,7 +79,7 @@ public final class JdbcFence {
    * @param business the connection of the writing transaction, not in auto-commit mode
    * @throws FencedOff if a higher token was used
    * @throws IllegalStateException if the connection is in auto-commit mode, which would prove
-   *     nothing
+   *     nothing; or if the table or a setting of the database is unsafe
    * @throws SQLException if the database fails, the table is missing, or the {@link #lockTimeout}
    *     is over
    */
@@ -97,6 +100,10 @@ public final class JdbcFence {
                   + " holder has lost the lock without noticing: roll this transaction back")
               .formatted(
                   lock.name(), lock.token(), seen(new Transaction(business, known), SEEN, key)));
+    }
+    if (!checked) { // only now, since a read before the wait could fix an older snapshot
+      UnsafeDatabase.check(business, known, List.of("bowline_fence"));
+      checked = true;
     }
   }
 

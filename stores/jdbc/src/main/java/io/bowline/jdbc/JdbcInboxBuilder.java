@@ -106,7 +106,10 @@ public final class JdbcInboxBuilder {
     return span.compareTo(LONGEST) < 0 ? span : LONGEST;
   }
 
-  /** Creates the inbox. The database is not used before the first message or purge. */
+  /**
+   * Creates the inbox. The database is not used before a consumer starts, or before the first
+   * message or purge.
+   */
   public JdbcInbox open() {
     return new JdbcInbox(this);
   }

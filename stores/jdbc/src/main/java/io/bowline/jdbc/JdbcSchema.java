@@ -75,15 +75,17 @@ public final class JdbcSchema {
   }
 
   private String chosen(Dialect dialect) {
-    return features.isEmpty()
-        ? ddl(dialect)
-        : features.stream()
-            .map(feature -> text(Script.file(feature, dialect)))
-            .collect(Collectors.joining("\n"));
+    return dialect.completed(
+        features.isEmpty()
+            ? ddl(dialect)
+            : features.stream()
+                .map(feature -> text(Script.file(feature, dialect)))
+                .collect(Collectors.joining("\n")));
   }
 
   /**
-   * The statements that create the tables in this database.
+   * The statements that create the tables in this database. On MariaDB and MySQL they name the
+   * engine InnoDB, which the files leave to the server.
    *
    * @throws JdbcStoreException if the database cannot be reached
    * @throws IllegalArgumentException if the database is not supported

@@ -18,6 +18,8 @@ import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.lock.LockLease;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -260,6 +262,32 @@ final class AllStores {
     List<Long> done = List.of(leased.messages().get(0).row());
     queues.update(MINUTE, List.of(new Progress(leased.id(), 7, done, List.of(), null, null)));
     assertEquals(0, next.keys(name, "billing").summary().keys());
+  }
+
+  /** After {@link #useAll}, in a database that no other test uses: deletes what is old. */
+  void purges() throws Exception {
+    Duration all = MINUTE.negated();
+    JdbcDedupeStore dedupe = JdbcDedupeStore.in(database);
+    assertInstanceOf(Answer.Done.class, dedupe.claim(new DedupeKey("orders", name, "m1")));
+    assertEquals(1, dedupe.drop(all));
+    assertEquals(1, JdbcAttemptStore.in(database).drop(all));
+    assertEquals(1, JdbcSentLog.in(database).drop(Duration.ofDays(-3_650)));
+    assertEquals(0, JdbcOutbox.in(database, name).keepSent(MINUTE).sent().purge(Duration.ZERO));
+    try (JdbcInbox inbox = JdbcInbox.in(database, name).open()) {
+      List<String> effects = new ArrayList<>();
+      inbox
+          .batchHandler((fresh, connection) -> fresh.forEach(one -> effects.add(one.id())))
+          .handle(List.of(message(1), message(2), message(3)));
+      assertEquals(List.of("m2", "m3"), effects);
+      new Transactions(database)
+          .run(
+              "A test",
+              t ->
+                  t.update(
+                      "update bowline_inbox set done_at = 1 where group_key = ?",
+                      RowKey.of(name, 2)));
+      assertEquals(3, inbox.purge());
+    }
   }
 
   /** Passes a fence in a transaction of its own, with this token. */

@@ -2,6 +2,8 @@
 package io.bowline.jdbc;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.jdbc.engine.sql.Dialect;
+import java.sql.Connection;
 import javax.sql.DataSource;
 import liquibase.Liquibase;
 import liquibase.database.jvm.JdbcConnection;
@@ -22,7 +24,7 @@ final class LiquibaseIT {
   @EnumSource
   void itCreatesTheTablesOfAllStores(TestDatabases kind) throws Exception {
     DataSource database = kind.empty();
-    migrate(database);
+    migrate(kind, database);
 
     try (HikariDataSource pool = new HikariDataSource()) {
       pool.setDataSource(database);
@@ -31,12 +33,16 @@ final class LiquibaseIT {
     }
   }
 
-  private static void migrate(DataSource database) throws Exception {
+  private static void migrate(TestDatabases kind, DataSource database) throws Exception {
+    Connection connection = database.getConnection();
+    if (kind == TestDatabases.MARIADB) { // the stores would refuse such tables
+      Dialect.execute(connection, "set default_storage_engine = MyISAM");
+    }
     try (Liquibase liquibase =
         new Liquibase(
             "bowline/liquibase.xml",
             new ClassLoaderResourceAccessor(),
-            new JdbcConnection(database.getConnection()))) {
+            new JdbcConnection(connection))) {
       liquibase.update();
     }
   }

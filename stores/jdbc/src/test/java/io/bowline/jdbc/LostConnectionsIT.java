@@ -131,7 +131,7 @@ final class LostConnectionsIT {
       Transactions transactions = new Transactions(source, TestDatabases.LANES);
       try {
         proxied.proxy().freeze();
-        TimeLimits limits = new TimeLimits(1, Duration.ofMillis(200), Patience.limit());
+        TimeLimits limits = new TimeLimits(1, Duration.ofMillis(200), Patience.limit(), false);
         assertFails(() -> transactions.lend(connection, limits));
       } finally {
         proxied.proxy().thaw();

@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.inbox;
 import io.bowline.consumer.Postponed;
 import io.bowline.engine.CurrentCall;
 import io.bowline.engine.NeededStore;
+import io.bowline.engine.Threads;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.inbox.InboxVerdict.Phase;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
@@ -18,6 +19,7 @@ import io.bowline.jdbc.engine.sql.TransactionCheck;
 import io.bowline.jdbc.engine.sql.TransactionCheck.Evidence;
 import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.jdbc.engine.sql.Transactions.Kind;
+import io.bowline.jdbc.engine.sql.UnsafeDatabase;
 import io.bowline.message.Received;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,6 +41,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class InboxRun implements NeededStore {
   private static final Logger log = LoggerFactory.getLogger(InboxRun.class);
+
+  /** How long a consumer's start waits for the check of the database: 5 s. */
+  private static final Duration CHECKED_WITHIN = Duration.ofSeconds(5);
 
   private final Transactions known;
   private final String memory;
@@ -114,6 +120,30 @@ public final class InboxRun implements NeededStore {
     known.run("Asking for the time", Transaction::now);
   }
 
+  /** If the database does not answer in time, the first message's transaction checks it. */
+  @Override
+  public void checkAtStart() {
+    if (known.kind() != null) {
+      return;
+    }
+    AtomicReference<UnsafeDatabase> found = new AtomicReference<>();
+    Runnable check =
+        () -> {
+          try {
+            probe();
+          } catch (UnsafeDatabase unsafe) {
+            found.set(unsafe);
+          } catch (RuntimeException failure) {
+            log.debug("{} could not be checked at the start", memory, failure);
+          }
+        };
+    Threads.join(Threads.start("bowline-database-check", check), CHECKED_WITHIN);
+    UnsafeDatabase unsafe = found.get();
+    if (unsafe != null) {
+      throw new IllegalStateException(memory + " is not started. " + unsafe.getMessage(), unsafe);
+    }
+  }
+
   /** Calls that only wait for a connection count as running for the consumer, but not here. */
   @Override
   public boolean explains(Standstill standstill) {
@@ -165,8 +195,8 @@ public final class InboxRun implements NeededStore {
     SQLTimeoutException late =
         new SQLTimeoutException(
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
-                 + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
-                 + " timeout")
+                    + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
+                    + " timeout")
                 .formatted(memory, shown(task.messages), timeout.toMillis()),
             cut.thrown);
     Work unrecorded =
@@ -279,6 +309,7 @@ public final class InboxRun implements NeededStore {
   private static List<Received> take(Transaction transaction, Task task) throws SQLException {
     long begun = System.nanoTime();
     try {
+      transaction.commitToDisk(); // the broker is told that the message took effect
       List<Received> fresh = task.claim.take(transaction, task.messages);
       transaction.applySettings(); // the claim may have needed no statement
       return fresh;

@@ -76,7 +76,7 @@ public final class BorrowedConnection {
       connection.setAutoCommit(false);
     }
     try {
-      TransactionSettings settings = dialect.begin(connection, usual, limits.idle());
+      TransactionSettings settings = dialect.begin(connection, usual, limits);
       transaction = new Transaction(connection, dialect, limits.statementSeconds(), settings);
     } catch (SQLException | RuntimeException failure) {
       Transactions.abort(connection); // some of the settings may be in force

@@ -50,6 +50,23 @@ public abstract class Dialect {
    */
   public abstract String tableIsReadable();
 
+  /** A script with what its file cannot get, because migration tools refuse a changed file. */
+  public String completed(String script) {
+    return script;
+  }
+
+  // Settings
+
+  /** What is unsafe about the settings of this session, and about Bowline's tables in it. */
+  List<Hazard> hazards(Connection connection) throws SQLException {
+    return List.of();
+  }
+
+  /** Why this session cannot write at READ COMMITTED, and what to do; empty if it can. */
+  Optional<String> againstReadCommitted(Connection connection) throws SQLException {
+    return Optional.empty();
+  }
+
   // Statements
 
   /** An expression for the current time: milliseconds since 1970, in any time zone. */
@@ -178,7 +195,7 @@ public abstract class Dialect {
    *
    * @param usual the isolation level of the first connection; others may have another one
    */
-  abstract TransactionSettings begin(Connection connection, int usual, Duration idle)
+  abstract TransactionSettings begin(Connection connection, int usual, TimeLimits limits)
       throws SQLException;
 
   /**

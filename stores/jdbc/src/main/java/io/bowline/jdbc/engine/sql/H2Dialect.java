@@ -5,7 +5,6 @@ import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -103,7 +102,8 @@ final class H2Dialect extends Dialect {
 
   /** H2 has isolation levels only for sessions, and no idle limit. */
   @Override
-  TransactionSettings begin(Connection connection, int usual, Duration idle) throws SQLException {
+  TransactionSettings begin(Connection connection, int usual, TimeLimits limits)
+      throws SQLException {
     int before = connection.getTransactionIsolation();
     if (before == Connection.TRANSACTION_READ_COMMITTED) {
       return TransactionSettings.NONE;

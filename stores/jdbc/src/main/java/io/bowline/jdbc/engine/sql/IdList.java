@@ -12,7 +12,7 @@ import java.util.List;
  */
 public final class IdList {
   /** The most ids in one statement. */
-  private static final int AT_ONCE = 1_024;
+  static final int AT_ONCE = 1_024;
 
   private IdList() {}
 

@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -27,10 +28,41 @@ final class MysqlDialect extends Dialect {
       "set session wait_timeout = @bowline_wait, session net_write_timeout = @bowline_write,"
           + " @bowline_wait = null, @bowline_write = null";
 
+  /**
+   * Guards against careless statements of people. They would cut results short, and refuse
+   * statements by their plans, which change with the size of a table.
+   */
+  private static final String LIFT_GUARDS =
+      ", @bowline_safe = @@session.sql_safe_updates, @bowline_rows = @@session.sql_select_limit,"
+          + " session sql_safe_updates = 0, session sql_select_limit = 18446744073709551615";
+
+  private static final String RESTORE_GUARDS =
+      ", session sql_safe_updates = @bowline_safe, session sql_select_limit = @bowline_rows,"
+          + " @bowline_safe = null, @bowline_rows = null";
+
+  private static final String TABLE_OPTIONS = ") character set utf8mb4;";
+
+  private static final String OTHER_ENGINES =
+      "select table_name, engine from information_schema.tables where table_schema = database()"
+          + " and table_name like 'bowline%' and engine <> 'InnoDB' order by table_name limit 100";
+
+  private static final String SETTINGS =
+      "select @@session.sql_mode, @@session.sql_select_limit,"
+          + " @@global.innodb_flush_log_at_trx_commit limit 1";
+
+  /** Unlike a query for its value, this does not fail once MySQL has removed a variable. */
+  private static final String BINARY_LOG =
+      "show session variables where variable_name in ('log_bin', 'sql_log_bin', 'binlog_format')";
+
+  /** Tables with columns that may hold an empty text. */
+  private static final String WITH_EMPTY_TEXTS =
+      "bowline_(outbox.*|version|key_sequence|retry_key|lock|worker_lease)";
+
   private static final int DELETED_AT_ONCE = 256;
 
   private static final int DUPLICATE_ENTRY = 1062;
   private static final int NO_SUCH_SAVEPOINT = 1305;
+  private static final int READ_ONLY_TRANSACTION = 1792;
 
   /** Record changed since it was read, lock wait timeout, too many locks, deadlock. */
   private static final Set<Integer> LOST = Set.of(1020, 1205, 1206, 1213);
@@ -39,7 +71,7 @@ final class MysqlDialect extends Dialect {
   private static final Set<Integer> BROKEN = Set.of(1053, 1927);
 
   /** An option forbids writes, read-only transaction, read-only mode. */
-  private static final Set<Integer> READ_ONLY = Set.of(1290, 1792, 1836);
+  private static final Set<Integer> READ_ONLY = Set.of(1290, READ_ONLY_TRANSACTION, 1836);
 
   /**
    * Error writing a file (twice), disk full, out of memory (twice), too many connections, table
@@ -66,6 +98,69 @@ final class MysqlDialect extends Dialect {
   public String tableIsReadable() {
     return "select count(*) > 0 from information_schema.tables where table_schema = database()"
         + " and table_name = ?";
+  }
+
+  /** The server's default engine may be one without transactions. */
+  @Override
+  public String completed(String script) {
+    return script.replace(TABLE_OPTIONS, ") engine=InnoDB character set utf8mb4;");
+  }
+
+  @Override
+  List<Hazard> hazards(Connection connection) throws SQLException {
+    Transaction session = new Transaction(connection, this);
+    List<Hazard> found = session.list(OTHER_ENGINES, MysqlDialect::ofEngine);
+    session.first(SETTINGS, MysqlDialect::ofSettings).ifPresent(found::addAll);
+    return found;
+  }
+
+  private static Hazard ofEngine(ResultSet row) throws SQLException {
+    String text =
+        "table %1$s has the engine %2$s, but Bowline needs the transactions and row locks of"
+            + " InnoDB. Run: alter table %1$s engine=InnoDB";
+    return Hazard.ofTable(row.getString(1), text.formatted(row.getString(1), row.getString(2)));
+  }
+
+  private static List<Hazard> ofSettings(ResultSet row) throws SQLException {
+    List<Hazard> found = new ArrayList<>();
+    List<String> modes = List.of(String.valueOf(row.getString(1)).split(",", -1));
+    if (modes.contains("EMPTY_STRING_IS_NULL")) {
+      String text =
+          "sql_mode has EMPTY_STRING_IS_NULL, so empty names cannot be stored. Remove that mode for"
+              + " Bowline's connections";
+      found.add(new Hazard(text, true, table -> table.matches(WITH_EMPTY_TEXTS)));
+    }
+    if (modes.contains("ORACLE")) {
+      String text =
+          "sql_mode has ORACLE, which reserves the name of a column of the retry store. Remove that"
+              + " mode for Bowline's connections";
+      found.add(new Hazard(text, true, "bowline_retry_message"::equals));
+    }
+    double limit = row.getDouble(2); // the default is beyond a long
+    if (limit < IdList.AT_ONCE) { // it stays in force in transactions of the application
+      String text =
+          "sql_select_limit is %d, which would hide rows from Bowline. Raise it to at least %d";
+      found.add(new Hazard(text.formatted((long) limit, IdList.AT_ONCE), true, table -> true));
+    }
+    if (row.getInt(3) == 0 || row.getInt(3) == 2) {
+      String text =
+          "innodb_flush_log_at_trx_commit is %d, so a crash can undo commits whose messages were"
+              + " acknowledged or sent. Set it to 1";
+      found.add(
+          new Hazard(text.formatted(row.getInt(3)), false, Hazard.NEED_EVERY_COMMIT::contains));
+    }
+    return found;
+  }
+
+  @Override
+  Optional<String> againstReadCommitted(Connection connection) throws SQLException {
+    List<String> values =
+        new Transaction(connection, this).list(BINARY_LOG, row -> row.getString(2));
+    return values.contains("STATEMENT") && !values.contains("OFF")
+        ? Optional.of(
+            "binlog_format is STATEMENT, which forbids writes at READ COMMITTED. Set it to ROW or"
+                + " MIXED")
+        : Optional.empty();
   }
 
   @Override
@@ -227,18 +322,22 @@ final class MysqlDialect extends Dialect {
    * started, which would leave the isolation level to the next transaction of the application.
    */
   @Override
-  TransactionSettings begin(Connection connection, int usual, Duration idle) throws SQLException {
+  TransactionSettings begin(Connection connection, int usual, TimeLimits limits)
+      throws SQLException {
+    String set = idleLimit(limits.idle()) + (limits.shared() ? "" : LIFT_GUARDS);
+    String restore = RESTORE_LIMITS + (limits.shared() ? "" : RESTORE_GUARDS);
     try (Statement statement = connection.createStatement()) {
       if (isOfMysql(statement)) {
         statement.execute(READ_COMMITTED);
-        return limitIdle(connection, idle);
+        statement.execute(set);
+      } else {
+        statement.addBatch(READ_COMMITTED);
+        statement.addBatch("start transaction");
+        statement.addBatch(set);
+        statement.executeBatch();
       }
-      statement.addBatch(READ_COMMITTED);
-      statement.addBatch("start transaction");
-      statement.addBatch(idleLimit(idle));
-      statement.executeBatch();
     }
-    return TransactionSettings.ofSession(() -> execute(connection, RESTORE_LIMITS));
+    return TransactionSettings.ofSession(() -> execute(connection, restore));
   }
 
   /** Neither database has a limit that ends with the transaction. */
@@ -312,6 +411,14 @@ final class MysqlDialect extends Dialect {
   @Override
   boolean isReadOnly(SQLException failure) {
     return READ_ONLY.contains(failure.getErrorCode()) || isWriteRefusedByDriver(failure);
+  }
+
+  @Override
+  String remedy(SQLException failure) {
+    return failure.getErrorCode() == READ_ONLY_TRANSACTION || isWriteRefusedByDriver(failure)
+        ? ". Unless the server is a replica, turn transaction_read_only (on MariaDB 10"
+            + " tx_read_only) off for this account"
+        : "";
   }
 
   /**

@@ -6,6 +6,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +28,13 @@ final class PostgresqlDialect extends Dialect {
   private static final String COMMIT_TO_DISK =
       "select case when current_setting('synchronous_commit') = 'off'"
           + " then set_config('synchronous_commit', 'on', true) end";
+
+  private static final String UNLOGGED =
+      "select relname from pg_catalog.pg_class where relname like 'bowline%' and relkind = 'r'"
+          + " and relpersistence = 'u' and pg_catalog.pg_table_is_visible(oid) order by relname";
+
+  private static final String SETTINGS =
+      "select current_setting('synchronous_commit'), current_setting('server_encoding')";
 
   private static final String IDLE_LIMIT = "set local idle_in_transaction_session_timeout = ";
 
@@ -123,6 +131,33 @@ final class PostgresqlDialect extends Dialect {
   @Override
   public String tableIsReadable() {
     return "select has_table_privilege(to_regclass(?), 'select')";
+  }
+
+  @Override
+  List<Hazard> hazards(Connection connection) throws SQLException {
+    Transaction session = new Transaction(connection, this);
+    List<Hazard> found = new ArrayList<>();
+    for (String table : session.list(UNLOGGED, row -> row.getString(1))) {
+      String text =
+          "table %1$s is unlogged, so a crash or failover empties it. Run: alter table %1$s set"
+              + " logged";
+      found.add(Hazard.ofTable(table, text.formatted(table)));
+    }
+    List<String> settings =
+        session.first(SETTINGS, row -> List.of(row.getString(1), row.getString(2))).orElseThrow();
+    if (settings.get(0).equals("off")) { // the other stores turn it on for their transactions
+      String text =
+          "synchronous_commit is off, so a crash can undo a transaction whose message the outbox"
+              + " has sent. Turn it on for the transactions that append";
+      found.add(new Hazard(text, false, "bowline_outbox"::equals));
+    }
+    if (!settings.get(1).equals("UTF8")) {
+      String text =
+          "server_encoding is %s, so a message whose id or key does not fit that encoding cannot be"
+              + " recorded, and waits. Use a database with UTF8";
+      found.add(new Hazard(text.formatted(settings.get(1)), false, table -> true));
+    }
+    return found;
   }
 
   @Override
@@ -245,7 +280,9 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  TransactionSettings begin(Connection connection, int usual, Duration idle) throws SQLException {
+  TransactionSettings begin(Connection connection, int usual, TimeLimits limits)
+      throws SQLException {
+    Duration idle = limits.idle();
     if (usual != Connection.TRANSACTION_READ_COMMITTED) {
       // With some settings the driver sends a savepoint or a query ahead of combined statements,
       // and after those the level can be confirmed, but not changed.
@@ -340,6 +377,10 @@ final class PostgresqlDialect extends Dialect {
 
   @Override
   String remedy(SQLException failure) {
+    if (isReadOnly(failure) && failure.getErrorCode() == 0) { // other drivers add a code
+      return ". Unless the server is a replica, turn default_transaction_read_only off for this"
+          + " account";
+    }
     return OTHER_SESSION.contains(state(failure))
         ? ". A pooler such as PgBouncer seems to share sessions without tracking their prepared"
             + " statements: add prepareThreshold=0 to the JDBC address, or set"

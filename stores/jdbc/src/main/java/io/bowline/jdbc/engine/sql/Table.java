@@ -15,7 +15,8 @@ import java.sql.Statement;
 public record Table(String name, String columns, Script script) {
   private static final String WHERE =
       ", which lies in the jar of bowline-store-jdbc, or, in development,"
-          + " JdbcSchema.of(dataSource).create()";
+          + " JdbcSchema.of(dataSource).create(). If the table exists, check the database and"
+          + " schema of the connection, on PostgreSQL its search_path";
 
   /** A table of the first release. */
   public Table(String name, String columns) {

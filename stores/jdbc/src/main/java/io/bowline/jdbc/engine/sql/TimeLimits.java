@@ -9,8 +9,9 @@ import java.time.Duration;
  * @param statementSeconds how long one of Bowline's statements may take
  * @param network how long the client waits for a silent database
  * @param idle how long the database waits for a silent client
+ * @param shared whether statements of the application run in it too, for which its own limits stay
  */
-public record TimeLimits(int statementSeconds, Duration network, Duration idle) {
+public record TimeLimits(int statementSeconds, Duration network, Duration idle, boolean shared) {
   private static final Duration NETWORK = Duration.ofSeconds(Transactions.NETWORK_SECONDS);
 
   /** Half of the default lease of a relay, so that its lanes are unlocked when they expire. */
@@ -18,12 +19,12 @@ public record TimeLimits(int statementSeconds, Duration network, Duration idle) 
 
   /** For a transaction in which only Bowline's code runs. */
   static TimeLimits ofStore(int statementSeconds) {
-    return new TimeLimits(statementSeconds, NETWORK, IDLE);
+    return new TimeLimits(statementSeconds, NETWORK, IDLE, false);
   }
 
   /** For a transaction in which a handler with this timeout runs. */
   public static TimeLimits ofHandler(Duration timeout) {
     Duration network = timeout.compareTo(NETWORK) > 0 ? timeout : NETWORK;
-    return new TimeLimits(Transactions.QUERY_SECONDS, network, timeout);
+    return new TimeLimits(Transactions.QUERY_SECONDS, network, timeout, true);
   }
 }

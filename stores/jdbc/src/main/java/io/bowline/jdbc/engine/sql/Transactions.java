@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.sql.DataSource;
@@ -77,8 +78,8 @@ public final class Transactions {
    *
    * @param what the operation, for error messages: {@code "Saving lane 3"}
    * @throws JdbcStoreException if it failed, or its result is unknown
-   * @throws IllegalStateException if a table is missing, naming the statements to run; or if the
-   *     data source returned the connection of another transaction
+   * @throws IllegalStateException if a table is missing, naming the statements to run; if a setting
+   *     is unsafe; or if the data source returned the connection of another transaction
    * @throws IllegalArgumentException if the database is not supported
    */
   public <T> T run(String what, Work<T> work) {
@@ -269,7 +270,12 @@ public final class Transactions {
     Kind known = kind;
     if (known == null) {
       int isolation = connection.getTransactionIsolation();
-      known = new Kind(dialect(connection), isolation, RedactedAddress.of(connection));
+      Dialect dialect = dialect(connection);
+      Optional<String> against = dialect.againstReadCommitted(connection);
+      if (against.isPresent()) {
+        throw UnsafeDatabase.refusal(connection, List.of(against.get()));
+      }
+      known = new Kind(dialect, isolation, RedactedAddress.of(connection));
       kind = known;
     }
     return known;
@@ -312,12 +318,13 @@ public final class Transactions {
 
   /**
    * The dialect of the database, read from a connection in a transaction of the caller. The first
-   * call checks the tables.
+   * call checks the tables and the settings.
    */
   public Dialect dialect(Connection connection) throws SQLException {
     Dialect known = checked;
     if (known == null) {
       known = Dialects.of(connection.getMetaData());
+      UnsafeDatabase.check(connection, known, tables.stream().map(Table::name).toList());
       for (Table table : tables) {
         table.check(connection, known);
       }

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * A setting of a database or table under which stores cannot keep their promises.
+ *
+ * @param text names the setting, its consequence, and what to do
+ * @param fatal false if a store works until something else happens, such as a crash
+ * @param affects by the name of a table
+ */
+record Hazard(String text, boolean fatal, Predicate<String> affects) {
+  /** Their stores promise only a best effort, and need no transaction of several statements. */
+  private static final List<String> BEST_EFFORT = List.of("bowline_dedupe", "bowline_attempt");
+
+  /** Their rows stand for messages that the broker has acknowledged, or will never see. */
+  static final List<String> NEED_EVERY_COMMIT =
+      List.of("bowline_inbox", "bowline_version", "bowline_outbox", "bowline_retry_message");
+
+  /** A table that has no transactions, or does not survive a crash. */
+  static Hazard ofTable(String table, String text) {
+    return new Hazard(text, !BEST_EFFORT.contains(table), table::equals);
+  }
+
+  boolean affectsAny(Collection<String> tables) {
+    return tables.stream().anyMatch(affects);
+  }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import io.bowline.engine.OncePerMinute;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A store refuses a database because of its settings. */
+public final class UnsafeDatabase extends IllegalStateException {
+  private static final long serialVersionUID = 1;
+  private static final Logger log = LoggerFactory.getLogger(UnsafeDatabase.class);
+
+  /** Shared, since a service opens many stores in one database. */
+  private static final OncePerMinute WARNINGS = new OncePerMinute();
+
+  private UnsafeDatabase(String message) {
+    super(message);
+  }
+
+  /**
+   * Checks the settings that affect these tables, and logs those that are only risks.
+   *
+   * @throws UnsafeDatabase naming what all of Bowline's tables need, so that one repair is enough
+   */
+  public static void check(Connection connection, Dialect dialect, List<String> tables)
+      throws SQLException {
+    if (tables.isEmpty()) {
+      return;
+    }
+    List<Hazard> all = dialect.hazards(connection);
+    List<Hazard> own = all.stream().filter(hazard -> hazard.affectsAny(tables)).toList();
+    if (own.stream().anyMatch(Hazard::fatal)) {
+      throw refusal(connection, all.stream().filter(Hazard::fatal).map(Hazard::text).toList());
+    }
+    for (Hazard risk : own) {
+      String text =
+          "The database at " + RedactedAddress.of(connection) + " is a risk: " + risk.text();
+      if (WARNINGS.allows(text)) {
+        log.warn("{}", text);
+      }
+    }
+  }
+
+  static UnsafeDatabase refusal(Connection connection, List<String> reasons) throws SQLException {
+    return new UnsafeDatabase(
+        "The database at %s is refused: %s"
+            .formatted(RedactedAddress.of(connection), String.join("; ", reasons)));
+  }
+}
