@@ -150,7 +150,7 @@ groups:
       - alert: BowlineHandlersFail
         expr: |-
           sum by (group, topic) (rate(bowline_consumer_calls_seconds_count{outcome="failed"}[5m]))
-            > 0.05 * sum by (group, topic) (rate(bowline_consumer_calls_seconds_count[5m]))
+            > 0.05 * sum by (group, topic) (rate(bowline_consumer_calls_seconds_count{outcome!="skipped"}[5m]))
         for: 5m
         labels:
           severity: ticket

@@ -547,9 +547,9 @@ public final class ConsumerBuilder {
 
   /**
    * The most calls of the handler per second, of this member, retries included. The default is no
-   * limit. Unused calls accumulate up to a burst: the calls of 100 ms, but at least one. So any
-   * period has at most its share of the rate plus one burst. Waiting messages keep their order,
-   * occupy no thread, and count as in memory.
+   * limit. Filtered messages and skipped duplicates do not count. Unused calls accumulate up to a
+   * burst: the calls of 100 ms, but at least one. So any period has at most its share of the rate
+   * plus one burst. Waiting messages keep their order, occupy no thread, and count as in memory.
    *
    * @throws IllegalArgumentException unless it is above 0 and at most a million
    */

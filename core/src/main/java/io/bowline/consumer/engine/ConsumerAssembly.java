@@ -195,7 +195,7 @@ public final class ConsumerAssembly {
         diverting.add(retries.ofSkipped(deadLetters));
       }
     }
-    deadLetters.ofParkedKeys().ifPresent(diverting::add);
+    deadLetters.ofParkedKeys(hooks.monitor()::followsParkedKey).ifPresent(diverting::add);
     if (shed != null) {
       diverting.add(new MessageDiverter(shed, hooks.gate(), steps));
     }

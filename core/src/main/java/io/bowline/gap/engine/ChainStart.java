@@ -12,6 +12,23 @@ final class ChainStart {
   private long first;
   private long second;
 
+  /** Arrivals from the first one on; a duplicate among them hides an absent number. */
+  private long arrivals;
+
+  private boolean anyRedelivered;
+
+  long first() {
+    return first;
+  }
+
+  /**
+   * How many numbers from the first arrival up to this one, exclusive, have not arrived. None if
+   * there were redeliveries, between which acknowledged messages are absent as a matter of course.
+   */
+  long absentBelow(long end) {
+    return anyRedelivered ? 0 : end - first - arrivals;
+  }
+
   /** Whether it was sent after the outcomes of two received messages. */
   boolean isSure(LaneNumber number, boolean again) {
     return !again && second > 0 && number.promised() >= Math.max(first, second);
@@ -24,13 +41,15 @@ final class ChainStart {
    *     acknowledged at that time
    */
   boolean suffices(LaneNumber number, boolean again) {
+    long sequence = number.sequence();
+    arrivals += sequence >= first ? 1 : 0;
+    anyRedelivered |= again;
     if (isSure(number, again)) {
       return true;
     }
     if (again) {
       return false;
     }
-    long sequence = number.sequence();
     if (first == 0) {
       first = sequence;
     } else if (second == 0 && sequence != first) {

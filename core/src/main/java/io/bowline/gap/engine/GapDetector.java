@@ -45,6 +45,10 @@ public final class GapDetector {
   private final OpenGaps open;
   private final Set<Integer> kept = new HashSet<>();
   private final Set<Integer> known = new HashSet<>();
+
+  /** Lanes in which the group has acknowledged nothing without saving it first. */
+  private final Set<Integer> alwaysSaved = new HashSet<>();
+
   private final List<LaneTrack> touched = new ArrayList<>();
   private long tracks;
 
@@ -81,11 +85,11 @@ public final class GapDetector {
             .endProvisionalPhase(); // its first message: had a later one been finished, it would be
         // saved
       }
-      chain.arrived(number, again, now);
+      chain.arrived(number, mayFollowAcknowledged(lane, again), now);
       laneKeys.arrived(message, stamp.number(), number.sequence(), chain);
       return supersedes(chain, number) ? ArrivalKind.RESTARTED : ArrivalKind.BASELINE;
     }
-    ArrivalKind sight = chain.arrived(number, again, now);
+    ArrivalKind sight = chain.arrived(number, mayFollowAcknowledged(lane, again), now);
     laneKeys.arrived(message, stamp.number(), number.sequence(), chain);
     return sight;
   }
@@ -105,7 +109,7 @@ public final class GapDetector {
       chain = began(lane, mark.source(), mark.epoch());
       supersedes(chain, number);
     }
-    chain.marked(number, again, now);
+    chain.marked(number, mayFollowAcknowledged(lane, again), now);
     watermarkDeadlines.marked(chain, mark.withinMillis(), mark.last());
     touch(chain);
   }
@@ -122,6 +126,19 @@ public final class GapDetector {
       chain = chain == null ? began(lane, stamp.source(), stamp.epoch()) : chain;
       chain.arrived(number.promisingNothing(), true, now);
     }
+  }
+
+  /** Whether messages before this one may have been acknowledged without a trace in the state. */
+  private boolean mayFollowAcknowledged(int lane, boolean again) {
+    return again && !alwaysSaved.contains(lane);
+  }
+
+  /**
+   * Notes that the previous owner of a restored lane used the store too. Redelivered messages are
+   * then checked like new ones, since any acknowledged message between them would have been saved.
+   */
+  public void ownerSavedToo(int lane) {
+    alwaysSaved.add(lane);
   }
 
   private LaneTrack began(int lane, String source, long epoch) {
@@ -159,8 +176,21 @@ public final class GapDetector {
     keyGaps.due(now, (id, range) -> {});
   }
 
-  /** What to report now: each gap once, and changes of reported ones. */
+  /** The gaps among the {@link #news}, whether found or changed. */
   public List<Gap> due(long now) {
+    List<Gap> gaps = new ArrayList<>();
+    for (GapNews one : news(now)) {
+      if (one instanceof GapNews.Found found) {
+        gaps.add(found.gap());
+      } else if (one instanceof GapNews.Changed changed) {
+        gaps.add(changed.gap());
+      }
+    }
+    return gaps;
+  }
+
+  /** What to report now, each once. */
+  public List<GapNews> news(long now) {
     open.reportOverdue(now - grace);
     if (!keyGaps.isEmpty()) {
       keyGaps.due(
@@ -185,11 +215,7 @@ public final class GapDetector {
 
   /** Producers that stopped without being closed, in lanes that were read to their ends. */
   public List<Silence> silent(long now, IntPredicate lanes) {
-    return watermarkDeadlines.due(now, lanes, this::name);
-  }
-
-  private Gap.Chain name(LaneTrack chain) {
-    return new Gap.Chain(topic, group, chain.source, chain.epoch, chain.lane);
+    return watermarkDeadlines.due(now, lanes, open::name);
   }
 
   /** What is missing now: reported gaps before suspected ones, the oldest first. */
@@ -217,6 +243,7 @@ public final class GapDetector {
     keyGaps.forget(gone);
     kept.removeAll(gone);
     known.removeAll(gone);
+    alwaysSaved.removeAll(gone);
     touched.removeIf(chain -> gone.contains(chain.lane));
   }
 

@@ -56,6 +56,9 @@ final class LaneTrack {
     /** A key was added to a range. */
     void named(LaneTrack chain, Missing range);
 
+    /** Checking begins, and so many numbers between the first arrivals have not arrived. */
+    void unchecked(LaneTrack chain, long first, long last, long absent);
+
     /** There are new missing numbers. */
     void suspects(LaneTrack chain);
 
@@ -96,7 +99,9 @@ final class LaneTrack {
     }
     if (contact != null) {
       done.begin(next);
-      contact = contact.suffices(number, again) ? null : contact;
+      if (contact.suffices(number, again)) {
+        beginChecking(contact);
+      }
     }
     appliesToOthers(number, now);
     return superseded && (sight == ArrivalKind.IN_ORDER || sight == ArrivalKind.AHEAD)
@@ -117,6 +122,14 @@ final class LaneTrack {
     }
     next++;
     return ArrivalKind.BASELINE;
+  }
+
+  private void beginChecking(ChainStart start) {
+    contact = null;
+    long absent = start.absentBelow(next);
+    if (absent > 0) {
+      observer.unchecked(this, start.first(), next - 1, absent);
+    }
   }
 
   /** The first expected number of a new chain. */
@@ -151,7 +164,9 @@ final class LaneTrack {
     if (contact != null) {
       next = Math.max(next, mark.sequence());
       done.begin(next);
-      contact = contact.isSure(mark, again) ? null : contact;
+      if (contact.isSure(mark, again)) {
+        beginChecking(contact);
+      }
     } else if (mark.sequence() > next) { // what it voids is reported once, confirmed or not
       misses(next, mark.sequence() - 1, now);
       next = mark.sequence();

@@ -27,7 +27,7 @@ final class OpenGaps implements LaneTrack.Observer {
   /** Chains with missing numbers, and some that had them. */
   private final Set<LaneTrack> lacking = new LinkedHashSet<>();
 
-  private List<Gap> unreported = new ArrayList<>();
+  private List<GapNews> unreported = new ArrayList<>();
   private long changes;
 
   OpenGaps(String topic, String group, Consumer<LaneTrack> toBeSaved) {
@@ -38,7 +38,8 @@ final class OpenGaps implements LaneTrack.Observer {
 
   @Override
   public void report(LaneTrack chain, Missing range, State state) {
-    unreported.add(gap(chain, range, state));
+    Gap gap = gap(chain, range, state);
+    unreported.add(state == State.GAP ? new GapNews.Found(gap) : new GapNews.Changed(gap));
     toBeSaved.accept(chain);
     changes++;
   }
@@ -46,7 +47,7 @@ final class OpenGaps implements LaneTrack.Observer {
   @Override
   public void named(LaneTrack chain, Missing range) {
     if (range.reported()) {
-      unreported.add(gap(chain, range, State.GAP));
+      unreported.add(new GapNews.Changed(gap(chain, range, State.GAP)));
     }
     toBeSaved.accept(chain);
     changes++;
@@ -64,9 +65,14 @@ final class OpenGaps implements LaneTrack.Observer {
     changes++;
   }
 
+  @Override
+  public void unchecked(LaneTrack chain, long first, long last, long absent) {
+    unreported.add(new GapNews.Unchecked(name(chain), first, last, absent));
+  }
+
   /** Adds a gap that does not belong to a chain. */
   void report(Gap gap) {
-    unreported.add(gap);
+    unreported.add(new GapNews.Found(gap));
   }
 
   /** Checks for confirmed numbers that are overdue. */
@@ -89,18 +95,22 @@ final class OpenGaps implements LaneTrack.Observer {
   }
 
   /** Returns what to report, each once. */
-  List<Gap> takeNews() {
+  List<GapNews> takeNews() {
     if (unreported.isEmpty()) {
       return List.of();
     }
-    List<Gap> taken = List.copyOf(unreported);
+    List<GapNews> taken = List.copyOf(unreported);
     unreported = new ArrayList<>();
     return taken;
   }
 
+  Gap.Chain name(LaneTrack chain) {
+    return new Gap.Chain(topic, group, chain.source, chain.epoch, chain.lane);
+  }
+
   private Gap gap(LaneTrack chain, Missing range, State state) {
     return new Gap(
-        new Gap.Chain(topic, group, chain.source, chain.epoch, chain.lane),
+        name(chain),
         range.from(),
         range.to(),
         range.keys(),

@@ -5,6 +5,7 @@ import static io.bowline.gap.engine.Numbered.USUAL;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.gap.ChainState;
+import io.bowline.gap.Gap;
 import io.bowline.message.Received;
 import java.time.Duration;
 import java.util.List;
@@ -112,5 +113,23 @@ class BaselineTest {
     detector.restore(0, List.of(other), now);
     arrive(1, 3);
     assertEquals(List.of("2-2"), afterGrace());
+  }
+
+  @Test
+  void absentNumbersAmongTheFirstMessagesAreShownAsUnchecked() {
+    for (long number : new long[] {90, 91, 94, 92, 96}) {
+      arrives(USUAL.open(number, number - 90));
+    }
+    arrive(97);
+    Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 7, 0);
+    assertEquals(List.of(new GapNews.Unchecked(chain, 90, 97, 2)), detector.news(now));
+  }
+
+  @Test
+  void redeliveriesAreCheckedIfTheirFirstReceiverUsedTheStore() {
+    detector.restore(0, List.of(), now);
+    detector.ownerSavedToo(0);
+    arriveAgain(2, 3, 4, 6, 7);
+    assertEquals(List.of("5-5"), afterGrace());
   }
 }

@@ -285,6 +285,9 @@ public final class Gate {
    */
   public boolean ended(Call call, @Nullable Throwable failure) {
     releasePermit(call);
+    if (call.skipped && limit != null) {
+      giveBack(limit);
+    }
     if (circuit == null || (failure == null && calm)) {
       return true;
     }
@@ -328,6 +331,16 @@ public final class Gate {
     if (probed) {
       wakeWaiting();
     }
+  }
+
+  private void giveBack(TokenBucket bucket) {
+    lock.lock();
+    try {
+      bucket.giveBack(nanos.getAsLong());
+    } finally {
+      lock.unlock();
+    }
+    wakeWaiting();
   }
 
   private void releasePermit(Call call) {

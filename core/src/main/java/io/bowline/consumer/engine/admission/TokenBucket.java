@@ -53,6 +53,12 @@ public final class TokenBucket {
     tokens -= 1;
   }
 
+  /** Returns the token of a call that did not reach the handler. */
+  void giveBack(long now) {
+    fill(now);
+    tokens = Math.min(burst, tokens + 1);
+  }
+
   private void fill(long now) {
     long passed = now - filledAt;
     if (passed > 0) {

@@ -41,9 +41,14 @@ public final class DeadLettering {
     this.gate = gate;
   }
 
-  /** Diverts the messages of parked keys; empty if no key is ever parked in memory. */
-  public Optional<Diversion> ofParkedKeys() {
-    return Optional.ofNullable(rules.parked()).map(MessagesOfParkedKeys::new);
+  /**
+   * Diverts the messages of parked keys; empty if no key is ever parked in memory.
+   *
+   * @param diverted called for each such message
+   */
+  public Optional<Diversion> ofParkedKeys(Runnable diverted) {
+    return Optional.ofNullable(rules.parked())
+        .map(keys -> new MessagesOfParkedKeys(keys, diverted));
   }
 
   /** Takes over a queue whose front has failed for good. */
@@ -170,8 +175,10 @@ public final class DeadLettering {
   /** Sends messages to the dead letters behind an earlier one of their key. */
   private final class MessagesOfParkedKeys implements Diversion {
     private final ParkedKeys parked;
+    private final Runnable diverted;
 
-    MessagesOfParkedKeys(ParkedKeys parked) {
+    MessagesOfParkedKeys(ParkedKeys parked, Runnable diverted) {
+      this.diverted = diverted;
       this.parked = parked;
     }
 
@@ -194,6 +201,7 @@ public final class DeadLettering {
       } else if (gate.isPaused() && front.lane.isOpen()) { // a revoked front would not pause
         steps.pause(queue, front, PAUSE_CHECK_INTERVAL);
       } else {
+        diverted.run();
         sendUncalled(queue, front, new KeyParked(first));
       }
     }

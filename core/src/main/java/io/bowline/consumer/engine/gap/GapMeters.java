@@ -30,18 +30,20 @@ public final class GapMeters {
   private final Tags tags;
   private final Map<State, Counter> numbers = new EnumMap<>(State.class);
   private final Map<ArrivalKind, Counter> counters = new EnumMap<>(ArrivalKind.class);
+  private final Counter unchecked;
   private final Counter garbled;
   private final Counter mismatched;
 
   public GapMeters(MeterSet meters, Tags tags) {
     this.meters = meters;
     this.tags = tags;
+    String missed = "Numbers of lanes that were missed, and what became of them";
+    unchecked = meters.counter("bowline.consumer.gaps", missed, tags.and("change", "unchecked"));
     for (State state : State.values()) {
       if (state != State.SUSPECT) {
         String change = state == State.GAP ? "found" : state.name().toLowerCase(Locale.ROOT);
-        String what = "Numbers of lanes that were missed, and what became of them";
         numbers.put(
-            state, meters.counter("bowline.consumer.gaps", what, tags.and("change", change)));
+            state, meters.counter("bowline.consumer.gaps", missed, tags.and("change", change)));
       }
     }
     for (ArrivalKind sight : COUNTED) {
@@ -74,6 +76,11 @@ public final class GapMeters {
     if (counter != null) {
       counter.increment((double) GapView.numbers(gap));
     }
+  }
+
+  /** Counts absent numbers of which it is unknown whether they are lost. */
+  void unchecked(long absent) {
+    unchecked.increment((double) absent);
   }
 
   /** A message arrived. */

@@ -2,12 +2,14 @@
 package io.bowline.consumer.engine.gap;
 
 import io.bowline.consumer.engine.handling.HandlerThreads;
+import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UserText;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapListener;
 import io.bowline.gap.Silence;
 import io.bowline.gap.engine.GapDetector;
+import io.bowline.gap.engine.GapNews;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -35,6 +37,7 @@ final class GapReporter {
   private final HandlerThreads threads;
   private final GapMeters meters;
   private final GapView view;
+  private final OncePerMinute warnings = new OncePerMinute();
   private long shown;
   private long shownAt;
 
@@ -46,14 +49,44 @@ final class GapReporter {
     this.view = view;
   }
 
-  /** Reports a gap, or a change of a reported one. */
-  void report(Gap gap) {
+  void report(GapNews news) {
+    if (news instanceof GapNews.Found found) {
+      log.warn("Missing numbers: {}", found.gap());
+      publish(found.gap());
+    } else if (news instanceof GapNews.Changed changed) {
+      changed(changed.gap());
+    } else if (news instanceof GapNews.Unchecked unchecked) {
+      unchecked(unchecked);
+    }
+  }
+
+  private void changed(Gap gap) {
     if (gap.state() == State.GAP) {
-      log.warn("Missing numbers: {}", gap);
-    } else if (gap.state() != State.DISMISSED) { // which is logged with its reason
+      log.info("A further key of a reported gap is known: {}", gap);
+      GapListener to = listener;
+      if (to != null) {
+        callSoon(() -> to.onChange(gap), gap);
+      }
+      return;
+    }
+    if (gap.state() != State.DISMISSED) { // which is logged with its reason
       log.info("No longer missing: {}", gap);
     }
     publish(gap);
+  }
+
+  private void unchecked(GapNews.Unchecked numbers) {
+    meters.unchecked(numbers.absent());
+    if (warnings.allows("unchecked")) {
+      log.warn(
+          "Not checked for loss: {} of the numbers {} to {} of {} had not arrived when checking"
+              + " began. They may be late, or stored before the first message that this member"
+              + " received. Logged at most once a minute",
+          numbers.absent(),
+          numbers.first(),
+          numbers.last(),
+          UserText.escaped(numbers.chain()));
+    }
   }
 
   /** Reports a gap that was logged already. */

@@ -10,6 +10,7 @@ import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.GapDetector;
+import io.bowline.gap.engine.GapNews;
 import io.bowline.gap.engine.StoredGaps;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
@@ -231,7 +232,11 @@ public final class GapTracker {
 
   private void claimed(int lane) {
     if (claims != null && claims.of(lane) == null) {
-      detector.restore(lane, claims.take(lane).chains(), clock.millis());
+      GapStore.Claim claim = claims.take(lane);
+      detector.restore(lane, claim.chains(), clock.millis());
+      if (claim.number() > 1) {
+        detector.ownerSavedToo(lane);
+      }
     }
   }
 
@@ -253,13 +258,13 @@ public final class GapTracker {
       logCompaction();
       detector.expectNothing(moment);
     }
-    List<Gap> due = detector.due(moment);
+    List<GapNews> news = detector.news(moment);
     awaited.decide(detector, moment);
-    for (Gap gap : due) {
+    for (GapNews one : news) {
       if (turns == null
-          || gap.state() != State.GAP
-          || turns.isOurs(gap.lane(), completed, moment)) {
-        reporter.report(gap);
+          || !(one instanceof GapNews.Found found)
+          || turns.isOurs(found.gap().lane(), completed, moment)) {
+        reporter.report(one);
       }
     }
     if (turns != null
@@ -395,7 +400,7 @@ public final class GapTracker {
       return;
     }
     log.info("Gap dismissed: {}. Reason: {}", asked.gap(), UserText.escaped(asked.reason()));
-    detector.due(clock.millis()).forEach(reporter::report);
+    detector.news(clock.millis()).forEach(reporter::report);
     if (saves) {
       onceSaved.add(asked);
     } else {

@@ -13,6 +13,7 @@ public final class CallMeters {
   private final boolean on;
   private final Timer succeeded;
   private final Timer failed;
+  private final Timer skipped;
   private final Timer queue;
   private final Counter retries;
 
@@ -21,6 +22,7 @@ public final class CallMeters {
     String calls = "Calls of the handler, from their beginning to their end";
     succeeded = meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "succeeded"));
     failed = meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "failed"));
+    skipped = meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "skipped"));
     String waiting = "From a message's arrival to the first call of its handler";
     queue = meters.timer("bowline.consumer.queue", waiting, tags);
     String repeated = "Calls of the handler for messages that it failed on before";
@@ -43,7 +45,7 @@ public final class CallMeters {
   public void ended(Call call, boolean success) {
     if (on) {
       long nanos = System.nanoTime() - call.began;
-      (success ? succeeded : failed).record(nanos, TimeUnit.NANOSECONDS);
+      (!success ? failed : call.skipped ? skipped : succeeded).record(nanos, TimeUnit.NANOSECONDS);
     }
   }
 }

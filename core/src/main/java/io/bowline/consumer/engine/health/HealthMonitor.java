@@ -53,6 +53,10 @@ public final class HealthMonitor {
   private final Gate gate;
   private final Supplier<List<String>> outside;
   private final AtomicInteger failures = new AtomicInteger();
+
+  /** Messages of parked keys that were dead-lettered since the last successful call. */
+  private final AtomicInteger followers = new AtomicInteger();
+
   private volatile Failure lastFailure = new Failure("", null);
   private volatile @Nullable Obstacle postponed;
   private final HeldMessageScan sweep = new HeldMessageScan();
@@ -148,9 +152,16 @@ public final class HealthMonitor {
   public void ended(Call call, @Nullable Throwable failure) {
     call.step();
     if (failure == null) {
+      // A skipped message shows nothing, unless it is one of those that have failed.
+      if (call.skipped && call.first.isFresh()) {
+        return;
+      }
       if (failures.get() != 0) {
         failures.set(0);
         postponed = null;
+      }
+      if (followers.get() != 0) {
+        followers.set(0);
       }
     } else if (call.first.lane.isOpen() && !(failure instanceof ClaimBusy)) {
       String store = failure instanceof Deferral deferral ? deferral.failedStore() : null;
@@ -161,6 +172,24 @@ public final class HealthMonitor {
       postponed = failure instanceof Postponed later ? postponed(later) : null;
       failures.incrementAndGet();
     }
+  }
+
+  /** A message is dead-lettered without a call, since its key is parked. */
+  public void followsParkedKey() {
+    followers.incrementAndGet();
+  }
+
+  private List<String> otherReasons() {
+    List<String> reasons = new ArrayList<>(outside.get());
+    int inARow = followers.get();
+    if (inARow >= HealthRules.MANY_FAILURES) {
+      reasons.add(
+          "the last "
+              + inARow
+              + " messages all became dead letters, because their keys are parked. Fix the cause,"
+              + " and unpark the keys");
+    }
+    return reasons;
   }
 
   private Obstacle postponed(Postponed failure) {
@@ -333,7 +362,7 @@ public final class HealthMonitor {
             held,
             new HealthSnapshot.Calls(failures.get(), latest.type, latest.store, postponed),
             gateState(),
-            outside.get(),
+            otherReasons(),
             flow,
             (int) recent);
     return diagnosis.of(snapshot, now);

@@ -32,6 +32,9 @@ final class SimulatedBroker {
   private long mostBytes = Long.MAX_VALUE;
   private boolean down;
 
+  /** Whether it confirms messages of {@link #TOPIC} and loses them. */
+  boolean losing;
+
   /** The last growth of {@link #TOPIC}; null if it cannot grow. */
   private @Nullable Growth growth;
 
@@ -149,7 +152,7 @@ final class SimulatedBroker {
     ledger.stored(message, answered);
     ledger.note("broker", "stores " + message.messageId() + " at " + message.lane() + "/" + offset);
     if (message.topic().equals(TOPIC)) {
-      boolean lost = flaw == BrokerFlaw.LOSES_WHAT_IT_STORED && time.chance(0.03);
+      boolean lost = losing || (flaw == BrokerFlaw.LOSES_WHAT_IT_STORED && time.chance(0.03));
       if (!lost) {
         lane.unaccepted.put(offset, new Kept(offset, message));
       }

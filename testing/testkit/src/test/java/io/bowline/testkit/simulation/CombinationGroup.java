@@ -12,6 +12,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.message.DeadLetterHeaders;
@@ -74,6 +75,9 @@ final class CombinationGroup {
   private final Ledger ledger;
   private final Partner partner;
   private int starts;
+
+  /** The reported gaps; null until the broker loses messages. */
+  @Nullable List<Gap> alarms;
 
   CombinationGroup(CombinationScenario scenario) {
     this.scenario = scenario;
@@ -188,10 +192,7 @@ final class CombinationGroup {
       case SMALL_RETRY_STORE -> builder.maxStored(5, 10);
       case DRAIN_RETRY_STORE -> builder.drainRetryStore(member.retryStore());
       case DEDUPE -> builder.dedupe(dedupe);
-      case GAP_STORE ->
-          builder
-              .gapStore(member.linked(GapStore.class, gaps))
-              .onGap(gap -> ledger.wrong("a false alarm: " + gap));
+      case GAP_STORE -> builder.gapStore(member.linked(GapStore.class, gaps)).onGap(this::alarm);
       case RATE_LIMIT -> builder.rateLimit(PER_SECOND);
       case CIRCUIT_BREAKER ->
           builder.circuitBreaker(CircuitBreaker.after(6).backoff(ofMillis(300), ofSeconds(8)));
@@ -210,6 +211,14 @@ final class CombinationGroup {
           VERSION_GUARD ->
           builder;
     };
+  }
+
+  private void alarm(Gap gap) {
+    if (alarms == null) {
+      ledger.wrong("a false alarm: " + gap);
+    } else {
+      alarms.add(gap);
+    }
   }
 
   private Telemetry telemetry() {

@@ -9,6 +9,7 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.gap.Gap;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.producer.ProducerBuilder;
@@ -35,6 +36,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * A group with random {@link Feature}s goes through episodes in random order. Each episode has one
@@ -47,6 +49,9 @@ final class CombinationScenario {
 
   /** The longest that a healthy message may take while other keys fail. */
   private static final Duration PROMPTLY = ofSeconds(3);
+
+  /** How many messages the broker loses in the last episode. */
+  private static final int LOST = 4;
 
   final VirtualTime time;
   final Set<Feature> features;
@@ -134,6 +139,7 @@ final class CombinationScenario {
                   this::failingKeys,
                   this::outage,
                   this::badMessage,
+                  this::onlySkippedMessagesPass,
                   this::messageOutOfTurn));
       if (has(Feature.GROWTH)) {
         episodes.add(this::growth);
@@ -150,6 +156,9 @@ final class CombinationScenario {
           partner.skipsDuplicates || has(Feature.GAP_STORE) || has(Feature.RETRY_STORE);
       if (database && has(Feature.TWO_MEMBERS)) {
         lostDatabase();
+      }
+      if (has(Feature.GAP_STORE)) {
+        loss();
       }
       runOn(shop, producer::close);
       group.members.forEach(member -> runOn(member.machine, member.consumer()::close));
@@ -288,6 +297,59 @@ final class CombinationScenario {
         "the message behind a bad one ends in the wrong place");
   }
 
+  /** Every wanted message becomes a dead letter at once, while filtered ones are acknowledged. */
+  private void onlySkippedMessagesPass() {
+    if (!has(Feature.DEAD_LETTERS) || (has(Feature.PARK_KEY) && has(Feature.RETRY_STORE))) {
+      return; // the messages would wait, as in the episode of failing keys
+    }
+    ledger.episode("runs of dead letters");
+    for (int i = 0; i < 30; i++) {
+      Job bad = partner.newJob("bad-" + i % 2);
+      bad.failure = new Unprocessable("on purpose");
+      send(bad);
+      if (has(Feature.FILTER)) {
+        Job other = partner.newJob("other-" + i % 3);
+        other.unwanted = true;
+        other.filtered = true;
+        ledger.excuse(other.id);
+        send(other);
+      }
+      pass(ofMillis(100));
+    }
+    drain();
+    check(
+        !group.consumers().stream().allMatch(CombinationScenario::isUp),
+        "health hides that no wanted message takes effect");
+  }
+
+  /** The broker loses a run of messages of several keys, whose next messages come one by one. */
+  private void loss() {
+    ledger.episode("losses");
+    List<Gap> alarms = new ArrayList<>();
+    group.alarms = alarms;
+    List<String> keys =
+        IntStream.range(0, 100)
+            .mapToObj(i -> "lossy" + i + "x")
+            .filter(key -> Lanes.of(key, 4) == 0)
+            .limit(LOST)
+            .toList();
+    keys.forEach(key -> send(partner.newJob(key)));
+    drain();
+    broker.losing = true;
+    for (String key : keys) {
+      send(partner.newJob(key)).filtered = true;
+    }
+    await(ledger::allEnded, "the lost messages are confirmed");
+    broker.losing = false;
+    for (String key : keys) {
+      send(partner.newJob(key));
+      pass(ofSeconds(10));
+    }
+    check(
+        alarms.stream().map(gap -> gap.to() - gap.from() + 1).toList().equals(List.of((long) LOST)),
+        "one loss raises the alarms " + alarms);
+  }
+
   private void messageOutOfTurn() {
     if (has(Feature.BATCHES)) {
       return; // nothing passes a batch of one key
@@ -412,7 +474,7 @@ final class CombinationScenario {
 
   private void checkDeadLettersAndReport() {
     check(
-        partner.count(job -> job.deadLettered && !"bad".equals(job.key)) == 0,
+        partner.count(job -> job.deadLettered && !String.valueOf(job.key).startsWith("bad")) == 0,
         "a healthy message is dead-lettered");
     if (!has(Feature.GAP_STORE)) {
       return;
@@ -436,7 +498,8 @@ final class CombinationScenario {
     check(
         counts.deadLettered() >= least
             && counts.deadLettered() <= most
-            && counts.completed() + counts.deadLettered() == partner.count(job -> true),
+            && counts.missing() == LOST
+            && counts.completed() + counts.deadLettered() + LOST == partner.count(job -> true),
         "the gap report says " + counts + " with " + most + " copies");
   }
 
