@@ -24,7 +24,7 @@ class KafkaDeploymentIT extends DeploymentConformance {
   }
 
   @Override
-  protected boolean keepsOnePositionPerLane() {
+  protected boolean redeliversFromFirstUnacknowledged() {
     return true;
   }
 }

@@ -24,4 +24,9 @@ final class RocketDeploymentIT extends DeploymentConformance {
   protected BrokerFixture broker() {
     return BrokerFixture.of(Cluster.SERVER);
   }
+
+  @Override
+  protected boolean redeliversFromFirstUnacknowledged() {
+    return true;
+  }
 }

@@ -27,11 +27,11 @@ public abstract class DeploymentConformance extends Conformance {
   protected DeploymentConformance() {}
 
   /**
-   * Whether the broker keeps only one position for each lane, which is a number. It then has to
-   * repeat the messages that were handled ahead of an unfinished one. False by default: no message
-   * may be repeated.
+   * Whether the broker delivers a lane or queue again from its first unacknowledged message. It
+   * then has to repeat those that were handled ahead of that one. Its positions must have the form
+   * {@code offset} or {@code queue@offset}. False by default: no message may be repeated.
    */
-  protected boolean keepsOnePositionPerLane() {
+  protected boolean redeliversFromFirstUnacknowledged() {
     return false;
   }
 
@@ -64,7 +64,7 @@ public abstract class DeploymentConformance extends Conformance {
     assertEquals(List.of(), log.outOfOrder(), "out of order");
     assertEquals(
         List.of(),
-        keepsOnePositionPerLane() ? log.repeatedAfterAllOlderOnes() : log.repeated(),
+        redeliversFromFirstUnacknowledged() ? log.repeatedAfterAllOlderOnes() : log.repeated(),
         "repeated, although their acknowledgements could have reached the broker");
   }
 }

@@ -7,9 +7,16 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Assertions;
 
 /** The calls of a group's handlers, for messages whose texts are their numbers. Thread-safe. */
 public final class HandlerLog {
+  /** An offset, which may follow the name of a queue that several lanes share. */
+  private static final Pattern POSITION = Pattern.compile("(?:([^ ]*)@)?([0-9]+)(?: .*)?");
+
   private record Call(int number, int lane, String position) {}
 
   private final List<Call> calls = new ArrayList<>();
@@ -50,18 +57,20 @@ public final class HandlerLog {
   }
 
   /**
-   * The messages that were handled again although no older one of their lane was handled after
-   * them. The lane's position could have passed them, so a commit was lost.
+   * The messages that were handled again although no older one of their queue was handled after
+   * them. The queue's position could have passed them, so a commit was lost.
    */
   public synchronized List<Integer> repeatedAfterAllOlderOnes() {
     List<Integer> found = new ArrayList<>();
     BitSet comesAgain = new BitSet();
-    Map<Integer, Long> oldestLater = new HashMap<>();
+    Map<String, Long> oldestLater = new HashMap<>();
     for (int i = calls.size() - 1; i >= 0; i--) {
       Call call = calls.get(i);
-      long position = Long.parseLong(call.position);
-      if (oldestLater.merge(call.lane, position, Math::min) == position
-          && comesAgain.get(call.number)) {
+      Matcher at = POSITION.matcher(call.position);
+      Assertions.assertTrue(at.matches(), () -> "Not an offset: " + call.position);
+      String queue = Objects.requireNonNullElse(at.group(1), "lane " + call.lane);
+      long offset = Long.parseLong(at.group(2));
+      if (oldestLater.merge(queue, offset, Math::min) == offset && comesAgain.get(call.number)) {
         found.add(call.number);
       }
       comesAgain.set(call.number);
