@@ -16,7 +16,7 @@ public record Health(Status status, List<String> reasons) {
   public enum Status {
     /** It works, or waits for messages. */
     UP,
-    /** Some or all messages wait, and a restart would not help: see the reasons. */
+    /** Messages wait, fail or are at risk, and a restart alone would not help: see the reasons. */
     DEGRADED,
     /** A handler, the client or the consumer itself does not continue, and a restart may help. */
     STUCK,

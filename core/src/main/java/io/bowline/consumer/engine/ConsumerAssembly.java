@@ -97,8 +97,7 @@ public final class ConsumerAssembly {
     Gate gate = gate(clock, threads);
     ConsumerHold hold = hold(checks);
     StoreWatch stores = new StoreWatch(who(), settings.group(), broker.machine());
-    HealthMonitor monitor =
-        monitor(clock, gate, stored, List.of(hold::reason, stores::reason, checks::risk));
+    HealthMonitor monitor = monitor(clock, gate, stored, hold, stores, checks);
     ConsumerMeters meters = meters(monitor);
     meters.age(clock);
     meters.waitingLanes(monitor::fencedLanes);
@@ -242,13 +241,17 @@ public final class ConsumerAssembly {
       SteadyClock clock,
       Gate gate,
       @Nullable StoreAssembly stored,
-      List<Supplier<Optional<String>>> troubles) {
+      ConsumerHold hold,
+      StoreWatch stores,
+      HandlerChecks checks) {
     long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.perSecond())));
     long stuck = SteadyClock.nanos(settings.stuckAfter());
     Supplier<List<String>> outside =
         () -> {
           List<String> reasons = new ArrayList<>(lostConnections());
-          troubles.forEach(trouble -> trouble.get().ifPresent(reasons::add));
+          hold.reason().ifPresent(reasons::add);
+          stores.reason().ifPresent(reasons::add);
+          reasons.addAll(checks.risks());
           if (stored != null) {
             reasons.addAll(stored.reasons(HealthMonitor.standstill(stuck)));
           }

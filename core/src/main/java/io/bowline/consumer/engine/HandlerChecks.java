@@ -3,7 +3,9 @@ package io.bowline.consumer.engine;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.engine.held.Call;
+import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.Remembers;
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.CurrentCall;
 import io.bowline.engine.NeededStore;
 import io.bowline.engine.OfOneGroup;
@@ -12,10 +14,15 @@ import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.transport.Connected;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +45,9 @@ public final class HandlerChecks {
   /** What this consumer has registered with, and how it leaves each. */
   private final Map<Object, Runnable> served = new ConcurrentHashMap<>();
 
+  /** The stores of this consumer, as far as they are known. */
+  private final Set<Object> stores = new CopyOnWriteArraySet<>();
+
   private final OncePerMinute warnings = new OncePerMinute();
   private Consumer<NeededStore> databases = store -> {};
   private boolean closed;
@@ -59,9 +69,18 @@ public final class HandlerChecks {
     }
     if (handler instanceof OfOneGroup bound) {
       bound.database().checkAtStart();
+      stores.add(bound.database());
       served.put(handler, bound.serve(settings.topic(), settings.group()));
     }
     noteIfGuard(handler);
+    StoreSettings retries = settings.retryStore();
+    Stream.of(
+            settings.dedupe(),
+            settings.attempts(),
+            settings.gaps().store(),
+            retries == null ? null : retries.store())
+        .filter(Objects::nonNull)
+        .forEach(stores::add);
   }
 
   Optional<PlacementStore> placements() {
@@ -139,9 +158,12 @@ public final class HandlerChecks {
     return !guarded || message.stamp().flatMap(Stamp::keyNumber).isEmpty();
   }
 
-  /** What may stop keys although the consumer runs, for its health. */
-  Optional<String> risk() {
-    return Optional.ofNullable(risk);
+  /** What may stop keys or lose data although the consumer runs, for its health. */
+  List<String> risks() {
+    return Stream.concat(
+            Stream.ofNullable(risk), stores.stream().flatMap(store -> AtRisk.of(store).stream()))
+        .distinct()
+        .toList();
   }
 
   private Optional<String> forgetsTooEarly(Remembers memory) {
@@ -169,6 +191,7 @@ public final class HandlerChecks {
           shared);
     }
     databases.accept(hidden.database());
+    stores.add(hidden.database());
     noteIfGuard(hidden);
     mismatch(hidden)
         .filter(why -> warnings.allows("hidden"))

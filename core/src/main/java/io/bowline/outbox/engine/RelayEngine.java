@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
@@ -409,6 +410,7 @@ public final class RelayEngine {
     List<String> stalled = new ArrayList<>(Stall.reasons(stalls, warnAfter, clock.nanos()));
     stalled.addAll(due.reasons(warnAfter));
     leaseTrouble.reason().ifPresent(stalled::add);
+    stalled.addAll(AtRisk.of(store));
     work.hold().reason().ifPresent(why -> stalled.add(0, why));
     if (starting) {
       stalled.add("The relay is starting, and waits for the first answer of the store");

@@ -3,6 +3,8 @@ package io.bowline.jdbc;
 
 import io.bowline.attempt.AttemptKey;
 import io.bowline.attempt.AttemptStore;
+import io.bowline.engine.AtRisk;
+import io.bowline.engine.Internal;
 import io.bowline.jdbc.engine.sql.OldRows;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Table;
@@ -23,7 +25,8 @@ import javax.sql.DataSource;
  * the table is missing, an IllegalStateException names the statements to run. A statement may take
  * 5 s.
  */
-public final class JdbcAttemptStore implements AttemptStore {
+@SuppressWarnings("exports") // risks are for Bowline's own modules
+public final class JdbcAttemptStore implements AttemptStore, AtRisk {
   /** How long a count is kept after its last change: 7 days. */
   public static final Duration KEPT = Duration.ofDays(7);
 
@@ -144,5 +147,16 @@ public final class JdbcAttemptStore implements AttemptStore {
           transaction.batch(DROP.formatted(time), old, key -> List.of(key, before));
           return old.size();
         });
+  }
+
+  /**
+   * The unsafe settings of the database, for health.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public List<String> risks() {
+    return transactions.risks();
   }
 }

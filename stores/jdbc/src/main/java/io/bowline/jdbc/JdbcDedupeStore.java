@@ -4,7 +4,9 @@ package io.bowline.jdbc;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.Durations;
+import io.bowline.engine.Internal;
 import io.bowline.jdbc.engine.lease.DedupeRows;
 import io.bowline.jdbc.engine.lease.DedupeRows.Found;
 import io.bowline.jdbc.engine.lease.LeaseOwner;
@@ -36,7 +38,8 @@ import org.slf4j.LoggerFactory;
  * the table is missing, an IllegalStateException names the statements to run. A statement may take
  * 5 s.
  */
-public final class JdbcDedupeStore implements DedupeStore {
+@SuppressWarnings("exports") // risks are for Bowline's own modules
+public final class JdbcDedupeStore implements DedupeStore, AtRisk {
   private static final Logger log = LoggerFactory.getLogger(JdbcDedupeStore.class);
 
   /** The default lease: 1 min. */
@@ -229,5 +232,16 @@ public final class JdbcDedupeStore implements DedupeStore {
 
   private Sweep.Step dropOnce(Sweep sweep, Duration past) {
     return sweep.next(transactions, "Deleting old messages of " + DedupeRows.TABLE, past);
+  }
+
+  /**
+   * The unsafe settings of the database, for health.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public List<String> risks() {
+    return transactions.risks();
   }
 }

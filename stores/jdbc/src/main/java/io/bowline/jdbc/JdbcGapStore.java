@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
@@ -39,7 +40,7 @@ import javax.sql.DataSource;
  * waits for it.
  */
 @SuppressWarnings("exports") // placements are for Bowline's own modules
-public final class JdbcGapStore implements GapStore, PlacementStore.Source {
+public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Source {
   /** How many chains of a lane are kept: 1,000, and for a while some newer ones. */
   public static final int MAX_CHAINS_OF_LANE = 1_000;
 
@@ -224,5 +225,16 @@ public final class JdbcGapStore implements GapStore, PlacementStore.Source {
   @Override
   public Optional<PlacementStore> placements() {
     return Optional.of(placements);
+  }
+
+  /**
+   * The unsafe settings of the database, for health.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public List<String> risks() {
+    return transactions.risks();
   }
 }

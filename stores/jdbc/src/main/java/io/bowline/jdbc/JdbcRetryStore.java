@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
 import io.bowline.jdbc.engine.move.PlacementRows;
 import io.bowline.jdbc.engine.retry.KeyRows;
@@ -14,6 +15,7 @@ import io.bowline.move.engine.PlacementStore;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import javax.sql.DataSource;
@@ -36,7 +38,7 @@ import javax.sql.DataSource;
  * on, if that is set.
  */
 @SuppressWarnings("exports") // placements are for Bowline's own modules
-public final class JdbcRetryStore implements RetryStore, PlacementStore.Source {
+public final class JdbcRetryStore implements RetryStore, AtRisk, PlacementStore.Source {
   private final Transactions transactions;
   private final PlacementStore placements;
 
@@ -76,5 +78,16 @@ public final class JdbcRetryStore implements RetryStore, PlacementStore.Source {
   @Override
   public Optional<PlacementStore> placements() {
     return Optional.of(placements);
+  }
+
+  /**
+   * The unsafe settings of the database, for health.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public List<String> risks() {
+    return transactions.risks();
   }
 }

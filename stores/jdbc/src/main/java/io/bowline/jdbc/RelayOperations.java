@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
 import io.bowline.jdbc.engine.durable.H2File;
 import io.bowline.jdbc.engine.move.PlacementRows;
@@ -31,7 +32,7 @@ import javax.sql.DataSource;
  * The operations of a {@link JdbcOutbox} that only relays call. They are public because a relay
  * takes the outbox as its store, and hidden from the Javadoc.
  */
-abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.Source {
+abstract class RelayOperations implements SeekableOutboxStore, AtRisk, PlacementStore.Source {
   private static final Duration PURGED_EVERY = Duration.ofMinutes(1);
 
   final DataSource database;
@@ -307,5 +308,16 @@ abstract class RelayOperations implements SeekableOutboxStore, PlacementStore.So
   public Optional<PlacementStore> placements() {
     // A durable producer's file is locked, so no command could release its relay.
     return database instanceof H2File ? Optional.empty() : Optional.of(new PlacementRows(database));
+  }
+
+  /**
+   * The unsafe settings of the database, for health.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public List<String> risks() {
+    return transactions.risks();
   }
 }

@@ -11,9 +11,12 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.consumer.Handler;
+import io.bowline.consumer.Health;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.UnsafeDatabase;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalMariaDb;
 import io.bowline.transport.TopicSpec;
@@ -165,17 +168,33 @@ final class ServerPoliciesIT {
   }
 
   @Test
-  void anOutboxWarnsOfCommitsThatDoNotWaitForTheDisk() throws Exception {
+  void aRiskySettingIsLoggedAndDegradesHealth() throws Exception {
     String name = "lazy_" + UUID.randomUUID().toString().replace("-", "");
     new JdbcTemplate(POSTGRESQL.pooled())
         .execute("create database " + name + " encoding 'LATIN1' locale 'C' template template0");
     String address = POSTGRESQL.server().address().replaceFirst("(//[^/]+/)[^?]*", "$1" + name);
     DataSource database = with(new UrlDataSource(address), "set synchronous_commit = off");
-    JdbcSchema.of(database).only("outbox").create();
+    JdbcSchema.of(database).create();
     try (Warnings warnings = new Warnings(UnsafeDatabase.class)) {
       append(database);
       assertTrue(warnings.contain(name + " is a risk: synchronous_commit is off"));
       assertTrue(warnings.contain(name + " is a risk: server_encoding is LATIN1"));
+    }
+    try (Bowline bowline = Bowline.connect("memory://" + name);
+        JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
+      bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
+      OutboxRelay relay =
+          OutboxRelay.of(JdbcOutbox.in(database, "shop"), bowline.producer("shop")).start();
+      Patience.until(
+          "the relay is degraded",
+          () -> relay.health().reasons().toString().contains("synchronous_commit is off"));
+      Health health =
+          bowline
+              .consumer("orders", "billing")
+              .start(inbox.handler((message, connection) -> {}))
+              .health();
+      assertEquals(Health.Status.DEGRADED, health.status());
+      assertTrue(health.reason().contains("server_encoding is LATIN1"), health.reason());
     }
   }
 

@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.consumer.Postponed;
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.CurrentCall;
 import io.bowline.engine.NeededStore;
 import io.bowline.engine.Threads;
@@ -39,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * Calls the handler in the transaction that records the message, by its id or by the number of its
  * key. {@link InboxVerdict} decides what happens after a failure. Thread-safe.
  */
-public final class InboxRun implements NeededStore {
+public final class InboxRun implements NeededStore, AtRisk {
   private static final Logger log = LoggerFactory.getLogger(InboxRun.class);
 
   /** How long a consumer's start waits for the check of the database: 5 s. */
@@ -118,6 +119,11 @@ public final class InboxRun implements NeededStore {
   @Override
   public void probe() {
     known.run("Asking for the time", Transaction::now);
+  }
+
+  @Override
+  public List<String> risks() {
+    return known.risks();
   }
 
   /** If the database does not answer in time, the first message's transaction checks it. */

@@ -9,10 +9,18 @@ import java.util.function.Predicate;
  * A setting of a database or table under which stores cannot keep their promises.
  *
  * @param text names the setting, its consequence, and what to do
- * @param fatal false if a store works until something else happens, such as a crash
  * @param affects by the name of a table
  */
-record Hazard(String text, boolean fatal, Predicate<String> affects) {
+record Hazard(String text, Severity severity, Predicate<String> affects) {
+  enum Severity {
+    /** A store refuses the database. */
+    FATAL,
+    /** A store works until something else happens, such as a crash. Health reports it. */
+    RISK,
+    /** Only a crash of the whole machine does harm, so test servers have it too. It is logged. */
+    WARNING
+  }
+
   /** Their stores promise only a best effort, and need no transaction of several statements. */
   private static final List<String> BEST_EFFORT = List.of("bowline_dedupe", "bowline_attempt");
 
@@ -22,7 +30,12 @@ record Hazard(String text, boolean fatal, Predicate<String> affects) {
 
   /** A table that has no transactions, or does not survive a crash. */
   static Hazard ofTable(String table, String text) {
-    return new Hazard(text, !BEST_EFFORT.contains(table), table::equals);
+    return new Hazard(
+        text, BEST_EFFORT.contains(table) ? Severity.RISK : Severity.FATAL, table::equals);
+  }
+
+  boolean fatal() {
+    return severity == Severity.FATAL;
   }
 
   boolean affectsAny(Collection<String> tables) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.jdbc.engine.sql.Hazard.Severity;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
@@ -128,26 +129,30 @@ final class MysqlDialect extends Dialect {
       String text =
           "sql_mode has EMPTY_STRING_IS_NULL, so empty names cannot be stored. Remove that mode for"
               + " Bowline's connections";
-      found.add(new Hazard(text, true, table -> table.matches(WITH_EMPTY_TEXTS)));
+      found.add(new Hazard(text, Severity.FATAL, table -> table.matches(WITH_EMPTY_TEXTS)));
     }
     if (modes.contains("ORACLE")) {
       String text =
           "sql_mode has ORACLE, which reserves the name of a column of the retry store. Remove that"
               + " mode for Bowline's connections";
-      found.add(new Hazard(text, true, "bowline_retry_message"::equals));
+      found.add(new Hazard(text, Severity.FATAL, "bowline_retry_message"::equals));
     }
     double limit = row.getDouble(2); // the default is beyond a long
     if (limit < IdList.AT_ONCE) { // it stays in force in transactions of the application
       String text =
           "sql_select_limit is %d, which would hide rows from Bowline. Raise it to at least %d";
-      found.add(new Hazard(text.formatted((long) limit, IdList.AT_ONCE), true, table -> true));
+      found.add(
+          new Hazard(text.formatted((long) limit, IdList.AT_ONCE), Severity.FATAL, table -> true));
     }
     if (row.getInt(3) == 0 || row.getInt(3) == 2) {
       String text =
           "innodb_flush_log_at_trx_commit is %d, so a crash can undo commits whose messages were"
               + " acknowledged or sent. Set it to 1";
       found.add(
-          new Hazard(text.formatted(row.getInt(3)), false, Hazard.NEED_EVERY_COMMIT::contains));
+          new Hazard(
+              text.formatted(row.getInt(3)),
+              row.getInt(3) == 0 ? Severity.RISK : Severity.WARNING,
+              Hazard.NEED_EVERY_COMMIT::contains));
     }
     return found;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.jdbc.engine.sql.Hazard.Severity;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -149,13 +150,13 @@ final class PostgresqlDialect extends Dialect {
       String text =
           "synchronous_commit is off, so a crash can undo a transaction whose message the outbox"
               + " has sent. Turn it on for the transactions that append";
-      found.add(new Hazard(text, false, "bowline_outbox"::equals));
+      found.add(new Hazard(text, Severity.RISK, "bowline_outbox"::equals));
     }
     if (!settings.get(1).equals("UTF8")) {
       String text =
           "server_encoding is %s, so a message whose id or key does not fit that encoding cannot be"
               + " recorded, and waits. Use a database with UTF8";
-      found.add(new Hazard(text.formatted(settings.get(1)), false, table -> true));
+      found.add(new Hazard(text.formatted(settings.get(1)), Severity.RISK, table -> true));
     }
     return found;
   }

@@ -53,6 +53,7 @@ public final class Transactions {
   private final List<Table> tables;
   private final AtomicLong discardAt = new AtomicLong(System.nanoTime());
   private volatile @Nullable Dialect checked;
+  private volatile List<String> risks = List.of();
   private volatile @Nullable Kind kind;
 
   /**
@@ -324,12 +325,17 @@ public final class Transactions {
     Dialect known = checked;
     if (known == null) {
       known = Dialects.of(connection.getMetaData());
-      UnsafeDatabase.check(connection, known, tables.stream().map(Table::name).toList());
+      risks = UnsafeDatabase.check(connection, known, tables.stream().map(Table::name).toList());
       for (Table table : tables) {
         table.check(connection, known);
       }
       checked = known;
     }
     return known;
+  }
+
+  /** The unsafe settings that the first transaction has found, and that only degrade health. */
+  public List<String> risks() {
+    return risks;
   }
 }

@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.sql;
 import io.bowline.engine.OncePerMinute;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,25 +24,31 @@ public final class UnsafeDatabase extends IllegalStateException {
   /**
    * Checks the settings that affect these tables, and logs those that are only risks.
    *
+   * @return the risks that health reports
    * @throws UnsafeDatabase naming what all of Bowline's tables need, so that one repair is enough
    */
-  public static void check(Connection connection, Dialect dialect, List<String> tables)
+  public static List<String> check(Connection connection, Dialect dialect, List<String> tables)
       throws SQLException {
     if (tables.isEmpty()) {
-      return;
+      return List.of();
     }
     List<Hazard> all = dialect.hazards(connection);
     List<Hazard> own = all.stream().filter(hazard -> hazard.affectsAny(tables)).toList();
     if (own.stream().anyMatch(Hazard::fatal)) {
       throw refusal(connection, all.stream().filter(Hazard::fatal).map(Hazard::text).toList());
     }
+    List<String> risks = new ArrayList<>();
     for (Hazard risk : own) {
       String text =
           "The database at " + RedactedAddress.of(connection) + " is a risk: " + risk.text();
       if (WARNINGS.allows(text)) {
         log.warn("{}", text);
       }
+      if (risk.severity() == Hazard.Severity.RISK) {
+        risks.add(text + ", and restart this service");
+      }
     }
+    return List.copyOf(risks);
   }
 
   static UnsafeDatabase refusal(Connection connection, List<String> reasons) throws SQLException {
