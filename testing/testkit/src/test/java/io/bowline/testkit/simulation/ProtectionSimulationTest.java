@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
-/** The same traffic runs without any protection, and with each one. */
+/** Runs equal traffic without any protection, and with each one. */
 @ExtendWith(Seed.class)
 @Isolated("sets log levels")
 final class ProtectionSimulationTest {
