@@ -177,8 +177,8 @@ public final class ConsumerBuilder {
    * <p>A group is new as long as the broker has no read position for it. Restarts, further members
    * and added lanes therefore skip nothing. On RabbitMQ and RocketMQ, {@code ensure} already gives
    * a position to the groups that it names. Kafka forgets the position of a group that had no
-   * members for {@code offsets.retention.minutes}. On RocketMQ this setting needs {@code namesrv}
-   * in the address.
+   * members for {@code offsets.retention.minutes}; if a gap store has its progress, it then starts
+   * with the oldest message. On RocketMQ this setting needs {@code namesrv} in the address.
    */
   public ConsumerBuilder fromNewest() {
     this.from = new GroupStart(Optional.empty());

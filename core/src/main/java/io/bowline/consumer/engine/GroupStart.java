@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import io.bowline.gap.GapStore;
 import io.bowline.transport.GroupStarting;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
@@ -8,6 +9,7 @@ import io.bowline.transport.engine.Capabilities;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,12 +27,22 @@ public record GroupStart(Optional<Instant> time) {
   /**
    * Stores the positions of the group, unless it has some. Call it only before the first join: if a
    * running group loses its positions, it must not skip messages.
+   *
+   * @param progress null without a gap store
    */
-  void apply(Transport transport, SubscriptionSpec spec, Instant now) {
+  void apply(Transport transport, SubscriptionSpec spec, @Nullable GapStore progress, Instant now) {
     if (time.filter(now.plus(SKEW)::isBefore).isPresent()) {
       throw new IllegalStateException(
           "Consumer %s of %s is not started: it is to start at %s, which is in the future. Check the time and its zone"
               .formatted(spec.group(), spec.topic(), time.get()));
+    }
+    if (time.isEmpty() && progress != null && hasRead(progress, spec)) {
+      log.info(
+          "Group {} does not start at the newest message of topic {}: its gap store shows that it"
+              + " is not new",
+          spec.group(),
+          spec.topic());
+      return;
     }
     String where = time.map(Instant::toString).orElse("the newest message");
     GroupStarting starting = Capabilities.groupStarting(transport);
@@ -55,6 +67,22 @@ public record GroupStart(Optional<Instant> time) {
           spec.group(),
           spec.topic(),
           where);
+    }
+  }
+
+  /** A broker may have forgotten a group that was idle, whose backlog must not be skipped. */
+  private static boolean hasRead(GapStore progress, SubscriptionSpec spec) {
+    try {
+      return progress.read(spec.topic(), spec.group()).values().stream()
+          .anyMatch(chains -> !chains.isEmpty());
+    } catch (RuntimeException failure) {
+      log.warn(
+          "The gap store could not say whether group {} has read topic {} before. If the broker has"
+              + " no position for it, it starts at the newest message",
+          spec.group(),
+          spec.topic(),
+          failure);
+      return false;
     }
   }
 }

@@ -147,7 +147,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       shared.copies().forEach(this::requireTopic);
       GroupStart start = settings.start();
       if (start != null) {
-        start.apply(transport, settings.subscription(), shared.machine().clock().instant());
+        start.apply(
+            transport,
+            settings.subscription(),
+            settings.gaps().store(),
+            shared.machine().clock().instant());
       }
     }
     PollLoop loop = new PollLoop(transport, settings, shared, gaps);
