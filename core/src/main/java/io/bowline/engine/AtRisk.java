@@ -5,15 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store that works, but whose server may have a setting under which it can lose data. Consumers
- * and relays that use such a store are DEGRADED. Thread-safe.
+ * A store or a transport that works, but may have a setting under which it can lose data. Consumers
+ * and relays that use it are DEGRADED. Thread-safe.
  */
 public interface AtRisk {
-  /** The settings that the store has found so far, a sentence each. It asks no server. */
+  /** The settings that it has found so far, a sentence each. It asks no server. */
   List<String> risks();
 
-  /** The risks of a store; none if it does not report any. */
-  static List<String> of(@Nullable Object store) {
-    return store instanceof AtRisk known ? known.risks() : List.of();
+  /** The risks of a store or a transport; none if it does not report any. */
+  static List<String> of(@Nullable Object part) {
+    return part instanceof AtRisk known ? known.risks() : List.of();
   }
 }

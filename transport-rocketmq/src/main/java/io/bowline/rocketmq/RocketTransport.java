@@ -2,8 +2,10 @@
 package io.bowline.rocketmq;
 
 import io.bowline.audit.TopicAudit;
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.rocketmq.engine.admin.TopicAdmin;
+import io.bowline.rocketmq.engine.connect.NamespaceCheck;
 import io.bowline.rocketmq.engine.connect.RocketClient;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.rocketmq.engine.connect.Route;
@@ -58,7 +60,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** RocketMQ through its proxies. Thread-safe. */
-final class RocketTransport implements Transport, GroupStarting, TopicDeleting {
+final class RocketTransport implements Transport, GroupStarting, TopicDeleting, AtRisk {
   private static final Logger log = LoggerFactory.getLogger(RocketTransport.class);
 
   private final RocketSettings settings;
@@ -70,6 +72,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting {
   private final ConsumingConnection connection;
   private final ConcurrentMap<String, Integer> lanes = new ConcurrentHashMap<>();
   private final TopicRoutes routes;
+  private final NamespaceCheck namespace;
   private final EnsuredGroups ensured = new EnsuredGroups();
   private volatile boolean closed;
 
@@ -80,11 +83,11 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting {
     messages = new RocketMessages(client.provider());
     connection = new ConsumingConnection(settings.events());
     routes = new TopicRoutes(client, admin);
+    namespace = new NamespaceCheck(client);
     sender = new RocketSender(settings, messages, new ProxyProducer(client, routes));
   }
 
   static RocketTransport open(RocketSettings settings) {
-
     RocketClient client = new RocketClient(settings);
     TopicAdmin admin = TopicAdmin.of(settings, client);
     try {
@@ -112,7 +115,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting {
     if (!client.exists(RocketNames.topic(topic))) {
       throw noSuchTopic(topic);
     }
-    sender.saw(topic);
+    saw(topic);
     OptionalInt recorded = admin.lanes(RocketNames.topic(topic));
     int asked = recorded.orElse(settings.lanes());
     if (recorded.isEmpty() && settings.namesrv().isPresent()) {
@@ -124,6 +127,17 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting {
     }
     lanes.put(topic, asked);
     return asked;
+  }
+
+  /** The topic exists. */
+  private void saw(String topic) {
+    sender.saw(topic);
+    namespace.checkBy(RocketNames.topic(topic));
+  }
+
+  @Override
+  public List<String> risks() {
+    return namespace.risks();
   }
 
   private TransportException noSuchTopic(String topic) {
@@ -161,6 +175,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting {
     String group = RocketNames.group(spec.group());
     SubscribedTopic subscribed = new SubscribedTopic(spec.topic(), lanes(spec.topic()));
     Route route = routes.lookUp(topic).route();
+    namespace.checkBy(topic);
     Predicate<String> prepared = admin.prepare(topic, group);
     ProxyConsumer consumer = new ProxyConsumer(client, topic, group, spec.tags());
     RocketMember member =
@@ -261,7 +276,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting {
       Provisioning found = admin.provide(spec, mode);
       if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
         routes.lookUp(RocketNames.topic(spec.topic())); // records its masters
-        sender.saw(spec.topic());
+        saw(spec.topic());
         lanes.put(spec.topic(), spec.lanes());
         ensured.add(spec);
       }

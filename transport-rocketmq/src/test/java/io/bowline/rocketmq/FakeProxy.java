@@ -49,6 +49,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.rocketmq.client.java.rpc.Signature;
 import org.apache.rocketmq.shaded.com.google.protobuf.Duration;
 import org.apache.rocketmq.shaded.grpc.netty.NettyServerBuilder;
@@ -82,6 +83,7 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
   private volatile List<String> masters = List.of("broker-a");
   private volatile String idleMaster = "";
   private volatile String accessKey = "";
+  private volatile Predicate<String> namespaces = any -> true;
 
   public FakeProxy() throws IOException {
     this(builder("127.0.0.1"));
@@ -156,6 +158,11 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
     accessKey = "Credential=" + key + ",";
   }
 
+  /** From now on topics exist only in this namespace. */
+  void hasOnlyNamespace(String name) {
+    namespaces = name::equals;
+  }
+
   private boolean refusesLogin() {
     return !header(Signature.AUTHORIZATION_KEY).contains(accessKey);
   }
@@ -212,6 +219,11 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
 
   @Override
   public void queryRoute(QueryRouteRequest asked, StreamObserver<QueryRouteResponse> to) {
+    if (!namespaces.test(asked.getTopic().getResourceNamespace())
+        || !namespaces.test(header(Signature.NAMESPACE_KEY))) {
+      reply(to, QueryRouteResponse.newBuilder().setStatus(status(Code.TOPIC_NOT_FOUND)).build());
+      return;
+    }
     // As a proxy in cluster mode: with the address by which it was asked.
     Broker.Builder broker = Broker.newBuilder().setEndpoints(asked.getEndpoints());
     QueryRouteResponse.Builder route = QueryRouteResponse.newBuilder().setStatus(status(Code.OK));

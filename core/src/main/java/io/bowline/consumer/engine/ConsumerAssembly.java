@@ -42,6 +42,7 @@ import io.bowline.consumer.engine.stored.LongRetries;
 import io.bowline.consumer.engine.stored.StoreAssembly;
 import io.bowline.consumer.engine.stored.StoreSettings;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.move.engine.ConsumerHold;
 import io.bowline.move.engine.PlacementStore;
@@ -252,6 +253,7 @@ public final class ConsumerAssembly {
           hold.reason().ifPresent(reasons::add);
           stores.reason().ifPresent(reasons::add);
           reasons.addAll(checks.risks());
+          reasons.addAll(AtRisk.of(broker.transport()));
           if (stored != null) {
             reasons.addAll(stored.reasons(HealthMonitor.standstill(stuck)));
           }

@@ -24,6 +24,12 @@ import java.util.stream.Collectors;
 public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) {
   private static final Pattern LOOPBACK = Pattern.compile("(localhost|127\\.0\\.0\\.1):(\\d+)");
 
+  /**
+   * The systems on which another namespace is no proof of other topics. Their records still have
+   * the namespace, because instances of version 1.0.0 compare it.
+   */
+  private static final Set<String> MAY_IGNORE_NAMESPACES = Set.of("rocketmq");
+
   /** How sure it is that two identities mean one broker, in rising order. */
   public enum Match {
     DIFFERENT,
@@ -55,7 +61,10 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
   }
 
   public Match match(BrokerIdentity other) {
-    if (!system.equals(other.system) || !cluster.namespace().equals(other.cluster.namespace())) {
+    boolean separated =
+        !MAY_IGNORE_NAMESPACES.contains(system)
+            && !cluster.namespace().equals(other.cluster.namespace());
+    if (!system.equals(other.system) || separated) {
       return Match.DIFFERENT;
     }
     if (!Collections.disjoint(cluster.ids(), other.cluster.ids())) {

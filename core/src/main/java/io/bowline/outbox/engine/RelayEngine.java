@@ -19,6 +19,7 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.engine.ImmediateSends;
 import io.bowline.retry.SteadyClock;
+import io.bowline.transport.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -75,6 +76,7 @@ public final class RelayEngine {
 
   private final OutboxStore store;
   private final ReliableProducer producer;
+  private final Transport transport;
   private final Duration lease;
   private final Duration warnAfter;
   private final Duration leastPause;
@@ -109,6 +111,7 @@ public final class RelayEngine {
   private RelayEngine(RelaySettings settings, ReliableProducer producer, RowNumbers numbers) {
     this.store = settings.store();
     this.producer = producer;
+    this.transport = settings.producer().broker().transport();
     this.lease = settings.lease();
     this.warnAfter = settings.warnAfter();
     this.leastPause = settings.leastPause();
@@ -411,6 +414,7 @@ public final class RelayEngine {
     stalled.addAll(due.reasons(warnAfter));
     leaseTrouble.reason().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
+    stalled.addAll(AtRisk.of(transport));
     work.hold().reason().ifPresent(why -> stalled.add(0, why));
     if (starting) {
       stalled.add("The relay is starting, and waits for the first answer of the store");

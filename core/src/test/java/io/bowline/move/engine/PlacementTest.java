@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.move.engine.BrokerIdentity.Match;
 import io.bowline.transport.Cluster;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -45,5 +47,21 @@ final class PlacementTest {
     assertFalse(onA.isOn(unnamedRabbit("a", "other")));
     assertFalse(onA.with(Placement.State.MOVING, b).isOn(b));
     assertFalse(onA.movedTo(b, 8).isOn(onA.broker()));
+  }
+
+  @Test
+  void anotherNamespaceOfRocketMqIsNoOtherBroker() {
+    String stored =
+        "1;group=billing;topic=orders;state=SETTLED;lanes=8;system=rocketmq;host=p%3A8081;namespace=live;name=c;id=b%3A10911";
+    BrokerIdentity live = PlacementCodec.read(stored.getBytes(UTF_8)).broker();
+    for (String namespace : List.of("live", "staging", "")) {
+      assertEquals(Match.SAME_CLUSTER, live.match(rocket(namespace, Set.of("b:10911"))));
+    }
+    assertEquals(Match.SAME_ADDRESS, live.match(rocket("live", Set.of())));
+    assertEquals(Match.UNKNOWN, live.match(rocket("staging", Set.of())));
+  }
+
+  private static BrokerIdentity rocket(String namespace, Set<String> ids) {
+    return new BrokerIdentity("rocketmq", Set.of("p:8081"), new Cluster(namespace, Set.of(), ids));
   }
 }

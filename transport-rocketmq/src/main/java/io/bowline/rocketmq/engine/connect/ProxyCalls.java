@@ -35,11 +35,23 @@ public final class ProxyCalls {
   private final RocketSettings settings;
   private final Login login;
   private final ProxyConnections connections;
+  private final String namespace;
 
   public ProxyCalls(RocketSettings settings, Login login, ProxyConnections connections) {
+    this(settings, login, connections, settings.namespace());
+  }
+
+  private ProxyCalls(
+      RocketSettings settings, Login login, ProxyConnections connections, String namespace) {
+    this.namespace = namespace;
     this.settings = settings;
     this.login = login;
     this.connections = connections;
+  }
+
+  /** The calls of a client in this namespace, on the same connections. */
+  ProxyCalls in(String other) {
+    return other.equals(namespace) ? this : new ProxyCalls(settings, login, connections, other);
   }
 
   /**
@@ -65,9 +77,7 @@ public final class ProxyCalls {
 
   private Metadata sign(@Nullable Credentials credentials) {
     ClientConfigurationBuilder signer =
-        ClientConfiguration.newBuilder()
-            .setEndpoints(settings.endpoints())
-            .setNamespace(settings.namespace());
+        ClientConfiguration.newBuilder().setEndpoints(settings.endpoints()).setNamespace(namespace);
     if (credentials != null) {
       String key = credentials.user();
       String secret = credentials.password();

@@ -179,20 +179,29 @@ public final class RocketClient {
 
   /** Asks a proxy for the masters of a topic. */
   public CompletableFuture<Route> route(String topic) {
+    return route(topic, settings.namespace());
+  }
+
+  private CompletableFuture<Route> route(String topic, String namespace) {
     QueryRouteRequest request =
         QueryRouteRequest.newBuilder()
-            .setTopic(resource(settings, topic))
+            .setTopic(Resource.newBuilder().setResourceNamespace(namespace).setName(topic))
             .setEndpoints(accessPoint.toProtobuf())
             .build();
     return calls
+        .in(namespace)
         .call(accessPoint, Rpc.ROUTE, request, settings.lookupTimeout())
         .thenApply(answers -> Route.of(answers.get(0).getMessageQueuesList()));
   }
 
   /** Whether a topic exists. Throws as {@link #await}. */
   public boolean exists(String topic) {
+    return exists(topic, settings.namespace());
+  }
+
+  boolean exists(String topic, String namespace) {
     try {
-      await("asking for topic " + topic, () -> route(topic));
+      await("asking for topic " + topic, () -> route(topic, namespace));
       return true;
     } catch (TransportException e) {
       if (e.getCause() != null

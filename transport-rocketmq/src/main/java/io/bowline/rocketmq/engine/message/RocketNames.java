@@ -7,10 +7,11 @@ import java.util.regex.Pattern;
 
 /**
  * Converts names to those that RocketMQ allows: letters, digits, {@code _} and {@code -}. A dot
- * becomes two dashes; other names are unchanged.
+ * becomes two dashes; other names are unchanged. A name may begin with the namespace of a classic
+ * client, as in {@code live%orders}. Names that begin with {@code %} are the broker's own.
  */
 public final class RocketNames {
-  private static final Pattern ALLOWED = Pattern.compile("[a-zA-Z0-9_-]+");
+  private static final Pattern ALLOWED = Pattern.compile("([a-zA-Z0-9_-]+%)?[a-zA-Z0-9_-]+");
   private static final int LONGEST_TOPIC = 127;
   private static final int LONGEST_GROUP = 120;
   private static final String DOT = "--";
@@ -47,7 +48,7 @@ public final class RocketNames {
           Verdict.REFUSED,
           "RocketMQ has no %s named '%s': 1 to %d letters, digits, dots, '_' and '-' are allowed"
                   .formatted(what, name, longest)
-              + " (a dot counts twice)");
+              + " (a dot counts twice), and one '%' after a namespace");
     }
     return allowed;
   }

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds out whether the option {@code namespace} has an effect. Apache's proxies ignore it, while
+ * other servers may need it. A proxy ignores it if it also finds a topic in a namespace that does
+ * not exist. Thread-safe.
+ */
+public final class NamespaceCheck {
+  private static final Logger log = LoggerFactory.getLogger(NamespaceCheck.class);
+  private static final String NO_NAMESPACE = "bowline-no-such-namespace";
+
+  private final RocketClient client;
+  private final RocketSettings settings;
+  private volatile boolean decided;
+  private volatile List<String> risks = List.of();
+
+  public NamespaceCheck(RocketClient client) {
+    this.client = client;
+    settings = client.settings();
+    decided = settings.namespace().isEmpty();
+  }
+
+  /** Asks the proxy by a topic that exists, unless it has answered before. Never throws. */
+  public void checkBy(String topic) {
+    if (decided) {
+      return;
+    }
+    try {
+      if (client.exists(topic, NO_NAMESPACE)) {
+        ignored();
+      }
+      decided = true;
+    } catch (TransportException e) {
+      if (e.verdict() == Verdict.REFUSED) {
+        decided = true;
+      }
+      log.warn(
+          "Whether the option namespace={} separates anything cannot be verified; Apache's proxies"
+              + " ignore it. {}",
+          settings.namespace(),
+          e.getMessage());
+    }
+  }
+
+  private synchronized void ignored() {
+    if (risks.isEmpty()) {
+      String risk =
+          ("RocketMQ at %s ignores the option namespace=%s, so services of all namespaces share"
+                  + " the same topics and groups, and take each other's messages. Remove the"
+                  + " option, and separate them by the names of their topics and groups")
+              .formatted(settings.endpoints(), settings.namespace());
+      risks = List.of(risk);
+      log.warn("{}", risk);
+    }
+  }
+
+  /** A sentence if the option is known to have no effect. */
+  public List<String> risks() {
+    return risks;
+  }
+}
