@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *     one
  * @param properties what the broker stores in addition to the headers, by the names in {@code
  *     docs/reference/brokers.md}: {@code tag} on RocketMQ, {@code content-type} on RabbitMQ. One
- *     named {@code tag} or {@code routing-key} is the {@linkplain Received#tag tag}
+ *     named {@code tag}, or else {@code routing-key}, is the {@linkplain Received#tag tag} unless
+ *     it is blank
  */
 public record RawMessage(
     Optional<byte[]> key, List<Header> headers, boolean hasBody, Map<String, String> properties) {
@@ -38,6 +39,7 @@ public record RawMessage(
 
   private static final String TAG = "tag";
   private static final String ROUTING_KEY = "routing-key";
+  private static final String EARLIER_TAGS = "earlier-tags";
 
   /**
    * A header.
@@ -91,11 +93,13 @@ public record RawMessage(
   RawMessage without(Predicate<String> names) {
     List<Header> fewer =
         headers.stream().filter(header -> !names.test(CarriedHeaders.name(header.name))).toList();
-    if (tag().isEmpty() || !names.test(Message.TAG)) {
+    boolean tagged =
+        tag().isPresent() || properties.containsKey(TAG) || properties.containsKey(EARLIER_TAGS);
+    if (!tagged || !names.test(Message.TAG)) {
       return new RawMessage(key, fewer, hasBody, properties);
     }
     Map<String, String> untagged = new LinkedHashMap<>(properties);
-    untagged.keySet().removeAll(List.of(TAG, ROUTING_KEY));
+    untagged.keySet().removeAll(List.of(TAG, ROUTING_KEY, EARLIER_TAGS));
     return new RawMessage(key, fewer, hasBody, untagged);
   }
 

@@ -272,7 +272,8 @@ public final class Received {
 
   /**
    * Its {@linkplain Message#tag(String) tag}: the routing key or tag that the broker stores, also
-   * for a message of another client, or else the header {@value Message#TAG}.
+   * for a message of another client, or else the header {@value Message#TAG}. A routing key that
+   * only names a queue or a lane is no tag.
    */
   public Optional<String> tag() {
     return raw()

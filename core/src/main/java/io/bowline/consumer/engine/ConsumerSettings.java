@@ -96,7 +96,7 @@ public record ConsumerSettings(
 
   /** Whether a message passes the filter of tags. */
   boolean wants(Received message) {
-    return subscription.tags().passes(message.tag().orElse(null))
+    return PossibleTags.pass(subscription.tags(), message)
         || ReplayRestriction.isReplayOf(group(), message);
   }
 

@@ -33,7 +33,11 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
           "kafka_receivedTimestamp",
           message -> Optional.of(message.timestamp().map(Instant::toEpochMilli).orElse(-1L)),
           "amqp_receivedRoutingKey",
-          message -> Optional.of(message.tag().orElse("")),
+          message ->
+              Optional.of(
+                  message
+                      .tag()
+                      .orElseGet(() -> message.raw().properties().getOrDefault("routing-key", ""))),
           "amqp_timestamp",
           message -> message.timestamp().map(Date::from),
           "amqp_correlationId",

@@ -70,7 +70,19 @@ record Route(
 
   /** Whether the route depends on the type of the exchange. */
   static boolean needsType(Outgoing message, Topic topic) {
-    return !topic.ours() && topic.queue() == null && message.tag() != null;
+    return !topic.ours() && topic.queue() == null && tagOrKey(message) != null;
+  }
+
+  /** The copy of a message that was sent to a queue is routed by that queue's name, as by a tag. */
+  private static @Nullable String tagOrKey(Outgoing message) {
+    String tag = message.tag();
+    return tag != null
+        ? tag
+        : message
+            .raw()
+            .map(raw -> raw.properties().get(RabbitMessages.ROUTING_KEY))
+            .filter(key -> !key.isBlank())
+            .orElse(null);
   }
 
   /**
@@ -108,7 +120,7 @@ record Route(
       // Another client's message takes the way that it took before.
       return new Route(earlierKey, List.of(), false);
     }
-    String tag = message.tag();
+    String tag = tagOrKey(message);
     if (topic.ours()) {
       // Other applications may have bound queues by the tag. They have had what is replayed.
       return tag == null

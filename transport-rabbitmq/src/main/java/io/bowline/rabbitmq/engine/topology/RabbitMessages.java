@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.LongString;
-import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
@@ -77,11 +76,19 @@ public final class RabbitMessages {
   public static final String QUEUE_OF = "queue-of";
 
   /**
-   * Properties by which the broker reorders, deletes, refuses or redirects messages: copies have
-   * them in headers.
+   * Properties by which the broker reorders, deletes, refuses or redirects messages, and what
+   * follows from them: copies have them in headers.
    */
   private static final List<String> ACTED_ON =
-      List.of("priority", "expiration", "user-id", EXCHANGE, ROUTING_KEY, QUEUE_OF);
+      List.of(
+          "priority",
+          "expiration",
+          "user-id",
+          EXCHANGE,
+          ROUTING_KEY,
+          QUEUE_OF,
+          RoutingKeys.TAG,
+          RoutingKeys.EARLIER_TAGS);
 
   /** Headers by which a sender sets a property. As headers they also pass through an outbox. */
   private static final Map<String, BiConsumer<AMQP.BasicProperties.Builder, String>> SETTERS =
@@ -198,14 +205,10 @@ public final class RabbitMessages {
     put(properties, "user-id", from.getUserId());
     Date time = from.getTimestamp();
     put(properties, TIMESTAMP, time == null ? null : time.toInstant().getEpochSecond());
-    String key = message.getEnvelope().getRoutingKey();
-    // The key of such a replay is the queue's name, which must not become its tag.
-    boolean replayedToQueue =
-        message.getEnvelope().getExchange().equals(RabbitNames.DEFAULT_EXCHANGE)
-            && all(from).containsKey(DeadLetterHeaders.REPLAY_RUN);
-    if (!key.equals(RabbitNames.routingKey(lane)) && !replayedToQueue) {
+    RoutingKeys keys = new RoutingKeys(message.getEnvelope(), all(from));
+    if (keys.isSendersChoice(lane)) {
       properties.put(EXCHANGE, topic);
-      properties.put(ROUTING_KEY, key);
+      properties.put(ROUTING_KEY, message.getEnvelope().getRoutingKey());
     }
     List<RawMessage.Header> headers = new ArrayList<>();
     all(from)
@@ -217,6 +220,7 @@ public final class RabbitMessages {
                 headers.add(new RawMessage.Header(plain(name), Optional.ofNullable(value)));
               }
             });
+    keys.addDoubts(properties);
     if (namedFor != null && !message.getEnvelope().getExchange().equals(topic)) {
       properties.put(QUEUE_OF, topic + "/" + namedFor);
     }
@@ -314,7 +318,7 @@ public final class RabbitMessages {
 
   /** Converts a header of any AMQP type to text; lists and tables as Java prints them. */
   @SuppressWarnings("JavaUtilDate") // what the client makes of an AMQP timestamp
-  private static String shown(@Nullable Object value) {
+  static String shown(@Nullable Object value) {
     if (value instanceof LongString string) {
       return new String(string.getBytes(), UTF_8);
     }

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.transport.TagFilter;
+
+/**
+ * Applies a filter to each tag that a message may have been sent with. Where the tag is a routing
+ * key, whoever moves the message can replace it. Pure.
+ */
+final class PossibleTags {
+  /** The property in which a transport lists them, one on each line. */
+  private static final String EARLIER = "earlier-tags";
+
+  private static final String UNKNOWN = "#";
+
+  private PossibleTags() {}
+
+  /** False only if the tag is known and unwanted. */
+  static boolean pass(TagFilter filter, Received message) {
+    if (filter.passes(message.tag().orElse(null))) {
+      return true;
+    }
+    // Other clients copy headers to new messages, so only a matching stamp vouches for the header.
+    if (filter.passes(message.headers().get(Message.TAG))
+        && message.stamp().isPresent()
+        && !message.stampMismatched()) {
+      return true;
+    }
+    String earlier = message.raw().properties().get(EARLIER);
+    return earlier != null
+        && earlier.lines().anyMatch(tag -> tag.equals(UNKNOWN) || filter.passes(tag));
+  }
+}
