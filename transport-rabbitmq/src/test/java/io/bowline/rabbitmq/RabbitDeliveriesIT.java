@@ -77,33 +77,20 @@ class RabbitDeliveriesIT {
   void allDeadLettersAreListedAndKeepTheirOrder() throws Exception {
     int count = Boolean.getBoolean("bowline.long") ? 60_000 : 5_000;
     String dead = env.topic();
-    bowline.admin().ensure(TopicSpec.of(dead).lanes(1).groups(TopicSpec.replayGroup("g")));
-    List<String> ids = IntStream.range(0, count).mapToObj(i -> "letter-" + i).toList();
-    var channel = env.plainChannel();
-    channel.confirmSelect();
-    for (String id : ids) {
-      var properties =
-          RabbitEnvironment.persistent(id)
-              .builder()
-              .headers(Map.of(DeadLetterHeaders.GROUP, "g", DeadLetterHeaders.TOPIC, "orders"));
-      channel.basicPublish(
-          dead,
-          "0",
-          properties.build(),
-          String.format("%-1000s", id).getBytes(StandardCharsets.UTF_8));
-    }
-    channel.waitForConfirmsOrDie(Patience.limit().toMillis());
+    List<String> ids = deadLetters(count, 1_000);
 
     var summary = bowline.replay(dead, "g").summary(Patience.limit());
     assertTrue(summary.complete(), summary::toString);
     assertEquals(count, summary.letters());
-    // Like an earlier release, it returns some letters behind the others.
-    try (CapturedLog log = CapturedLog.begin();
-        Bowline narrow =
-            Patience.connect(
-                env.server().address().replaceFirst("\\?.*|$", "?prefetch.disk.mib=0"))) {
-      narrow.replay(dead, "g").limit(3).read(Patience.limit(), letter -> {});
-      assertTrue(log.with(dead).toString().contains("may be read out of order"));
+    // Like an earlier release, this returns some letters behind the others.
+    try (var plain = env.plainChannel()) {
+      AtomicInteger fetched = new AtomicInteger();
+      plain.basicQos(3);
+      plain.basicConsume(
+          RabbitNames.queue(dead, "g.replay", 0),
+          (consumer, letter) -> fetched.incrementAndGet(),
+          consumer -> {});
+      Patience.until("three are fetched", () -> fetched.get() == 3);
     }
     for (int limit : List.of(3, count)) {
       List<String> listed = new ArrayList<>();
@@ -117,6 +104,48 @@ class RabbitDeliveriesIT {
     List<String> discarded = new ArrayList<>();
     bowline.replay(dead, "g").all().discard(Patience.limit(), discarded::add);
     assertEquals(count, discarded.size());
+  }
+
+  /** The letters exceed both the prefetch and the memory of a reader. */
+  @Test
+  void readersWithoutTemporaryFilesKeepTheOrderOfDeadLetters() throws Exception {
+    String dead = env.topic();
+    List<String> ids = deadLetters(500, 100_000);
+    assertTrue(bowline.replay(dead, "g").summary(Patience.limit()).complete());
+    String address = env.server().address().replaceFirst("\\?.*|$", "?prefetch.disk.mib=0");
+    List<String> listed = new ArrayList<>();
+    List<String> discarded = new ArrayList<>();
+
+    try (Bowline narrow = Patience.connect(address)) {
+      var partial =
+          narrow
+              .replay(dead, "g")
+              .quiet(Duration.ofSeconds(1))
+              .read(Patience.limit(), letter -> listed.add(letter.text().strip()));
+      assertTrue(String.valueOf(partial.trouble()).contains("temporary files"), partial::toString);
+      narrow.replay(dead, "g").all().discard(Patience.limit(), discarded::add);
+    }
+
+    assertIterableEquals(ids.subList(0, listed.size()), listed);
+    assertIterableEquals(ids, discarded);
+  }
+
+  /** Returns their ids, with which their bodies begin too. */
+  private List<String> deadLetters(int count, int bytes) throws Exception {
+    bowline.admin().ensure(TopicSpec.of(env.topic()).lanes(1).groups(TopicSpec.replayGroup("g")));
+    List<String> ids = IntStream.range(0, count).mapToObj(i -> "letter-" + i).toList();
+    var channel = env.plainChannel();
+    channel.confirmSelect();
+    for (String id : ids) {
+      var properties =
+          RabbitEnvironment.persistent(id)
+              .builder()
+              .headers(Map.of(DeadLetterHeaders.GROUP, "g", DeadLetterHeaders.TOPIC, "orders"));
+      byte[] body = (id + " ".repeat(bytes)).getBytes(StandardCharsets.UTF_8);
+      channel.basicPublish(env.topic(), "0", properties.build(), body);
+    }
+    channel.waitForConfirmsOrDie(Patience.limit().toMillis());
+    return ids;
   }
 
   @Test

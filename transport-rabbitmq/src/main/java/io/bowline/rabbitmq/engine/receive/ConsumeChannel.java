@@ -55,6 +55,9 @@ public final class ConsumeChannel {
   /** How long acknowledgements are collected: a quorum queue writes each one to its log. */
   private static final long ACK_INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
 
+  private static final String OUT_OF_MEMORY =
+      "the prefetch exceeded the memory limit; it is smaller now";
+
   private final ConsumeTarget target;
   private final Collection<Integer> lanes;
   private final Channel channel;
@@ -244,17 +247,27 @@ public final class ConsumeChannel {
     signal.ring();
   }
 
-  /** Moves a message to a file, with the lock held; otherwise lets its lane be stopped. */
+  /**
+   * Moves a message to a file, with the lock held. Otherwise it drops the content of a dead letter,
+   * or lets the lane of another message be stopped.
+   *
+   * @return false if the message is to stay in memory
+   */
   private boolean spill(RabbitDelivery delivery, Delivery message) {
     PrefetchLimit.Lane share = limit.lane(delivery.lane());
     boolean sorts = target.queues.get(delivery.lane()).needsSorting();
     Spilled place = sorts ? limit.files().write(message) : null;
-    if (place == null) {
-      share.stoppedBy(() -> end("the prefetch exceeded the memory limit; it is smaller now"));
+    if (place != null) {
+      spilled.put(delivery.tag(), place);
+      arrived.add(delivery.spilled());
+    } else if (!sorts || !share.hasLetters()) {
+      share.stoppedBy(() -> end(OUT_OF_MEMORY));
       return false;
+    } else if (share.fitsInAll(delivery.size())) {
+      return false;
+    } else {
+      arrived.add(delivery.dropped());
     }
-    spilled.put(delivery.tag(), place);
-    arrived.add(delivery.spilled());
     share.observed(delivery.size());
     return true;
   }
@@ -424,6 +437,12 @@ public final class ConsumeChannel {
   void take(int lane, int max, List<RabbitDelivery> taken) {
     distribute(System.nanoTime());
     LaneWindow window = consumer(lane).window();
+    if (window.hasDropped() && limit.lane(lane).settlesLetters()) {
+      if (window.collected() == 0) {
+        end(OUT_OF_MEMORY); // returns all letters together, and so in their order
+      }
+      return;
+    }
     long freed = 0;
     long read = 0;
     lock.lock();

@@ -133,7 +133,7 @@ final class LaneConsumer {
     }
     boolean continues;
     if (window.isFull()) {
-      continues = (roundTrip < SLOW_LINK || limit.collectingStep() > 0) && collectMore();
+      continues = (roundTrip < SLOW_LINK || collectingStep() > 0) && collectMore();
     } else if (announced > 0) {
       continues = Math.min(now - arrivedAt, now - creditedAt) < ANNOUNCED_WITHIN;
     } else {
@@ -157,8 +157,12 @@ final class LaneConsumer {
     return continues;
   }
 
+  private int collectingStep() {
+    return limit.collectingStep(window.hasDropped());
+  }
+
   private boolean extendToCollect() throws IOException {
-    int letters = limit.collectingStep();
+    int letters = collectingStep();
     if (letters > 0) {
       return extend(letters, Integer.MAX_VALUE);
     }
@@ -174,7 +178,10 @@ final class LaneConsumer {
 
   /** Changes the prefetch if that is due. A lane without room gets no larger one. */
   void adapt(int lane, PollDemand demand, long now) throws IOException {
-    if (replacement == Replacement.NEVER || outgrown || window.collected() > 0) {
+    if (replacement == Replacement.NEVER
+        || outgrown
+        || window.collected() > 0
+        || window.hasDropped()) {
       filling = false;
       return;
     }
@@ -240,6 +247,11 @@ final class LaneConsumer {
 
   /** The limit that keeps the queue from delivering more before a message is accepted, if any. */
   Optional<String> limitReached() {
+    if (window.isNextDropped()) {
+      return Optional.of(
+          "its letters exceed the memory, and temporary files cannot take them: check"
+              + " java.io.tmpdir and prefetch.disk.mib");
+    }
     boolean fixed = replacement == Replacement.NEVER;
     boolean grows =
         !fixed

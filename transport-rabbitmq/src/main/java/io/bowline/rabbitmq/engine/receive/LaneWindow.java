@@ -38,6 +38,7 @@ final class LaneWindow {
   private long lastTag;
   private int unsettled;
   private int spilled;
+  private boolean dropped;
 
   /** A consumer, which receives the delivery tags after one. */
   private static final class Consumer {
@@ -121,6 +122,7 @@ final class LaneWindow {
     consumers.getLast().unsettled++;
     unsettled++;
     spilled += delivery.isSpilled() ? 1 : 0;
+    dropped |= delivery.isDropped();
     if (delivery.returns() > 0) {
       unsettledByReturns.merge(delivery.returns(), 1, Integer::sum);
     }
@@ -147,9 +149,18 @@ final class LaneWindow {
 
   /** Removes the next message; null if none is ready. */
   @Nullable RabbitDelivery take() {
-    RabbitDelivery next = ready.pollFirst();
+    RabbitDelivery next = isNextDropped() ? null : ready.pollFirst();
     spilled -= next != null && next.isSpilled() ? 1 : 0;
     return next;
+  }
+
+  /** Whether the content of a message was dropped. Neither it nor a later one can be taken. */
+  boolean hasDropped() {
+    return dropped;
+  }
+
+  boolean isNextDropped() {
+    return dropped && !ready.isEmpty() && ready.getFirst().isDropped();
   }
 
   /** Whether some of the messages that have not been taken are in files. */

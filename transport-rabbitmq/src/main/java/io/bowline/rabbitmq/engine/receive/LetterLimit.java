@@ -10,7 +10,10 @@ import org.slf4j.LoggerFactory;
  * The limits for the queues of a replay's group, which exceed a {@link PrefetchLimit}. A look at
  * dead letters acknowledges none, so it must hold all of them at once, and returns them at its end.
  * The next reader must then collect them all to keep their order: see {@link LaneWindow}. So a look
- * takes no more than that reader's memory and files can hold. Thread-safe.
+ * takes no more than that reader's memory and files can hold.
+ *
+ * <p>Returning only some of those letters would put them behind the others. So a look always
+ * collects all, and drops the content of those for which it has no room. Thread-safe.
  */
 final class LetterLimit {
   private static final Logger log = LoggerFactory.getLogger(LetterLimit.class);
@@ -43,15 +46,21 @@ final class LetterLimit {
   }
 
   boolean collectsAll() {
-    return files.hasRoom();
+    return looks || files.hasRoom();
+  }
+
+  /** Whether this member settles letters, so that dropped ones must be fetched again. */
+  boolean settles() {
+    return !looks;
   }
 
   void warnOfOrder(int collected, String queue) {
     if (warnings.allows("order")) {
       log.warn(
           "Dead letters of queue {} may be read out of order: only {} of those that an earlier look"
-              + " has returned can be sorted. Use the prefetch.disk.mib of that look, and run one"
-              + " reader at a time",
+              + " has returned can be sorted. They are in order unless a reader has ended while it"
+              + " collected them. To be sure, allow temporary files, by java.io.tmpdir and"
+              + " prefetch.disk.mib",
           queue,
           collected);
     }

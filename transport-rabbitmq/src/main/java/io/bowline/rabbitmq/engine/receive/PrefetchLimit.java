@@ -91,9 +91,27 @@ final class PrefetchLimit {
       return letters == null ? 0 : Math.min(letters.step(number, spills), letters.left(number));
     }
 
-    /** How many more returned letters to request; 0 if {@link #mostCollected} applies. */
-    int collectingStep() {
-      return letters != null && letters.collectsAll() ? letters.step(number, true) : 0;
+    /**
+     * How many more returned letters to request; 0 if {@link #mostCollected} applies.
+     *
+     * @param returns whether this member must return them, which keeps the order only of all
+     */
+    int collectingStep(boolean returns) {
+      return letters != null && (returns || letters.collectsAll()) ? letters.step(number, true) : 0;
+    }
+
+    /** Whether it holds dead letters, whose content is dropped instead of stopping the lane. */
+    boolean hasLetters() {
+      return letters != null;
+    }
+
+    boolean settlesLetters() {
+      return letters != null && letters.settles();
+    }
+
+    /** Whether another message of this size is within the limit of all lanes together. */
+    boolean fitsInAll(int bytes) {
+      return PrefetchLimit.this.waiting + bytes <= MOST_BYTES;
     }
 
     /** No more redeliveries can be collected, although the queue has further messages. */

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RabbitDelivery implements Delivery {
   private static final byte[] SPILLED = new byte[0];
+  private static final byte[] DROPPED = new byte[0];
 
   private final String channel;
   private final long tag;
@@ -57,16 +58,29 @@ final class RabbitDelivery implements Delivery {
 
   /** A delivery without content, which takes the place of this one while it is in a file. */
   RabbitDelivery spilled() {
+    return placeholder(SPILLED);
+  }
+
+  /** A delivery without content, which only keeps the place of this one until it is returned. */
+  RabbitDelivery dropped() {
+    return placeholder(DROPPED);
+  }
+
+  private RabbitDelivery placeholder(byte[] kind) {
     Supplier<RawMessage> none = () -> RawMessage.ofText(null, Map.of());
     return new RabbitDelivery(
         channel,
         tag,
-        new Content(content.topic, content.lane, null, Map.of(), SPILLED, null, null, none),
+        new Content(content.topic, content.lane, null, Map.of(), kind, null, null, none),
         returns);
   }
 
   boolean isSpilled() {
     return content.body == SPILLED;
+  }
+
+  boolean isDropped() {
+    return content.body == DROPPED;
   }
 
   /** Settles it; returns false if it was settled before. */
