@@ -15,7 +15,6 @@ final class StartLine {
 
   static void log(ConsumerSettings settings, Object handler) {
     TagFilter tags = settings.subscription().tags();
-    String deadLetters = settings.deadLetterTopic();
     log.info(
         "Consumer {} of {} started{}: at-least-once delivery{}, order {}, concurrency {}, {}",
         settings.group(),
@@ -24,7 +23,16 @@ final class StartLine {
         handler instanceof OfOneGroup ? " with effects once" : "",
         order(settings),
         settings.concurrency(),
-        deadLetters == null ? "no dead-letter topic" : "dead letters to " + deadLetters);
+        deadLetters(settings));
+  }
+
+  private static String deadLetters(ConsumerSettings settings) {
+    if (settings.deadLetterTopic() != null) {
+      return "dead letters to " + settings.deadLetterTopic();
+    }
+    return settings.failures().rejectsSome()
+        ? "dead letters to the dead-letter exchange of its queue, if that has one"
+        : "no dead-letter topic";
   }
 
   private static String order(ConsumerSettings settings) {

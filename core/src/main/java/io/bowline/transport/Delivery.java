@@ -65,6 +65,7 @@ public interface Delivery {
 
   /**
    * Whether its queue is known to have a dead-letter route of the broker's own. False by default.
+   * It may wait for the broker, and never throws.
    */
   default boolean hasDeadLetterRoute() {
     return false;
@@ -74,7 +75,8 @@ public interface Delivery {
    * Sends a copy along its {@linkplain #hasDeadLetterRoute dead-letter route}, and leaves this
    * delivery unsettled. Any thread may call it; it never waits or throws.
    *
-   * @return completes when the copy is stored, and fails if that is not certain
+   * @return completes when the copy is stored, and fails if that is not certain. Where the route
+   *     takes no copies, it completes when the broker has taken over the message itself
    */
   default CompletableFuture<Void> copyToDeadLetterRoute() {
     return CompletableFuture.failedFuture(

@@ -3,6 +3,7 @@ package io.bowline.rabbitmq;
 
 import com.rabbitmq.client.Connection;
 import io.bowline.rabbitmq.engine.admin.RabbitAdmin;
+import io.bowline.rabbitmq.engine.audit.QueueRoutes;
 import io.bowline.rabbitmq.engine.audit.RabbitAudit;
 import io.bowline.rabbitmq.engine.connect.ConsumingConnections.Reservation;
 import io.bowline.rabbitmq.engine.connect.RabbitConnections;
@@ -77,7 +78,8 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
     this.groups = new GroupQueues(topics, settings.queuesExpire(), settings.mapping());
     this.letters = new RabbitLetters(topics, groups, settings.mapping());
     this.deadLetters =
-        new DeadLetterExchanges(connections.deadLetters(), settings.confirmTimeout());
+        new DeadLetterExchanges(
+            connections.deadLetters(), settings.confirmTimeout(), new QueueRoutes(settings)::of);
     this.spillFiles = new SpillFiles(settings.prefetchDiskBytes());
     this.audit = new RabbitAudit(topics, settings);
     this.admin = new RabbitAdmin(topics, groups, audit, settings.mapping());

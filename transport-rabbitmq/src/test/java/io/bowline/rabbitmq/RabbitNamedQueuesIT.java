@@ -39,6 +39,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Existing queues that the address names. */
@@ -165,14 +166,14 @@ final class RabbitNamedQueuesIT {
     Set<String> tags = ConcurrentHashMap.newKeySet();
 
     try (Bowline bowline = withNamedQueue()) {
-      bowline.consumer(topic, "g").start(message -> tags.add(message.tag().orElseThrow()));
+      bowline.consumer(topic, "g").start(message -> tags.add(message.tag().orElse("none")));
       ReplayBuilder replay = bowline.replay(topic + "-dead", "g").all();
       assertEquals(
           3, (onlyToGroup ? replay.onlyToGroup() : replay).run(Patience.limit()).replayed());
       Patience.until("all are handled", () -> tags.size() == 3, () -> tags);
     }
 
-    assertEquals(Set.of("order.paid", "legacy", queue), tags);
+    assertEquals(Set.of("order.paid", "legacy", "none"), tags);
     assertEquals(1, count(all), "the exchange's own message, and no replay");
   }
 
@@ -237,11 +238,11 @@ final class RabbitNamedQueuesIT {
 
     Set<String> tags = ConcurrentHashMap.newKeySet();
     try (Bowline allowed = withNamedQueue()) {
-      allowed.consumer(topic, "g").start(message -> tags.add(message.tag().orElseThrow()));
+      allowed.consumer(topic, "g").start(message -> tags.add(message.tag().orElse("none")));
       allowed.replay(topic + "-dead", "g").all().run(Patience.limit());
       Patience.until("none is lost", () -> tags.size() == 4, () -> tags);
     }
-    assertEquals(Set.of("order.new", "order.paid", "legacy", queue), tags);
+    assertEquals(Set.of("order.new", "order.paid", "legacy", "none"), tags);
   }
 
   private Bowline withNamedQueue() {
@@ -316,6 +317,7 @@ final class RabbitNamedQueuesIT {
               !log.with("dead letter was not confirmed").isEmpty()
                   || !log.with("was dead-lettered").isEmpty());
       assertEquals(List.of(), log.with("was dead-lettered"));
+      assertEquals(1, log.with("dead letters to the dead-letter exchange of its queue").size());
       first.close();
       env.plain().queueBind(dead, dead, queue);
       ReliableConsumer second = rejecting(bowline, message -> {});
@@ -326,6 +328,60 @@ final class RabbitNamedQueuesIT {
     assertEquals("bad", new String(letter.getBody(), UTF_8));
     assertEquals("order", letter.getProps().getType());
     assertNull(letter.getProps().getExpiration());
+    assertEquals(0, count(queue));
+  }
+
+  /** Why the arguments of a queue do not show a route that takes a copy. */
+  enum Obstacle {
+    POLICY,
+    INTERNAL_EXCHANGE,
+    LONG_ROUTING_KEY
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRejectedMessageReachesTheExchangeThatRabbitWouldGiveItTo(Obstacle obstacle)
+      throws IOException {
+    String dead = topic + "-dead";
+    String key = obstacle == Obstacle.LONG_ROUTING_KEY ? "k".repeat(200) : queue;
+    boolean internal = obstacle == Obstacle.INTERNAL_EXCHANGE;
+    env.plain().exchangeDeclare(dead, "direct", true, false, internal, Map.of());
+    env.plain().queueDeclare(dead, true, false, false, Map.of());
+    env.plain().queueBind(dead, dead, key);
+    String address = env.server().address();
+    if (obstacle == Obstacle.POLICY) {
+      env.management().policy(topic, queue, "{\"dead-letter-exchange\":\"%s\"}".formatted(dead));
+      env.plain().queueDeclare(queue, true, false, false, Map.of());
+    } else {
+      address = address.replaceFirst("\\?.*", ""); // without the management API
+      Map<String, Object> route =
+          Map.of("x-dead-letter-exchange", dead, "x-dead-letter-routing-key", key);
+      env.plain().queueDeclare(queue, true, false, false, route);
+    }
+    List<String> texts = List.of("good", "bad", "bad", "good", "bad", "last");
+    for (String text : texts) {
+      env.plain().basicPublish("", queue, null, text.getBytes(UTF_8));
+    }
+    List<String> called = new CopyOnWriteArrayList<>();
+
+    try (Bowline bowline = Patience.connect(address)) {
+      bowline.admin().useQueue(queue, "g", queue);
+      bowline
+          .consumer(queue, "g")
+          .orderAsReceived()
+          .rejectOn(failure -> true)
+          .start(
+              message -> {
+                called.add(message.text());
+                if (message.text().equals("bad")) {
+                  throw new Unprocessable("never");
+                }
+              });
+      Patience.until("the queue has moved on", () -> called.contains("last"), () -> called);
+    }
+
+    assertEquals(texts, called);
+    Patience.until("the letters have arrived", () -> count(dead) == 3, () -> count(dead));
     assertEquals(0, count(queue));
   }
 

@@ -46,8 +46,8 @@ public final class FailurePolicy {
     }
     Disposition next = failed(message.countedCalls(), failure, random);
     if (next instanceof Disposition.Hold
-        && message.delivery.hasDeadLetterRoute()
-        && failures.isRejected(failure)) {
+        && failures.isRejected(failure)
+        && message.delivery.hasDeadLetterRoute()) {
       return new Disposition.DeadLetter();
     }
     return next instanceof Disposition.DeadLetter && parks ? new Disposition.Park() : next;

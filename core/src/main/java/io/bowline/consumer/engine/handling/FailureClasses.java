@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Which failures are retried: the closest superclass of the thrown exception that is named decides.
@@ -16,13 +17,12 @@ import java.util.function.Predicate;
 public final class FailureClasses {
   /** Only failures that no retry can fix are fatal. */
   public static final FailureClasses DEFAULT =
-      new FailureClasses(
-          Map.of(Unprocessable.class, true, Undecodable.class, true), failure -> false);
+      new FailureClasses(Map.of(Unprocessable.class, true, Undecodable.class, true), null);
 
   private final Map<Class<?>, Boolean> fatal;
-  private final Predicate<Throwable> rejected;
+  private final @Nullable Predicate<Throwable> rejected;
 
-  private FailureClasses(Map<Class<?>, Boolean> fatal, Predicate<Throwable> rejected) {
+  private FailureClasses(Map<Class<?>, Boolean> fatal, @Nullable Predicate<Throwable> rejected) {
     this.rejected = rejected;
     this.fatal = fatal;
   }
@@ -64,6 +64,10 @@ public final class FailureClasses {
   }
 
   public boolean isRejected(Throwable failure) {
-    return rejected.test(failure);
+    return rejected != null && rejected.test(failure);
+  }
+
+  public boolean rejectsSome() {
+    return rejected != null;
   }
 }

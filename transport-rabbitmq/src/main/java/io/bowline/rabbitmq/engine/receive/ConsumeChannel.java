@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -76,6 +77,12 @@ public final class ConsumeChannel {
 
   /** The messages that wait in files, by their tags. */
   private final Map<Long, Spilled> spilled = new HashMap<>();
+
+  /**
+   * Rejections that their lanes have not counted yet. As a lock, it keeps them from giving credit
+   * to a consumer that is being replaced.
+   */
+  private final List<RabbitDelivery> rejected = new ArrayList<>();
 
   private long flushedAt = System.nanoTime() - ACK_INTERVAL_NANOS;
   private boolean first = true;
@@ -204,8 +211,7 @@ public final class ConsumeChannel {
   }
 
   private RabbitDelivery delivery(int lane, Delivery arrived) {
-    DeadLetterRoute route = target.queues.get(lane).deadLetters().orElse(null);
-    Delivery message = route == null ? arrived : DeadLetterRoute.withAllDeaths(arrived);
+    Delivery message = DeadLetterRoute.withAllDeaths(arrived);
     String counter = target.queues.get(lane).counts() ? QueueKind.countHeader(server) : null;
     AMQP.BasicProperties properties = message.getProperties();
     String namedFor = target.named.isPresent() ? target.group : null;
@@ -217,15 +223,57 @@ public final class ConsumeChannel {
             RabbitMessages.headers(properties),
             message.getBody(),
             RabbitMessages.id(properties),
-            route == null
-                ? null
-                : () -> target.deadLetters.copy(message, target.queue(lane), route),
+            new Letter(lane, message),
             () -> {
               RawMessage raw = RabbitMessages.raw(target.topic, namedFor, lane, message);
               return target.keepsRoutedIds ? RabbitMessages.withRoute(raw, message) : raw;
             });
     int returns = RabbitMessages.returns(properties, message.getEnvelope().isRedeliver(), counter);
     return new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
+  }
+
+  private final class Letter implements RabbitDelivery.DeadLetter {
+    private final int lane;
+    private final Delivery message;
+
+    Letter(int lane, Delivery message) {
+      this.lane = lane;
+      this.message = message;
+    }
+
+    @Override
+    public boolean hasRoute() {
+      return target.deadLetters.hasRoute(target.queue(lane), target.queues.get(lane));
+    }
+
+    @Override
+    public CompletableFuture<Void> send(RabbitDelivery delivery) {
+      return target.deadLetters.send(
+          message, target.queue(lane), target.queues.get(lane), () -> reject(delivery));
+    }
+  }
+
+  /** Called by the thread of the dead letters. A second rejection would close the channel. */
+  private void reject(RabbitDelivery delivery) throws IOException {
+    synchronized (rejected) {
+      if (!delivery.isRejected()) {
+        channel.basicReject(delivery.tag(), false);
+        delivery.markRejected();
+        rejected.add(delivery);
+      }
+    }
+    channel.queueDeclarePassive(target.queue(delivery.lane())); // answered after the rejection
+  }
+
+  /** A rejection gives its consumer credit, as an acknowledgement does. With the lock held. */
+  private void countRejected() {
+    for (RabbitDelivery delivery : rejected) {
+      tags.rejected(delivery.tag());
+      acknowledged.add(delivery.lane());
+      consumer(delivery.lane()).accepted(delivery);
+      consumer(delivery.lane()).acknowledged(System.nanoTime());
+    }
+    rejected.clear();
   }
 
   private void add(int lane, Delivery message) {
@@ -342,7 +390,10 @@ public final class ConsumeChannel {
       for (Map.Entry<Integer, LaneConsumer> lane : consumers.entrySet()) {
         long now = System.nanoTime();
         distribute(now);
-        step.take(lane.getKey(), lane.getValue(), now);
+        synchronized (rejected) {
+          countRejected();
+          step.take(lane.getKey(), lane.getValue(), now);
+        }
       }
       return true;
     } catch (IOException | ShutdownSignalException e) {
@@ -481,6 +532,12 @@ public final class ConsumeChannel {
 
   /** Marks a delivery as accepted; false if it can no longer be acknowledged. */
   boolean accept(RabbitDelivery delivery) {
+    synchronized (rejected) {
+      if (delivery.isRejected()) {
+        countRejected();
+        return true;
+      }
+    }
     if (ended() != null || !tags.accept(delivery.tag())) {
       return false;
     }

@@ -4,17 +4,21 @@ package io.bowline.rabbitmq.engine.receive;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.audit.Fact;
+import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
 import io.bowline.rabbitmq.engine.connect.Channels;
 import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
 import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
 import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
+import io.bowline.rabbitmq.engine.topology.QueueKind;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -23,26 +27,95 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Publishes confirmed copies to the dead-letter exchanges of queues. A rejection would not do:
- * RabbitMQ drops the message if the exchange is missing, or its queue is unbound, full or down.
- * Each queue sends one copy at a time, and its prefetch bounds those that wait. Thread-safe.
+ * Gives messages to the dead-letter exchanges of their queues, as confirmed copies where that is
+ * possible. A rejection is weaker: RabbitMQ drops the message if the exchange is missing, or its
+ * queue is unbound, full or down. So a message is rejected only if its queue is known to have such
+ * an exchange, and no copy can go there. Each queue sends one at a time, and its prefetch bounds
+ * those that wait. Thread-safe.
  */
 public final class DeadLetterExchanges {
+  private static final Logger log = LoggerFactory.getLogger(DeadLetterExchanges.class);
+
+  /** How long an answer of the management API is used. */
+  private static final long FRESH_NANOS = Duration.ofSeconds(20).toNanos();
+
   private final SupervisedConnection connection;
   private final Duration patience;
+  private final Function<String, Fact<Optional<DeadLetterRoute>>> management;
   private final Map<String, Executor> threads = new ConcurrentHashMap<>();
+  private final Map<String, Answer> answers = new ConcurrentHashMap<>();
+  private final OncePerMinute warnings = new OncePerMinute();
 
-  /** Starts this connection with the first copy. */
-  public DeadLetterExchanges(SupervisedConnection connection, Duration patience) {
-    this.connection = connection;
-    this.patience = patience;
+  private record Answer(Fact<Optional<DeadLetterRoute>> route, long at) {}
+
+  /** Rejects a delivery on its own channel, and returns when the broker has received that. */
+  interface Rejection {
+    void send() throws IOException;
   }
 
-  CompletableFuture<Void> copy(Delivery message, String queue, DeadLetterRoute route) {
+  /**
+   * Starts this connection with the first copy.
+   *
+   * @param management reads the route of a queue, with its policy
+   */
+  public DeadLetterExchanges(
+      SupervisedConnection connection,
+      Duration patience,
+      Function<String, Fact<Optional<DeadLetterRoute>>> management) {
+    this.connection = connection;
+    this.patience = patience;
+    this.management = management;
+  }
+
+  /** Whether a queue is known to have a route. May wait for the management API. */
+  boolean hasRoute(String queue, QueueKind kind) {
+    if (kind.deadLetters().isPresent()) {
+      return true;
+    }
+    Fact<Optional<DeadLetterRoute>> route = ask(queue);
+    if (route.value().isEmpty() && warnings.allows("unknown " + queue)) {
+      log.warn(
+          "No dead-letter exchange of queue {} is known, so its rejected messages stay: {}. If it"
+              + " has one, {}",
+          queue,
+          route.why(),
+          route.remedy());
+    }
+    return route.value().flatMap(known -> known).isPresent();
+  }
+
+  private Fact<Optional<DeadLetterRoute>> ask(String queue) {
+    Answer last = answers.get(queue);
+    if (last == null || System.nanoTime() - last.at > FRESH_NANOS) {
+      last = new Answer(management.apply(queue), System.nanoTime());
+      answers.put(queue, last);
+    }
+    return last.route;
+  }
+
+  CompletableFuture<Void> send(Delivery message, String queue, QueueKind kind, Rejection reject) {
     return CompletableFuture.runAsync(
-        () -> send(message, queue, route), threads.computeIfAbsent(queue, any -> threadOnDemand()));
+        () -> send(message, queue, route(queue, kind), reject),
+        threads.computeIfAbsent(queue, any -> threadOnDemand()));
+  }
+
+  private DeadLetterRoute route(String queue, QueueKind kind) {
+    return ask(queue)
+        .value()
+        .flatMap(known -> known)
+        .or(kind::deadLetters)
+        .orElseThrow(
+            () ->
+                new TransportException(
+                    Verdict.NOT_STORED,
+                    "The management API no longer shows a dead-letter exchange of queue %s. Correct that, or set deadLetters"
+                        .formatted(queue)));
   }
 
   private static Executor threadOnDemand() {
@@ -55,22 +128,69 @@ public final class DeadLetterExchanges {
         Threads.daemons("bowline-rabbitmq-dead-letters"));
   }
 
-  private void send(Delivery message, String queue, DeadLetterRoute route) {
+  private void send(Delivery message, String queue, DeadLetterRoute route, Rejection reject) {
+    boolean unread = route.equals(DeadLetterRoute.UNREAD);
     String what =
-        "store a dead letter of queue %s through exchange '%s'".formatted(queue, route.exchange());
-    connection.start();
+        "store a dead letter of queue %s through %s"
+            .formatted(queue, unread ? "a rejection" : "exchange '" + route.exchange() + "'");
     try {
-      if (!isStored(message, queue, route)) {
-        throw new TransportException(
-            Verdict.NOT_STORED,
-            "RabbitMQ did not %s: no queue is bound by its routing key, or one is full. Correct that, or set deadLetters"
-                .formatted(what));
+      String obstacle =
+          unread ? "the queue's arguments cannot be read" : copy(message, queue, route, what);
+      if (obstacle != null) {
+        warnOfRejections(queue, obstacle);
+        reject.send();
       }
     } catch (IOException | TimeoutException | ShutdownSignalException e) {
       throw RabbitVerdicts.asking(what, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting to " + what, e);
+    }
+  }
+
+  /** Returns null when the copy is stored, or why the exchange takes no copies. */
+  private @Nullable String copy(Delivery message, String queue, DeadLetterRoute route, String what)
+      throws IOException, TimeoutException, InterruptedException {
+    connection.start();
+    try {
+      if (isStored(message, queue, route)) {
+        return null;
+      }
+    } catch (IOException | ShutdownSignalException e) {
+      if (!RabbitVerdicts.isForbidden(e)) {
+        throw e;
+      }
+      requireExchange(route.exchange()); // the broker checks the permission first
+      return RabbitVerdicts.describe(e);
+    }
+    throw new TransportException(
+        Verdict.NOT_STORED,
+        "RabbitMQ did not %s: no queue is bound by its routing key, or one is full. Correct that, or set deadLetters"
+            .formatted(what));
+  }
+
+  /** Passes if the user may not even look for it. */
+  private void requireExchange(String exchange) throws IOException {
+    Channel channel = Channels.open(connection.await(patience));
+    try {
+      channel.exchangeDeclarePassive(exchange);
+    } catch (IOException | ShutdownSignalException e) {
+      if (!RabbitVerdicts.isForbidden(e)) {
+        throw e;
+      }
+    } finally {
+      Channels.abort(channel);
+    }
+  }
+
+  private void warnOfRejections(String queue, String obstacle) {
+    if (warnings.allows("rejects " + queue)) {
+      log.warn(
+          "Dead letters of queue {} are rejected instead of copied to its dead-letter exchange: {}."
+              + " RabbitMQ does not confirm that, and drops a letter that no queue takes. For a"
+              + " confirmed copy, set deadLetters",
+          queue,
+          obstacle);
     }
   }
 

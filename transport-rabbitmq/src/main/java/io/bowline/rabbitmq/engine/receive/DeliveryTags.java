@@ -37,6 +37,11 @@ final class DeliveryTags {
     return ours;
   }
 
+  /** Removes a tag that was rejected, and must not be acknowledged. */
+  void rejected(long tag) {
+    unsettled.remove(tag);
+  }
+
   /** Whether every tag was accepted. */
   boolean areSettled() {
     return unsettled.isEmpty();

@@ -22,6 +22,14 @@ final class RabbitDelivery implements Delivery {
   private final int returns;
   private final int size;
   private boolean settled;
+  private boolean rejected;
+
+  /** The way of a message to the dead-letter exchange of its queue. */
+  interface DeadLetter {
+    boolean hasRoute();
+
+    CompletableFuture<Void> send(RabbitDelivery delivery);
+  }
 
   /** The parts of a message that are the same in each delivery. */
   record Content(
@@ -31,7 +39,7 @@ final class RabbitDelivery implements Delivery {
       Map<String, String> headers,
       byte[] body,
       @Nullable String messageId,
-      @Nullable Supplier<CompletableFuture<Void>> deadLetter,
+      @Nullable DeadLetter deadLetter,
       Supplier<RawMessage> raw) {
 
     /** Key and headers count twice: they are kept as text, and as they arrived. */
@@ -90,6 +98,15 @@ final class RabbitDelivery implements Delivery {
     return first;
   }
 
+  /** The broker has forgotten its tag, so that accepting it sends nothing. */
+  void markRejected() {
+    rejected = true;
+  }
+
+  boolean isRejected() {
+    return rejected;
+  }
+
   boolean isSettled() {
     return settled;
   }
@@ -144,14 +161,14 @@ final class RabbitDelivery implements Delivery {
 
   @Override
   public boolean hasDeadLetterRoute() {
-    return content.deadLetter != null;
+    return content.deadLetter != null && content.deadLetter.hasRoute();
   }
 
   @Override
   public CompletableFuture<Void> copyToDeadLetterRoute() {
     return content.deadLetter == null
         ? Delivery.super.copyToDeadLetterRoute()
-        : content.deadLetter.get();
+        : content.deadLetter.send(this);
   }
 
   @Override

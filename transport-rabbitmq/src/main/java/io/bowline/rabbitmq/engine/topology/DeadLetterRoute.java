@@ -28,7 +28,10 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
 
   private static final String REJECTED = "rejected";
 
-  static Optional<DeadLetterRoute> of(Map<String, Object> arguments) {
+  /** The route of a queue that is known to have one, but not which: only RabbitMQ can follow it. */
+  public static final DeadLetterRoute UNREAD = new DeadLetterRoute("\n", Optional.empty());
+
+  public static Optional<DeadLetterRoute> of(Map<String, Object> arguments) {
     Optional<String> key =
         Optional.ofNullable(arguments.get("x-dead-letter-routing-key")).map(Object::toString);
     return Optional.ofNullable(arguments.get("x-dead-letter-exchange"))

@@ -347,7 +347,7 @@ public final class GroupQueues {
       if (mode == Mode.MAKE) {
         warnOfDifference(part, false);
       }
-      return new Declared(part, QueueKind.UNKNOWN);
+      return new Declared(part, QueueKind.ofRefusal(answer));
     }
   }
 

@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,8 +57,14 @@ public record NamedQueue(String name) {
    */
   public QueueKind inspect(Channels channels, String topic, String group) {
     require(channels);
-    Optional<Map<String, Object>> declared = declaration(channels);
-    QueueKind kind = declared.map(QueueKind::of).orElse(QueueKind.UNKNOWN);
+    Map<String, Object> declared = Map.of();
+    QueueKind kind;
+    try {
+      declared = ExistingQueue.declared(channels, name, Map.of());
+      kind = QueueKind.of(declared);
+    } catch (IOException | ShutdownSignalException refused) {
+      kind = unread(refused);
+    }
     if (kind.type() == QueueKind.Type.STREAM) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -71,21 +76,17 @@ public record NamedQueue(String name) {
         group,
         topic,
         name,
-        String.join("; ", missingPromises(kind, declared.orElse(Map.of()))));
+        String.join("; ", missingPromises(kind, declared)));
     return kind;
   }
 
-  /** Empty without the configure right, or if the broker does not name a difference. */
-  private Optional<Map<String, Object>> declaration(Channels channels) {
-    try {
-      return Optional.of(ExistingQueue.declared(channels, name, Map.of()));
-    } catch (IOException | ShutdownSignalException e) {
-      int code = RabbitVerdicts.code(e).orElse(0);
-      if (code != AMQP.ACCESS_REFUSED && code != AMQP.PRECONDITION_FAILED) {
-        throw RabbitVerdicts.asking("read the arguments of queue " + name, e);
-      }
-      return Optional.empty();
+  /** Without the configure right, or if the broker's answer does not name a whole difference. */
+  private QueueKind unread(Exception refused) {
+    int code = RabbitVerdicts.code(refused).orElse(0);
+    if (code != AMQP.ACCESS_REFUSED && code != AMQP.PRECONDITION_FAILED) {
+      throw RabbitVerdicts.asking("read the arguments of queue " + name, refused);
     }
+    return QueueKind.ofRefusal(RabbitVerdicts.describe(refused));
   }
 
   private static List<String> missingPromises(QueueKind kind, Map<String, Object> declared) {
@@ -97,7 +98,8 @@ public record NamedQueue(String name) {
       missing.add("delivery counts above 2 and replication, unless it is a quorum queue");
       missing.add("redelivery beyond a quorum queue's delivery limit");
       missing.add(
-          "survival of a restart, unless it is durable. Reading these needs the configure right");
+          "survival of a restart, unless it is durable. Reading these needs the configure right,"
+              + " and names that are short enough for the broker's answers");
       return missing;
     }
     if (!kind.single()) {

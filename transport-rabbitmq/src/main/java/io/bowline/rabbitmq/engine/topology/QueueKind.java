@@ -5,6 +5,7 @@ import io.bowline.rabbitmq.engine.connect.Version;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
 
 /**
  * What the declaration of a queue reveals, and what follows from it for a consumer. Policies are
@@ -31,6 +32,9 @@ public record QueueKind(
   private static final int AMPLE_DELIVERIES = 10;
 
   static final String REPLICAS = "x-quorum-initial-group-size";
+
+  private static final Pattern DEAD_LETTER_ARGUMENT =
+      Pattern.compile("inequivalent arg 'x-dead-letter-(exchange|routing-key)'");
 
   private static final int DEFAULT_REPLICAS = 3;
   private static final Version V4 = new Version(4, 0, 0);
@@ -76,6 +80,22 @@ public record QueueKind(
         arguments.get(REPLICAS) instanceof Number count
             ? count.intValue()
             : type == Type.QUORUM ? DEFAULT_REPLICAS : 1);
+  }
+
+  /**
+   * A queue whose declaration was refused. The broker cuts its answer at 255 bytes, but the name of
+   * the argument that differs comes first, and a dead-letter routing key needs an exchange.
+   */
+  static QueueKind ofRefusal(String answer) {
+    return DEAD_LETTER_ARGUMENT.matcher(answer).find()
+        ? new QueueKind(
+            Type.UNKNOWN,
+            false,
+            Optional.of(DeadLetterRoute.UNREAD),
+            false,
+            OptionalLong.empty(),
+            1)
+        : UNKNOWN;
   }
 
   public Replacement replacement(Version server) {

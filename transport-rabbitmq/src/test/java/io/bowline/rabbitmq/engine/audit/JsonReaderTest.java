@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.audit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class JsonReaderTest {
+  @Test
+  void nestedAndEscapedValuesAreRead() {
+    assertEquals(
+        Map.of("none", Map.of(), "all", List.of("-1.5e3", "null", List.of(), "^a\\.\"ü\n/")),
+        JsonReader.read(
+            " {\"none\":{}, \"all\": [-1.5e3, null, [], \"^a\\\\.\\\"\\u00fc\\n\\/\"]}"));
+  }
+
+  @Test
+  void otherTextIsRefused() {
+    for (String text : List.of("", "<html>", "{\"a\":1", "[1 2]", "\"open", "[".repeat(100_000))) {
+      assertThrows(IllegalArgumentException.class, () -> JsonReader.read(text));
+    }
+  }
+}
