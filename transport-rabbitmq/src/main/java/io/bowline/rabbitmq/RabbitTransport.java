@@ -17,6 +17,7 @@ import io.bowline.rabbitmq.engine.receive.RabbitSubscription;
 import io.bowline.rabbitmq.engine.receive.SpillFiles;
 import io.bowline.rabbitmq.engine.send.RabbitLetters;
 import io.bowline.rabbitmq.engine.send.RabbitPublisher;
+import io.bowline.rabbitmq.engine.topology.DeletionRecord;
 import io.bowline.rabbitmq.engine.topology.GroupQueues;
 import io.bowline.rabbitmq.engine.topology.GroupQueues.Keys;
 import io.bowline.rabbitmq.engine.topology.GroupQueues.Membership;
@@ -159,7 +160,8 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
         new Membership(
             () -> groups.missing(spec.topic(), spec.group(), topic.lanes()),
             () -> renew(spec, topic.lanes()),
-            () -> audit.queues(spec.topic()));
+            () -> audit.queues(spec.topic()),
+            groups.deletions(spec.topic(), spec.group()).filter(DeletionRecord::showsDeletion));
     return open(membership, target(spec, queues, named), filtered, lanes);
   }
 
@@ -171,7 +173,8 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
         new Membership(
             () -> topics.ask(what, queue::isDeleted) ? Set.of(0) : Set.of(),
             () -> topics.ask(what, queue::require),
-            () -> audit.queues(spec.topic()));
+            () -> audit.queues(spec.topic()),
+            Optional.empty());
     return open(membership, target(spec, List.of(kind), Optional.of(queue.name())), false, lanes);
   }
 

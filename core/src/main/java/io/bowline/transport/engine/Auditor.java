@@ -21,6 +21,7 @@ import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +30,9 @@ import org.slf4j.LoggerFactory;
 public final class Auditor {
   private static final Logger log = LoggerFactory.getLogger(Auditor.class);
   private static final String LATE = "Messages that are not read by then are deleted.";
+
+  /** The checks of settings that may spare a topic that is being read, but none that is not. */
+  private static final Set<String> DELETE_UNREAD = Set.of("expires", "message-ttl", "overflow");
 
   private final BrokerAdmin admin;
   private final Audited use;
@@ -203,6 +207,13 @@ public final class Auditor {
     if (other.durability() == Durability.UNVERIFIED
         || stored.durability() == Durability.UNVERIFIED) {
       return check.unverifiable(read, "audit both topics");
+    }
+    List<String> deleting = failed(other).stream().filter(DELETE_UNREAD::contains).toList();
+    if (!deleting.isEmpty()) {
+      return check.fail(
+          "%s; deletes unread messages by %s".formatted(read, String.join(", ", deleting)),
+          "Messages wait there without a consumer, so they are deleted.",
+          "follow the audit of topic " + other.topic());
     }
     List<String> worse = worse(other);
     return worse.isEmpty()

@@ -3,6 +3,7 @@ package io.bowline.transport.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.audit.Audited;
 import io.bowline.audit.Durability;
@@ -143,6 +144,18 @@ final class AuditorTest {
     assertEquals(Status.UNVERIFIABLE, status(use, "backlog-age"));
     beans(TopicAudit.FOR_EVER);
     assertEquals(Status.PASS, status(use, "backlog-age"));
+  }
+
+  @Test
+  void deadLettersThatAreDeletedUnreadFailThoughTheirSourceHasTheSameSetting() {
+    Finding expires = Check.critical("expires", "topic").fail("set", "Bad.", "remove it");
+    broker.has("beans", Durability.REPLICATED, TopicAudit.FOR_EVER, expires);
+    broker.has("dead", Durability.REPLICATED, TopicAudit.FOR_EVER, expires);
+
+    Finding finding = finding(BEANS.deadLetters("dead"), "dead-letters");
+
+    assertEquals(Status.FAIL, finding.status());
+    assertTrue(finding.read().endsWith("expires"), finding::read);
   }
 
   @Test

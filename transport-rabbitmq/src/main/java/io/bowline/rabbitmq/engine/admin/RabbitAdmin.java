@@ -128,7 +128,8 @@ public final class RabbitAdmin implements BrokerAdmin {
     for (String group : spec.groups()) {
       IntStream.range(0, spec.lanes())
           .forEach(lane -> queues.add(RabbitNames.queue(topic, group, lane)));
-      queues.add(RabbitNames.members(topic, group)); // a group's markers end with its queues
+      queues.add(RabbitNames.members(topic, group));
+      exchanges.add(RabbitNames.existed(topic, group)); // its other markers end with its queues
     }
     IntStream.range(0, spec.lanes())
         .forEach(lane -> exchanges.add(RabbitNames.marker(topic, lane)));

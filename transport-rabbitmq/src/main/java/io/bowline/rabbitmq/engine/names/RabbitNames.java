@@ -62,6 +62,16 @@ public final class RabbitNames {
     return prefix(topic, group) + "bl-late";
   }
 
+  /** The exchange that shows that the queues of a replay have existed; as {@link #late}. */
+  public static String existed(String topic, String group) {
+    return prefix(topic, group) + "bl-made";
+  }
+
+  /** The exchange that shows that queues of a replay were deleted; as {@link #late}. */
+  public static String deleted(String topic, String group) {
+    return prefix(topic, group) + "bl-lost";
+  }
+
   /** A routing key for one queue, with more words than the patterns of other queues have. */
   public static String replayKey(String queue) {
     return "bowline.replay.for.one.queue." + UUID.nameUUIDFromBytes(queue.getBytes(UTF_8));

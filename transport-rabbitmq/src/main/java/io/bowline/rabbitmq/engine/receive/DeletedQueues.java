@@ -3,18 +3,32 @@ package io.bowline.rabbitmq.engine.receive;
 
 import io.bowline.gap.Gap;
 import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
+import io.bowline.rabbitmq.engine.topology.DeletionRecord;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
+import io.bowline.transport.TransportException;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reports each deletion of a consumed queue once. Confined to the polling thread. */
 final class DeletedQueues {
+  private static final Logger log = LoggerFactory.getLogger(DeletedQueues.class);
+
   private final ConsumeTarget target;
   private final LaneListener listener;
   private final Set<Integer> reported = new HashSet<>();
 
-  DeletedQueues(ConsumeTarget target, LaneListener listener) {
+  private final Optional<DeletionRecord> earlier;
+  private boolean earlierReported;
+
+  /**
+   * @param earlier present if the queues were deleted and created again before this member joined
+   */
+  DeletedQueues(ConsumeTarget target, Optional<DeletionRecord> earlier, LaneListener listener) {
+    this.earlier = earlier;
     this.target = target;
     this.listener = listener;
   }
@@ -28,6 +42,27 @@ final class DeletedQueues {
                 .formatted(target.queue(lane));
         listener.missed(new Loss(lane, Gap.Cause.DELETION, System.currentTimeMillis(), 0, detail));
       }
+    }
+  }
+
+  void reportEarlier() {
+    if (earlier.isPresent() && !earlierReported) {
+      earlierReported = true;
+      String detail =
+          ("A queue of group %s on topic %s was deleted, with any dead letters that it held, and"
+                  + " was created again. Check for a policy with 'expires'. The next replay or"
+                  + " discard reports this for the last time")
+              .formatted(target.group(), target.topic());
+      listener.missed(new Loss(0, Gap.Cause.DELETION, System.currentTimeMillis(), 0, detail));
+    }
+  }
+
+  /** Later members do not report the earlier deletion, if this one has. */
+  void forgetEarlier() {
+    try {
+      earlier.filter(record -> earlierReported).ifPresent(DeletionRecord::clear);
+    } catch (TransportException failure) {
+      log.debug("The deletion of {} will be reported again", target.queue(0), failure);
     }
   }
 

@@ -97,7 +97,7 @@ public final class RabbitSubscription
     this.listener = listener;
     this.exclusive = target.exclusive();
     this.deliveryLimits = new DeliveryLimits(target, membership.facts(), listener);
-    this.deletedQueues = new DeletedQueues(target, listener);
+    this.deletedQueues = new DeletedQueues(target, membership.earlierDeletion(), listener);
     PrefetchLimit limit =
         new PrefetchLimit(target.usualPrefetch(), target.mostPrefetch(), target.lanes(), files);
     this.letters = new LetterLimit(target.lanes(), files);
@@ -171,6 +171,7 @@ public final class RabbitSubscription
     long end = now() + Math.max(0, timeout.toNanos());
     releaseExcessLanes();
     deliveryLimits.report();
+    deletedQueues.reportEarlier();
     List<Delivery> polled = new ArrayList<>();
     Set<Integer> reported = starved;
     starved = reported == null ? null : Set.of();
@@ -437,6 +438,9 @@ public final class RabbitSubscription
       reservation.release();
     }
     deliveryLimits.reportAll();
+    if (letters.settles()) {
+      deletedQueues.forgetEarlier();
+    }
     log.debug("Stopped consuming {} for {}", target.topic(), target.group());
   }
 

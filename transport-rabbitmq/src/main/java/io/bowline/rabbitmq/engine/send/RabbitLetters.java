@@ -111,6 +111,7 @@ public final class RabbitLetters implements LetterQueues {
       found = !missing;
       if (missing || (first && !looks.containsKey(owner))) {
         groups.ensure(owner.topic(), reader, topic, GroupQueues.Keys.LANE);
+        groups.watchForDeletion(owner.topic(), reader); // also if an earlier version made them
         found = true;
       }
     } catch (TransportException failure) {

@@ -93,9 +93,13 @@ public final class GroupQueues {
    * @param missing returns the lanes whose queues do not exist
    * @param renew creates missing queues again
    * @param facts asks the management API for the queues of the topic
+   * @param earlierDeletion present if a deletion of the queues has not been reported yet
    */
   public record Membership(
-      Supplier<Set<Integer>> missing, Runnable renew, Supplier<Fact<List<QueueFacts>>> facts) {}
+      Supplier<Set<Integer>> missing,
+      Runnable renew,
+      Supplier<Fact<List<QueueFacts>>> facts,
+      Optional<DeletionRecord> earlierDeletion) {}
 
   /**
    * The queues of a group.
@@ -162,9 +166,26 @@ public final class GroupQueues {
    * @param newTopic whether the topic is created with them, so that they have missed nothing
    */
   public Provided provide(String topic, String group, Topic kind, Mode mode, boolean newTopic) {
-    return mode == Mode.MAKE && !newTopic
-        ? add(topic, group, kind, Keys.ALL)
-        : provide(topic, group, kind, mode, Keys.ALL);
+    Provided provided =
+        mode == Mode.MAKE && !newTopic
+            ? add(topic, group, kind, Keys.ALL)
+            : provide(topic, group, kind, mode, Keys.ALL);
+    if (mode == Mode.MAKE) {
+      watchForDeletion(topic, group);
+    }
+    return provided;
+  }
+
+  /** If these are the existing queues of a replay, their deletion is noticed from now on. */
+  public void watchForDeletion(String topic, String group) {
+    deletions(topic, group).ifPresent(DeletionRecord::markExisting);
+  }
+
+  /** Empty unless it is the group of a replay, whose queues are meant to last. */
+  public Optional<DeletionRecord> deletions(String topic, String group) {
+    return group.endsWith(TopicSpec.replayGroup("")) && expiry.isEmpty()
+        ? Optional.of(new DeletionRecord(topics, topic, group))
+        : Optional.empty();
   }
 
   /** Whether the queues of a replay may have missed dead letters, or do not exist. */
@@ -188,6 +209,12 @@ public final class GroupQueues {
     if (missing(topic, group, kind.lanes()).isEmpty()) {
       return provide(topic, group, kind, Mode.MAKE, keys);
     }
+    // They are looked for again, since another process may just have created them.
+    Optional<DeletionRecord> lost =
+        deletions(topic, group)
+            .filter(
+                record -> record.haveExisted() && !missing(topic, group, kind.lanes()).isEmpty());
+    lost.ifPresent(DeletionRecord::markDeleted);
     String marker = RabbitNames.late(topic, group);
     topics.run(
         "declare exchange " + marker,
@@ -197,6 +224,16 @@ public final class GroupQueues {
     topics.run(
         "bind exchange " + marker,
         on -> on.queueBind(RabbitNames.queue(topic, group, 0), marker, ""));
+    watchForDeletion(topic, group);
+    if (lost.isPresent()) {
+      lost.get().bindToQueue();
+      log.warn(
+          "A queue of group {} on topic {} was deleted, with any dead letters that it held, and is"
+              + " created again. If a policy with 'expires' matches it, exclude it from that"
+              + " policy: it has no consumer, so it counts as unused",
+          group,
+          topic);
+    }
     return provided;
   }
 

@@ -9,6 +9,7 @@ import com.rabbitmq.client.Channel;
 import io.bowline.Bowline;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.gap.Gap;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
@@ -18,6 +19,7 @@ import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.testkit.Patience;
+import io.bowline.transport.Loss;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -59,6 +61,28 @@ final class RabbitLettersIT {
 
     assertEquals(Map.of(Fate.OTHER_GROUP, 1L), replay(bowline, "billing").counts());
     assertEquals(Map.of(Fate.REPLAYED, 1L), replay(bowline, "mail").counts());
+  }
+
+  @Test
+  void aDeletedQueueOfLettersIsReportedAsALossUntilAReplayHasReportedIt() throws IOException {
+    ensure("mail");
+    assertEquals(List.of(), lossesOfASummary());
+    env.plain().queueDelete(RabbitNames.queue(dead, "mail.replay", 0));
+
+    try (Bowline restarted = Patience.connect(env.server().address())) {
+      failing(restarted);
+    }
+
+    assertEquals(List.of(Gap.Cause.DELETION), lossesOfASummary());
+    assertEquals(List.of(Gap.Cause.DELETION), lossesOfASummary());
+    assertEquals(1, replay(bowline, "mail").losses().size());
+    assertEquals(List.of(), lossesOfASummary());
+  }
+
+  private List<Gap.Cause> lossesOfASummary() {
+    return bowline.replay(dead, "mail").summary(Patience.limit()).losses().stream()
+        .map(Loss::cause)
+        .toList();
   }
 
   @Test

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import com.rabbitmq.client.BuiltinExchangeType;
+import io.bowline.rabbitmq.engine.connect.Channels;
+import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
+import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.transport.TransportException;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records at the broker that a queue of dead letters was deleted. Such a queue has no consumer that
+ * would notice, and whoever reads the letters later only finds the new queue. One exchange outlives
+ * the queues and shows that they existed; another shows a deletion until a replay has reported it.
+ * A user without the permission for these exchanges records nothing. Thread-safe.
+ */
+public final class DeletionRecord {
+  private static final Logger log = LoggerFactory.getLogger(DeletionRecord.class);
+
+  private final RabbitTopics topics;
+  private final String existed;
+  private final String deleted;
+  private final String firstQueue;
+
+  /**
+   * @param reader the group of the replay
+   */
+  public DeletionRecord(RabbitTopics topics, String topic, String reader) {
+    this.topics = topics;
+    this.existed = RabbitNames.existed(topic, reader);
+    this.deleted = RabbitNames.deleted(topic, reader);
+    this.firstQueue = RabbitNames.queue(topic, reader, 0);
+  }
+
+  /** Call it when all queues exist. */
+  void markExisting() {
+    declare(existed, false);
+  }
+
+  boolean haveExisted() {
+    return exists(existed);
+  }
+
+  /** Call it before the queues are created again, so that a crash hides nothing. */
+  void markDeleted() {
+    declare(deleted, true);
+  }
+
+  /** Lets the broker delete the mark with the new queue. */
+  void bindToQueue() {
+    tryTo("bind exchange " + deleted, on -> on.queueBind(firstQueue, deleted, ""));
+  }
+
+  public boolean showsDeletion() {
+    return exists(deleted);
+  }
+
+  public void clear() {
+    tryTo("delete exchange " + deleted, on -> on.exchangeDelete(deleted));
+  }
+
+  private void declare(String name, boolean autoDelete) {
+    tryTo(
+        "declare exchange " + name,
+        on ->
+            on.exchangeDeclare(name, BuiltinExchangeType.FANOUT, true, autoDelete, true, Map.of()));
+  }
+
+  private boolean exists(String name) {
+    try {
+      return topics.ask("look for exchange " + name, channels -> topics.exists(channels, name));
+    } catch (TransportException failure) {
+      rethrowUnlessForbidden(failure);
+      return false;
+    }
+  }
+
+  private void tryTo(String what, Channels.Question request) {
+    try {
+      topics.run(what, request);
+    } catch (TransportException failure) {
+      rethrowUnlessForbidden(failure);
+    }
+  }
+
+  private void rethrowUnlessForbidden(TransportException failure) {
+    if (!RabbitVerdicts.isForbidden(failure)) {
+      throw failure;
+    }
+    log.debug("This user cannot keep the record of deletions of {}", firstQueue, failure);
+  }
+}
