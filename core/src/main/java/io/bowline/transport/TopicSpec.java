@@ -2,6 +2,7 @@
 package io.bowline.transport;
 
 import io.bowline.engine.Names;
+import io.bowline.engine.ReplayGroups;
 import java.util.List;
 import java.util.Optional;
 
@@ -86,7 +87,7 @@ public record TopicSpec(
    * created with the dead-letter topic, or else when a consumer of the group starts.
    */
   public static String replayGroup(String group) {
-    return group + ".replay";
+    return ReplayGroups.of(group);
   }
 
   /** The topic of the dead letters, if there is to be one. */

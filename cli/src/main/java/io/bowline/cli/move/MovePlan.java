@@ -3,6 +3,7 @@ package io.bowline.cli.move;
 
 import io.bowline.cli.topics.TailCommand;
 import io.bowline.engine.Plural;
+import io.bowline.engine.ReplayGroups;
 import io.bowline.move.engine.Placement;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.TopicSpec;
@@ -52,8 +53,7 @@ record MovePlan(List<TopicSpec> topics, Map<String, Set<String>> letters, Set<St
       readers.stream()
           .filter(one -> one.topic().equals(topic))
           .forEach(one -> groups.add(one.owner().name()));
-      groups.removeIf(
-          group -> letters.containsKey(topic) && group.endsWith(TopicSpec.replayGroup("")));
+      groups.removeIf(group -> letters.containsKey(topic) && ReplayGroups.isOne(group));
       topics.add(new TopicSpec(topic, lanes, List.copyOf(groups)));
     }
     MovePlan plan = new MovePlan(topics, letters, services.outboxes(request.outboxes));

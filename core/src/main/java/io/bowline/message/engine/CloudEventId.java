@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message.engine;
 
+import io.bowline.engine.ReplayGroups;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.StampCodec;
@@ -20,7 +21,6 @@ public record CloudEventId(Received message, String prefix) {
       List.of("ce_", "ce-", "cloudEvents_", "cloudEvents:");
 
   private static final List<String> REQUIRED = List.of("specversion", "id", "source");
-  private static final String REPLAY_SOURCE = ".replay";
 
   /** Empty unless it is another client's event, its replayed dead letter, or has the event's id. */
   public static Optional<CloudEventId> of(Received message) {
@@ -52,7 +52,7 @@ public record CloudEventId(Received message, String prefix) {
     return headers.containsKey(DeadLetterHeaders.REPLAYS)
         && Optional.ofNullable(headers.get(DeadLetterHeaders.REPLAYED_STAMP))
             .flatMap(StampCodec::read)
-            .map(first -> first.source().endsWith(REPLAY_SOURCE))
+            .map(first -> ReplayGroups.isOne(first.source()))
             .orElse(true);
   }
 

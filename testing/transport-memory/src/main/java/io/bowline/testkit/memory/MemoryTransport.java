@@ -2,6 +2,7 @@
 package io.bowline.testkit.memory;
 
 import io.bowline.engine.Plural;
+import io.bowline.engine.ReplayGroups;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
@@ -285,7 +286,7 @@ final class MemoryTransport implements Transport, GroupStarting {
     checkNames(topic, name);
     Topic found = broker.existing(topic);
     // On RabbitMQ, the group of a replay is created before the first dead letter.
-    if (keepsNoHistory() && !name.endsWith(TopicSpec.replayGroup(""))) {
+    if (keepsNoHistory() && !ReplayGroups.isOne(name)) {
       found.start(name, Optional.empty());
     }
     return found.group(name);

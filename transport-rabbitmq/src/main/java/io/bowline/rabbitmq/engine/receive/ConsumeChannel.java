@@ -7,6 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.ReplayGroups;
 import io.bowline.message.RawMessage;
 import io.bowline.rabbitmq.engine.connect.Channels;
 import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
@@ -21,7 +22,6 @@ import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
 import io.bowline.rabbitmq.engine.topology.QueueKind;
 import io.bowline.rabbitmq.engine.topology.QueueKind.Replacement;
 import io.bowline.rabbitmq.engine.topology.RabbitMessages;
-import io.bowline.transport.TopicSpec;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -111,7 +111,7 @@ public final class ConsumeChannel {
     }
 
     boolean isOfReplay() {
-      return group.endsWith(TopicSpec.replayGroup(""));
+      return ReplayGroups.isOne(group);
     }
 
     String members() {

@@ -7,6 +7,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.audit.Fact;
 import io.bowline.engine.AtOnce;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ReplayGroups;
 import io.bowline.rabbitmq.engine.connect.Channels;
 import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
 import io.bowline.rabbitmq.engine.connect.Signal;
@@ -16,7 +17,6 @@ import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
 import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.Provisioning.Part;
 import io.bowline.transport.Provisioning.Part.State;
-import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
@@ -183,7 +183,7 @@ public final class GroupQueues {
 
   /** Empty unless it is the group of a replay, whose queues are meant to last. */
   public Optional<DeletionRecord> deletions(String topic, String group) {
-    return group.endsWith(TopicSpec.replayGroup("")) && expiry.isEmpty()
+    return ReplayGroups.isOne(group) && expiry.isEmpty()
         ? Optional.of(new DeletionRecord(topics, topic, group))
         : Optional.empty();
   }
@@ -198,7 +198,7 @@ public final class GroupQueues {
   /** Adds a group to an existing topic. New queues of a replay are first marked as late. */
   private Provided add(String topic, String group, Topic kind, Keys keys) {
     RabbitNames.check(topic, group);
-    if (!group.endsWith(TopicSpec.replayGroup(""))) {
+    if (!ReplayGroups.isOne(group)) {
       Provided provided = provide(topic, group, kind, Mode.MAKE, keys);
       // The owner of a foreign exchange knows RabbitMQ, and expects no history.
       if (kind.ours() && provided.parts().stream().allMatch(part -> part.state() == State.MADE)) {

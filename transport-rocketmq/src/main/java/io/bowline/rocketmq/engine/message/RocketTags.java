@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.message;
 
+import io.bowline.engine.ReplayGroups;
 import io.bowline.engine.UserText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.StampCodec;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TagFilter;
-import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +49,7 @@ public final class RocketTags {
     return headers.containsKey(DeadLetterHeaders.REPLAY_RUN)
         && !headers.containsKey(DeadLetterHeaders.TOPIC)
         && StampCodec.read(headers.getOrDefault(StampCodec.HEADER, ""))
-            .filter(stamp -> stamp.source().endsWith(TopicSpec.replayGroup("")))
+            .filter(stamp -> ReplayGroups.isOne(stamp.source()))
             .isPresent();
   }
 
