@@ -60,6 +60,9 @@ public final class UrlDatabase implements DataSource {
     password.ifPresent(secret -> login.setProperty("password", secret.text()));
     int seconds = (int) Math.max(1, timeout.toSeconds());
     DriverManager.setLoginTimeout(seconds);
+    if (url.matches("(?is)jdbc:h2:(?!mem:|.*;IFEXISTS=).*")) {
+      login.setProperty("IFEXISTS", "TRUE"); // H2 would create a file for a misspelled name
+    }
     if (url.startsWith("jdbc:postgresql:")) {
       // Its driver ignores the general setting, and would wait for a silent server for ever.
       login.setProperty("loginTimeout", String.valueOf(seconds));

@@ -4,6 +4,7 @@ package io.bowline.cli.access;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,6 +93,16 @@ final class TypedSettingsTest {
     Result result = Shell.run("@" + file);
 
     assertEquals(Exit.FINE, result.status(), result.err());
+  }
+
+  @Test
+  void aMisspelledFileOfH2IsNotCreated(@TempDir Path empty) throws IOException {
+    Result result = Shell.run("gaps", "jdbc:h2:" + empty.resolve("none"), "orders", "billing");
+
+    assertNotEquals(Exit.FINE, result.status());
+    try (Stream<Path> files = Files.list(empty)) {
+      assertEquals(List.of(), files.toList());
+    }
   }
 
   @ParameterizedTest
