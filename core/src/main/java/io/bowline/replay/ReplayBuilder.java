@@ -236,7 +236,8 @@ public final class ReplayBuilder {
 
   /**
    * Sends and acknowledges nothing, and reports what a replay or discard would do. The default is
-   * off.
+   * off. Where it would have to create the {@linkplain #reader reading group}, it is refused unless
+   * you {@link #join}.
    *
    * <p>On RabbitMQ it must join the reading group. It sees no more than the broker delivers without
    * acknowledgements, and ends with {@link ReplayReport.End#TROUBLE} if there are more. It counts

@@ -9,6 +9,8 @@ import io.bowline.replay.ReplayReport.End;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.Provisioning.Part;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -237,7 +239,7 @@ final class LetterScan {
     try {
       return Countdown.of(admin.backlog(selection.topic(), selection.reader()));
     } catch (TransportException uncounted) {
-      if (limits.needsCount()) {
+      if (limits.needsCount() || (limits.dryRun() && limits.needsGroup() && lacksReader())) {
         throw new TransportException(
             uncounted.verdict(),
             "The dead letters of %s are read as group %s, for which they cannot be counted: %s"
@@ -245,6 +247,20 @@ final class LetterScan {
             uncounted);
       }
       return Countdown.unknown(String.valueOf(uncounted.getMessage()));
+    }
+  }
+
+  /** Whether joining would create the reading group; false if the broker does not say. */
+  private boolean lacksReader() {
+    TopicSpec spec =
+        TopicSpec.of(selection.topic())
+            .lanes(transport.lanes(selection.topic()))
+            .groups(selection.reader());
+    try {
+      return !admin.plan(spec).parts(Part.State.MISSING).isEmpty();
+    } catch (TransportException unknown) {
+      log.debug("Whether group {} exists is not known", selection.reader(), unknown);
+      return false;
     }
   }
 

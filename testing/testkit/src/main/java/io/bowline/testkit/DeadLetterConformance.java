@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.audit.Audited;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
@@ -30,6 +31,8 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.Auditor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,7 +45,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -407,6 +412,61 @@ public abstract class DeadLetterConformance extends Conformance {
         List.of("20 user #", "10 price #"),
         summary.causes().stream().map(cause -> cause.letters() + " " + cause.reason()).toList());
     assertEquals(KEYS * OF_A_KEY, summary(setup).letters());
+  }
+
+  @Test
+  final void noKindOfLookChangesTheLettersOrCreatesAGroup() {
+    Setup setup = stored(KEYS * OF_A_KEY);
+    Setup misspelled = new Setup(setup.broker, setup.topic, setup.group + "x", setup.dead);
+    BrokerAdmin admin = setup.broker.transport().admin();
+    Duration patience = fixture().patience();
+    List<Object> before = state(setup);
+    List<Object> absent = state(misspelled);
+    Map<Integer, List<String>> letters = idsByLane(setup);
+
+    counted(setup).limit(3).read(patience, letter -> {});
+    counted(setup).all().dryRun().run(patience);
+    counted(setup).key("k1").dryRun().discard(patience);
+    for (Setup one : List.of(setup, misspelled)) {
+      String reader = ReplayBuilder.reader(one.group);
+      unlessRefused(() -> counted(one).summary(patience));
+      unlessRefused(() -> replay(one).all().dryRun().run(patience));
+      unlessRefused(() -> admin.backlogWithAge(one.dead, reader));
+      unlessRefused(() -> Auditor.audit(admin, Audited.topic(one.dead).groups(reader)));
+    }
+
+    assertEquals(absent, state(misspelled));
+    env().await("the state " + before, () -> before.equals(state(setup)), () -> state(setup));
+    assertEquals(letters, idsByLane(setup));
+  }
+
+  /** What the broker has for a group, on both topics. */
+  private static List<Object> state(Setup setup) {
+    BrokerAdmin admin = setup.broker.transport().admin();
+    String reader = ReplayBuilder.reader(setup.group);
+    return List.of(
+        unlessRefused(() -> admin.knowsGroup(setup.dead, reader)),
+        unlessRefused(() -> admin.backlog(setup.dead, reader).messages()),
+        unlessRefused(() -> admin.backlog(setup.topic, setup.group).messages()));
+  }
+
+  private Map<Integer, List<String>> idsByLane(Setup setup) {
+    List<Received> letters = new ArrayList<>();
+    assertTrue(counted(setup).read(fixture().patience(), letters::add).complete());
+    return letters.stream()
+        .collect(
+            Collectors.groupingBy(
+                letter -> letter.origin().lane(),
+                Collectors.mapping(Received::id, Collectors.toList())));
+  }
+
+  private static Object unlessRefused(Supplier<?> question) {
+    try {
+      return question.get();
+    } catch (TransportException failure) {
+      assertEquals(Verdict.REFUSED, failure.verdict(), failure::toString);
+      return Verdict.REFUSED;
+    }
   }
 
   /** As after a reader was killed, whose session the broker has not ended yet. */
