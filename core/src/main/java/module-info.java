@@ -42,6 +42,8 @@ module io.bowline.core {
       io.bowline.spring,
       io.bowline.testkit.memory,
       io.bowline.zookeeper;
+  exports io.bowline.gap.engine to
+      io.bowline.cli;
   exports io.bowline.message.engine to
       io.bowline.cli,
       io.bowline.jdbc,

@@ -40,11 +40,14 @@ import io.bowline.cli.topics.EnsureCommand;
 import io.bowline.cli.topics.GrowCommand;
 import io.bowline.cli.topics.SendCommand;
 import io.bowline.cli.topics.TailCommand;
+import io.bowline.cli.topics.TopicsCommand;
 import java.time.Duration;
 import java.util.List;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
 
 /** The program {@code bowline}, described in {@code docs/reference/command-line.md}. */
 @Command(
@@ -67,6 +70,8 @@ import picocli.CommandLine.Command;
       "Help:          bowline help COMMAND"
     })
 public final class Main implements Runnable {
+  @Spec private CommandSpec spec = CommandSpec.create();
+
   private Main() {}
 
   /** Runs the command, and ends this process with its exit status. */
@@ -103,6 +108,7 @@ public final class Main implements Runnable {
             .addSubcommand(new EnsureCommand(terminal))
             .addSubcommand(new GrowCommand(terminal))
             .addSubcommand(new MoveCommand(terminal))
+            .addSubcommand(new TopicsCommand(terminal))
             .addSubcommand(new BacklogCommand(terminal))
             .addSubcommand(new FindCommand(terminal))
             .addSubcommand(new ConsoleCommand(terminal))
@@ -192,6 +198,6 @@ public final class Main implements Runnable {
 
   @Override
   public void run() {
-    throw new WrongUsage("Name a command");
+    throw new WrongUsage("Name a command: " + CommandGroup.names(spec));
   }
 }

@@ -39,6 +39,10 @@ final class CommandLineRabbitIT {
     assertEquals(Exit.FINE, sent.status(), sent.err());
     Result backlog = Jar.run(patient("backlog", address, topic, "service", "--json"));
     assertEquals(1, backlog.json().get("groups").get(0).get("messages").asLong(), backlog.err());
+    Result within = Shell.run(patient("backlog", address, topic, "service", "--most", "5"));
+    assertEquals(Exit.FINE, within.status(), within.err());
+    assertTrue(
+        within.err().contains("NOT CHECKED: whether group service has more than 5"), within.err());
   }
 
   @Test

@@ -16,7 +16,8 @@ import picocli.CommandLine;
 final class MainTest {
   @Test
   void withoutCommandTheUsageIsWrong() {
-    wrong("Name a command", new String[0]);
+    wrong("Name a command: audit, prove, ensure,", new String[0]);
+    wrong("Did you mean: bowline move?", "mvoe");
     wrong("Name an action: summary, list, show, replay, correct or discard", "dead-letters");
     wrong("Name an action", "outbox");
   }

@@ -148,7 +148,16 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
         one.source(), one.sent() + two.sent(), one.counts().plus(two.counts()), missing);
   }
 
-  /** Whether anything is missing. */
+  /**
+   * Whether the report accounts for every message: the sent log has some for this topic and time,
+   * and none is open or unverified. Only then does the absence of {@linkplain #hasMissing missing}
+   * ones prove that nothing was lost.
+   */
+  public boolean isComplete() {
+    return ReportText.unchecked(this).isEmpty();
+  }
+
+  /** Whether anything is known to be missing; see also {@link #isComplete}. */
   public boolean hasMissing() {
     return sources.stream().anyMatch(source -> source.counts().missing() > 0);
   }

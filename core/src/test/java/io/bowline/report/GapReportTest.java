@@ -163,11 +163,8 @@ class GapReportTest {
   void sourceWithoutMessagesInThePeriodIsLeftOut() {
     sent("shop", 0, 10, NINE.minusSeconds(1));
     assertEquals(List.of(), report().sources());
-    assertEquals(
-        "Group billing, sent from 2026-11-21T09:00:00Z to 2026-11-21T10:00:00Z\n"
-            + "source  topic  sent  completed  dead-lettered  duplicate  open  unverified "
-            + " missing\n",
-        report().text());
+    assertFalse(report().isComplete(), "as for a misspelled topic, or another log");
+    assertTrue(report().text().contains("not checked: all messages"), report().text());
   }
 
   private void oneOfTenIsMissing() {
@@ -195,6 +192,7 @@ class GapReportTest {
         source    topic   sent  completed  dead-lettered  duplicate  open  unverified  missing
         shop "A"  orders    10          8              0          0     1           0        1
         missing of shop "A" epoch abc lane 0: 4 (keys user-7:2)
+        not checked: 1 open message, which the group has not finished or never received
         """,
         report().text());
   }
@@ -203,11 +201,12 @@ class GapReportTest {
   void asJson() {
     oneOfTenIsMissing();
     assertEquals(
-        "{\"topic\":\"orders\",\"group\":\"billing\",\"from\":\"2026-11-21T09:00:00Z\","
-            + "\"to\":\"2026-11-21T10:00:00Z\",\"sources\":[{\"source\":\"shop \\\"A\\\"\","
+        "{\"topic\":\"orders\",\"group\":\"billing\",\"from\":\"2026-11-21T09:00:00Z\",\"to\":\"2026-11-21T10:00:00Z\",\"sources\":[{\"source\":\"shop"
+            + " \\\"A\\\"\","
             + "\"sent\":10,\"completed\":8,\"deadLettered\":0,\"duplicates\":0,\"open\":1,"
             + "\"unverified\":0,\"missing\":1,\"named\":[{\"epoch\":\"abc\",\"lane\":0,"
-            + "\"numbers\":[[4,4]],\"keys\":[{\"key\":\"user-7\",\"from\":2,\"to\":2}]}]}]}",
+            + "\"numbers\":[[4,4]],\"keys\":[{\"key\":\"user-7\",\"from\":2,\"to\":2}]}]}],\"unchecked\":[\"1"
+            + " open message, which the group has not finished or never received\"]}",
         report().json());
   }
 
@@ -215,5 +214,15 @@ class GapReportTest {
   void aTimeThatEndsBeforeItBeginsIsRefused() {
     assertThrows(IllegalArgumentException.class, () -> new Scope("orders", "billing", TEN, NINE));
     assertThrows(IllegalArgumentException.class, () -> new Scope(" ", "billing", NINE, TEN));
+  }
+
+  @Test
+  void aReportIsCompleteOnlyWhenTheGroupHasFinishedEveryMessage() {
+    sent("shop", 0, 10, TEN.minusSeconds(1));
+    completed(0, upTo("shop", 9));
+    assertFalse(report().hasMissing());
+    assertFalse(report().isComplete(), "the last one may be lost");
+    completed(0, upTo("shop", 10));
+    assertTrue(report().isComplete());
   }
 }

@@ -35,7 +35,11 @@ public final class CommandGroup implements Runnable {
 
   @Override
   public void run() {
-    String names = String.join(", ", spec.subcommands().keySet());
-    throw new WrongUsage("Name an action: " + names.replaceFirst(", ([^,]+)$", " or $1"));
+    throw new WrongUsage("Name an action: " + names(spec));
+  }
+
+  /** The subcommands of a command, as a list for a sentence. */
+  public static String names(CommandSpec command) {
+    return String.join(", ", command.subcommands().keySet()).replaceFirst(", ([^,]+)$", " or $1");
   }
 }

@@ -1,16 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.cli.repair.GapFacts;
 import io.bowline.cli.repair.Operator;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.ReportedGaps;
+import io.bowline.cli.terminal.Unchecked;
 import io.bowline.engine.UserText;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
+import io.bowline.gap.engine.ResentGaps;
 import io.bowline.jdbc.Resent;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -24,7 +29,11 @@ final class GapPages {
   private final OutboxPages outboxes;
 
   /** The open gaps of a group whose members use this store. */
-  private record OfGroup(Stores.Opened store, Group group, List<Gap> gaps) {}
+  private record OfGroup(Stores.Opened store, Group group, GapFacts facts) {
+    List<Gap> gaps() {
+      return facts.missing();
+    }
+  }
 
   GapPages(Stores stores, Monitor monitor, OutboxPages outboxes) {
     this.stores = stores;
@@ -46,21 +55,30 @@ final class GapPages {
 
   private static List<OfGroup> read(Stores.Opened store, GapStore saved, List<Group> groups) {
     return groups.stream()
-        .map(group -> new OfGroup(store, group, saved.gaps(group.topic(), group.name())))
-        .filter(
-            one ->
-                !one.gaps.isEmpty() || !saved.read(one.group.topic(), one.group.name()).isEmpty())
+        .map(group -> new OfGroup(store, group, GapFacts.read(saved, group.topic(), group.name())))
+        .filter(one -> one.facts.isKnown())
         .toList();
   }
 
   Map<String, Object> tile(Page page) {
     Tile tile = new Tile(page);
     List<OfGroup> all = read(page);
-    List<Gap> gaps = all.stream().flatMap(one -> one.gaps.stream()).toList();
+    List<Gap> gaps = all.stream().flatMap(one -> one.gaps().stream()).toList();
     long reported = gaps.stream().filter(GapPages::isReported).count();
+    int without = withoutStore(page, all).size();
+    String checked =
+        Shown.count(all.size(), "group")
+            + " checked"
+            + (without == 0 ? "" : ", " + without + " not");
     return all.isEmpty()
         ? tile.unknown("Gaps", "/gaps", "no gap store")
-        : tile.problems("Gaps", "/gaps", reported, Shown.count(all.size(), "group") + " checked");
+        : tile.problems("Gaps", "/gaps", reported, checked);
+  }
+
+  private List<Group> withoutStore(Page page, List<OfGroup> checked) {
+    List<Group> rest = new ArrayList<>(monitor.topology(page).groups());
+    checked.forEach(one -> rest.remove(one.group));
+    return rest;
   }
 
   private static boolean isReported(Gap gap) {
@@ -71,7 +89,7 @@ final class GapPages {
     page.live();
     List<OfGroup> all = read(page);
     List<Map<String, Object>> sources =
-        all.stream().allMatch(one -> one.gaps.isEmpty())
+        all.stream().allMatch(one -> one.gaps().isEmpty())
             ? List.of()
             : outboxes.read(page).stream()
                 .map(
@@ -88,17 +106,28 @@ final class GapPages {
         "gaps",
         "Gaps",
         View.model(
-            "groups", all.stream().map(GapPages::group).toList(),
-            "outboxes", sources,
-            "resendable", !sources.isEmpty()));
+            "groups",
+            all.stream().map(GapPages::group).toList(),
+            "limit",
+            all.isEmpty() ? null : GapFacts.LIMIT,
+            "others",
+            all.isEmpty()
+                ? List.of()
+                : withoutStore(page, all).stream().map(group -> group.model()).toList(),
+            "outboxes",
+            sources,
+            "resendable",
+            !sources.isEmpty()));
   }
 
   private static Map<String, Object> group(OfGroup one) {
     return one.group.model(
+        "unchecked",
+        one.facts.unchecked().stream().map(Unchecked::toString).toList(),
         "cut",
-        one.gaps.size() > MAX_GAPS ? MAX_GAPS + " of " + Shown.number(one.gaps.size()) : null,
+        one.gaps().size() > MAX_GAPS ? MAX_GAPS + " of " + Shown.number(one.gaps().size()) : null,
         "gaps",
-        one.gaps.stream().limit(MAX_GAPS).map(gap -> row(one, gap)).toList());
+        one.gaps().stream().limit(MAX_GAPS).map(gap -> row(one, gap)).toList());
   }
 
   private static Map<String, Object> row(OfGroup of, Gap gap) {
@@ -121,6 +150,8 @@ final class GapPages {
         numbered && gap.from() > 0 ? gap.from() + " to " + gap.to() : null,
         "since",
         Shown.time(gap.since()),
+        "resent",
+        of.facts.resent().of(gap).map(Shown::time).orElse(null),
         "keys",
         gap.keys().stream().map(numbers -> Shown.name(numbers.toString())).toList(),
         "unnamed",
@@ -186,30 +217,41 @@ final class GapPages {
                     new OutboxRepair(
                         store.store().database(), outbox.substring(outbox.indexOf(':') + 1)))
             .orElseThrow(() -> new Refusal(404, "There is no such outbox."));
-    return new Plan.Request(new Link("/gaps"), who -> resend(repair, current, who));
+    Store store = stores.of(given).store();
+    return new Plan.Request(new Link("/gaps"), who -> resend(repair, store, current, who));
   }
 
-  private static Plan resend(OutboxRepair repair, Supplier<Gap> current, String who) {
+  private static Plan resend(OutboxRepair repair, Store store, Supplier<Gap> current, String who) {
     Gap gap = current.get();
     Supplier<Resent<Gap.KeyNumbers>> dryRun =
         () -> repair.resend(gap, gap.source(), new Operator(who, true));
     Resent<Gap.KeyNumbers> planned = dryRun.get();
+    Supplier<Optional<Instant>> resent =
+        () -> store.gaps(saved -> ResentGaps.read(saved, gap.topic(), gap.group()).of(gap));
+    Optional<Instant> before = resent.get();
     Supplier<Plan.Result> change =
         () -> {
           if (!current.get().keys().equals(gap.keys())
+              || !resent.get().equals(before)
               || !Set.copyOf(planned.resent()).containsAll(dryRun.get().resent())) {
             throw new IllegalStateException("The gap or the outbox has changed since the dry run");
           }
           Resent<Gap.KeyNumbers> done = repair.resend(gap, gap.source(), new Operator(who, false));
+          List<String> warnings = warnings(done);
+          if (done.missing().isEmpty()) {
+            store.gaps(saved -> GapFacts.recordResent(saved, gap)).ifPresent(warnings::add);
+          }
           return new Plan.Result(
               Shown.count(done.resent().size(), "message")
                   + " sent again. Dismiss the gap once they are processed.",
-              warnings(done));
+              warnings);
         };
     String effect =
         "All groups of topic %s receive them, after newer messages of their keys. The gap stays open."
             .formatted(Shown.name(gap.topic()));
-    return Plan.of("Resend", planned.resent().size(), effect, change).warnings(warnings(planned));
+    List<String> warnings = warnings(planned);
+    before.ifPresent(at -> warnings.add(0, "This gap was already resent at " + at + "."));
+    return Plan.of("Resend", planned.resent().size(), effect, change).warnings(warnings);
   }
 
   private static List<String> warnings(Resent<Gap.KeyNumbers> result) {

@@ -151,10 +151,11 @@ public final class FindCommand extends Subcommand.OnBroker {
       }
     }
     applied(findings, searches, known, topicWasRead);
+    if (searches.isEmpty() && findings.places().isEmpty()) {
+      findings.skip("outboxes, retry stores and inboxes", "give --store");
+    }
     output.result(json(findings), () -> print(findings));
-    findings
-        .unchecked()
-        .forEach(one -> output.remark("NOT CHECKED: " + one.what() + ": " + one.why()));
+    output.notChecked(findings.unchecked());
     return findings.status();
   }
 
@@ -255,7 +256,7 @@ public final class FindCommand extends Subcommand.OnBroker {
     output.print(
         "Checked: "
             + (findings.checked().isEmpty() ? "nothing" : String.join("; ", findings.checked())));
-    if (stores.isEmpty()) {
+    if (stores.isEmpty() && !places.isEmpty()) {
       output.print("Outboxes, retry stores and inboxes are searched with --store");
     }
   }
@@ -266,10 +267,7 @@ public final class FindCommand extends Subcommand.OnBroker {
         "complete", findings.unchecked().isEmpty(),
         "places", findings.places().stream().map(this::json).toList(),
         "checked", findings.checked(),
-        "unchecked",
-            findings.unchecked().stream()
-                .map(one -> Output.fields("what", one.what(), "why", output.failure(one.why())))
-                .toList());
+        "unchecked", output.unchecked(findings.unchecked()));
   }
 
   private Map<String, @Nullable Object> json(Place place) {

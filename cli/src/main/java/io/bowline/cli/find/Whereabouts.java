@@ -3,6 +3,7 @@ package io.bowline.cli.find;
 
 import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Failures;
+import io.bowline.cli.terminal.Unchecked;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Plural;
 import io.bowline.message.Received;
@@ -63,9 +64,6 @@ final class Whereabouts {
       return new Place(later, id, key, group, null, where, reason);
     }
   }
-
-  /** Something that was not searched completely. */
-  record Unchecked(String what, String why) {}
 
   final String topic;
   final @Nullable String id;

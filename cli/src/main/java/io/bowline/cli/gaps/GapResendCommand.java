@@ -2,6 +2,7 @@
 package io.bowline.cli.gaps;
 
 import io.bowline.cli.command.LetterChoice;
+import io.bowline.cli.repair.GapFacts;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.ReportedGaps;
 import io.bowline.cli.terminal.Terminal;
@@ -9,6 +10,8 @@ import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.gap.GapStore;
+import io.bowline.gap.engine.ResentGaps;
 import io.bowline.jdbc.JdbcMessageSearch;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.Resent;
@@ -17,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -84,6 +88,9 @@ public final class GapResendCommand extends GapCommand {
       description = "The end of that time; a minute after the gap was noticed by default.")
   private @Nullable Instant until;
 
+  @Option(names = "--again", description = "Also resends gaps that were resent before.")
+  private boolean again;
+
   public GapResendCommand(Terminal terminal) {
     super(terminal);
   }
@@ -102,7 +109,24 @@ public final class GapResendCommand extends GapCommand {
             () -> JdbcOutbox.in(database, name).keySequences(source == null ? name : source));
     OutboxRepair repair = new OutboxRepair(database, name);
     repair.outbox();
-    return applyToChosen((gaps, gap) -> resend(repair, gap));
+    return applyToChosen((gaps, gap) -> resendOnce(repair, gaps, gap));
+  }
+
+  private Outcome resendOnce(OutboxRepair repair, GapStore gaps, Gap gap) {
+    Optional<Instant> before = ResentGaps.read(gaps, gap.topic(), gap.group()).of(gap);
+    if (before.isPresent() && !again) {
+      return new Outcome(
+          true,
+          "It was resent at %s, so nothing is sent. To send it again, add --again"
+              .formatted(before.get()));
+    }
+    Outcome outcome = resend(repair, gap);
+    if (!outcome.done() || change.isDryRun()) {
+      return outcome;
+    }
+    return GapFacts.recordResent(gaps, gap)
+        .map(warning -> new Outcome(true, outcome.detail() + ". " + warning))
+        .orElse(outcome);
   }
 
   private Outcome resend(OutboxRepair repair, Gap gap) {

@@ -2,6 +2,7 @@
 package io.bowline.cli.gaps;
 
 import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.repair.GapFacts;
 import io.bowline.cli.repair.ReportedGaps;
 import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Output;
@@ -14,10 +15,10 @@ import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -40,8 +41,9 @@ import picocli.CommandLine.Parameters;
       "earlier and a later message of it, so not for a loss during a restart. bowline gap takes the"
           + " ID.",
       "JSON: topic, group, fine; missing[] with id, state, lane, source, epoch (hexadecimal),",
-      "from, to, count, since, keys[] (key, from, to); chains[] with lane, source, epoch,",
-      "base, watermark, duplicates.",
+      "from, to, count, since, resentAt or null, keys[] (key, from, to); chains[] with lane,"
+          + " source,",
+      "epoch, base, watermark, duplicates; unchecked[] with what, why.",
       "",
       "  bowline gaps jdbc:postgresql://db/beans --store-user me beans.deduct bean-service",
       "  bowline gaps redis://localhost:6379 beans.deduct bean-service --chains"
@@ -60,38 +62,46 @@ public final class GapsCommand extends Subcommand.OnStore {
 
   private final Clock clock = Clock.systemUTC();
 
-  private record Saved(Map<Integer, List<ChainState>> lanes, List<Gap> missed) {}
-
   public GapsCommand(Terminal terminal) {
     super(terminal);
   }
 
   @Override
   public Integer call() {
-    Saved saved = store.gaps(all -> new Saved(all.read(topic, group), all.gaps(topic, group)));
-    Map<Integer, List<ChainState>> lanes = new TreeMap<>(saved.lanes);
-    List<Gap> missed = saved.missed;
-    List<Gap> gaps = missed.stream().filter(GapsCommand::isReported).toList();
-    boolean known = !missed.isEmpty() || lanes.values().stream().anyMatch(all -> !all.isEmpty());
+    GapFacts facts = store.gaps(all -> GapFacts.read(all, topic, group));
+    boolean fine = facts.isKnown() && facts.missing().stream().noneMatch(GapsCommand::isReported);
     if (output.isJson()) {
-      output.document(json(lanes, missed, known && gaps.isEmpty()));
-    } else if (known) {
-      print(lanes, missed);
+      output.document(json(facts, fine));
+    } else if (facts.isKnown()) {
+      print(facts);
     } else {
       output.print(ReportedGaps.unknown(topic, group));
     }
-    return Exit.of(known && gaps.isEmpty());
+    output.notChecked(facts.unchecked());
+    return Exit.of(fine);
   }
 
   private static boolean isReported(Gap gap) {
     return gap.state() == Gap.State.GAP;
   }
 
-  private void print(Map<Integer, List<ChainState>> lanes, List<Gap> missed) {
+  private void print(GapFacts facts) {
+    Map<Integer, List<ChainState>> lanes = facts.lanes();
+    List<Gap> missed = facts.missing();
     if (!missed.isEmpty()) {
       Table table = new Table("STATE", "LANE", "SOURCE", "EPOCH", "NUMBERS", "FOR", "ID", "KEYS");
       missed.forEach(one -> row(table, one));
       output.print(table);
+      for (Gap one : missed) {
+        facts
+            .resent()
+            .of(one)
+            .ifPresent(
+                at ->
+                    output.print(
+                        "Gap %s was resent at %s: dismiss it once its messages are processed"
+                            .formatted(ReportedGaps.id(one), at)));
+      }
       if (missed.stream().anyMatch(one -> isReported(one) && !ReportedGaps.namesAll(one))) {
         output.remark("KEYS are incomplete: " + ReportedGaps.UNNAMED);
       }
@@ -107,9 +117,12 @@ public final class GapsCommand extends Subcommand.OnStore {
             .formatted(
                 Plural.of(gaps, "gap"),
                 Plural.of(missed.size() - gaps, "suspect"),
-                Plural.of(lanes.values().stream().mapToInt(List::size).sum(), "chain"),
+                Plural.of(facts.chains().size(), "chain"),
                 Plural.of(lanes.size(), "lane"));
-    output.print(gaps > 0 ? Output.Colour.RED : Output.Colour.GREEN, line);
+    boolean certain = missed.isEmpty() && facts.unchecked().isEmpty();
+    output.print(GapFacts.LIMIT);
+    output.print(
+        gaps > 0 ? Output.Colour.RED : certain ? Output.Colour.GREEN : Output.Colour.YELLOW, line);
   }
 
   private void row(Table table, Gap one) {
@@ -143,10 +156,9 @@ public final class GapsCommand extends Subcommand.OnStore {
     return from == to ? "" + from : from + ".." + to;
   }
 
-  private Map<String, @Nullable Object> json(
-      Map<Integer, List<ChainState>> lanes, List<Gap> missed, boolean fine) {
+  private Map<String, @Nullable Object> json(GapFacts facts, boolean fine) {
     List<Map<String, @Nullable Object>> all = new ArrayList<>();
-    lanes.forEach((lane, chains) -> chains.forEach(chain -> all.add(json(lane, chain))));
+    facts.lanes().forEach((lane, chains) -> chains.forEach(chain -> all.add(json(lane, chain))));
     return Output.fields(
         "topic",
         topic,
@@ -155,7 +167,9 @@ public final class GapsCommand extends Subcommand.OnStore {
         "fine",
         fine,
         "missing",
-        missed.stream().map(GapsCommand::json).toList(),
+        facts.missing().stream().map(one -> json(one, facts)).toList(),
+        "unchecked",
+        output.unchecked(facts.unchecked()),
         "chains",
         all);
   }
@@ -176,7 +190,7 @@ public final class GapsCommand extends Subcommand.OnStore {
         chain.counts().duplicates());
   }
 
-  private static Map<String, @Nullable Object> json(Gap one) {
+  private static Map<String, @Nullable Object> json(Gap one, GapFacts facts) {
     return Output.fields(
         "id",
         ReportedGaps.id(one),
@@ -196,6 +210,8 @@ public final class GapsCommand extends Subcommand.OnStore {
         one.to() - one.from() + 1,
         "since",
         one.since().toString(),
+        "resentAt",
+        facts.resent().of(one).map(Instant::toString).orElse(null),
         "keys",
         one.keys().stream()
             .map(key -> Output.fields("key", key.key(), "from", key.from(), "to", key.to()))

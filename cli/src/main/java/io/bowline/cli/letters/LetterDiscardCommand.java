@@ -62,6 +62,7 @@ public final class LetterDiscardCommand extends LetterChangeCommand<DiscardRepor
             "comesAgain", report.comesAgain(),
             "end", report.end().name(),
             "complete", report.complete(),
+            "unchecked", letters.unchecked(report.end(), report.complete(), report.trouble()),
             "losses", Letters.losses(report.losses()),
             "trouble", output.failure(report.trouble())),
         () -> print(report));

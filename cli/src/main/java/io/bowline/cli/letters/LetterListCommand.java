@@ -62,10 +62,11 @@ public final class LetterListCommand extends Subcommand {
         letters.read(all -> choice.in(all).limit(limit), line, letter -> add(letter, line));
     if (output.isJson()) {
       output.verbatim(
-          "%s],\"complete\":%b,\"losses\":%s}"
+          "%s],\"complete\":%b,\"unchecked\":%s,\"losses\":%s}"
               .formatted(
                   listed == 0 ? opening() : "",
                   read.complete(),
+                  output.part(letters.unchecked(read.end(), read.complete(), read.trouble())),
                   output.part(Letters.losses(read.losses()))));
     } else {
       printTable();

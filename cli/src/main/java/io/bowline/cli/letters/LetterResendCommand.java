@@ -69,6 +69,8 @@ abstract class LetterResendCommand extends LetterChangeCommand<ReplayReport> {
         report.dryRun(),
         "end",
         report.end().name(),
+        "unchecked",
+        letters.unchecked(report.end(), report.complete(), report.trouble()),
         "complete",
         report.complete(),
         "warnings",

@@ -45,6 +45,7 @@ public final class LetterSummaryCommand extends Subcommand {
             "deadLetters", letters.topic(),
             "group", letters.group(),
             "complete", summary.complete(),
+            "unchecked", letters.unchecked(summary.end(), summary.complete(), summary.trouble()),
             "letters", summary.letters(),
             "others", summary.others(),
             "losses", Letters.losses(summary.losses()),

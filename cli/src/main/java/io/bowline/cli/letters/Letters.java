@@ -6,6 +6,7 @@ import io.bowline.cli.access.Access;
 import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.Unchecked;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.Plural;
@@ -198,6 +199,16 @@ final class Letters {
       output.remark("NOTE: " + trouble);
     }
     return complete || end == End.LIMIT;
+  }
+
+  /** The field {@code unchecked} of a result: why its numbers may not be those of all letters. */
+  List<Map<String, @Nullable Object>> unchecked(
+      End end, boolean complete, @Nullable String trouble) {
+    String why = trouble != null ? trouble : "reading ended by " + end;
+    return output.unchecked(
+        complete && trouble == null
+            ? List.of()
+            : List.of(new Unchecked("the dead letters of " + group + " in " + topic, why)));
   }
 
   /** The last line of a list or summary. */

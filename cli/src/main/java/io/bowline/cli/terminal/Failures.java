@@ -2,6 +2,8 @@
 package io.bowline.cli.terminal;
 
 import java.io.PrintWriter;
+import java.util.Arrays;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
@@ -27,11 +29,29 @@ public final class Failures implements IExecutionExceptionHandler, IParameterExc
     CommandLine command = wrong.getCommandLine();
     PrintWriter err = command.getErr();
     print(command, String.valueOf(wrong.getMessage()).replaceFirst("^Error: ", ""));
-    UnmatchedArgumentException.printSuggestions(wrong, err);
+    Optional<String> meant = withSwappedLetters(wrong);
+    if (meant.isPresent()) {
+      err.println(
+          "Did you mean: " + command.getCommandSpec().qualifiedName() + " " + meant.get() + "?");
+    } else {
+      UnmatchedArgumentException.printSuggestions(wrong, err);
+    }
     command.getCommandSpec().usageMessage().abbreviateSynopsis(true);
     err.println("Usage: " + command.getHelp().synopsis(0).strip());
     err.println("More: " + command.getCommandSpec().qualifiedName() + " --help");
     return Exit.USAGE;
+  }
+
+  /** The library compares pairs of letters, of which such a short word may have none left. */
+  private static Optional<String> withSwappedLetters(ParameterException wrong) {
+    if (!(wrong instanceof UnmatchedArgumentException unmatched)
+        || unmatched.getUnmatched().isEmpty()) {
+      return Optional.empty();
+    }
+    int[] typed = unmatched.getUnmatched().get(0).chars().sorted().toArray();
+    return wrong.getCommandLine().getSubcommands().keySet().stream()
+        .filter(name -> Arrays.equals(typed, name.chars().sorted().toArray()))
+        .findFirst();
   }
 
   @Override

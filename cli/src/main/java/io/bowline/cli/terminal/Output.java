@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.engine.UserText;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -173,6 +174,16 @@ public final class Output {
   public void remark(String text) {
     terminal.err().println(harmless(terminal.secrets().hiddenIn(text)));
     terminal.err().flush();
+  }
+
+  /** Prints what a result does not cover. */
+  public void notChecked(List<Unchecked> all) {
+    all.forEach(one -> remark("NOT CHECKED: " + one));
+  }
+
+  /** The field {@code unchecked} of a result. */
+  public List<Map<String, @Nullable Object>> unchecked(List<Unchecked> all) {
+    return all.stream().map(one -> fields("what", one.what(), "why", failure(one.why()))).toList();
   }
 
   private String coloured(Colour colour, String text) {

@@ -6,6 +6,8 @@ import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.Exit;
 import io.bowline.cli.terminal.Stop;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.Unchecked;
+import io.bowline.engine.Plural;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -30,7 +32,9 @@ import picocli.CommandLine.Parameters;
       "Without GROUP, RabbitMQ needs management= in the address, and Kafka lists groups with"
           + " commits.",
       "JSON: at, topic, groups[] with group, messages, quality, lanes by number, ageSeconds",
-      "or null, changePerSecond or null.",
+      "or null, changePerSecond or null, heldBack or null; unchecked[] with what, why.",
+      "With --most and --watch, a count that fails makes the exit status 3, unless one was too"
+          + " high.",
       "",
       "  bowline backlog kafka://localhost:9092 beans.deduct",
       "  bowline backlog kafka://localhost:9092 beans.deduct bean-service audit-log --watch",
@@ -77,8 +81,10 @@ public final class BacklogCommand extends Subcommand.OnBroker {
       }
       BacklogTable table = new BacklogTable(output, lanes);
       List<Backlog> first = ask(bowline);
-      table.show(first, Duration.ZERO, watch != null);
-      return watch == null ? Exit.of(isWithin(first)) : watch(bowline, table, watch);
+      table.show(first, unchecked(first), Duration.ZERO, watch != null);
+      return watch == null
+          ? Exit.of(isWithin(first))
+          : watch(bowline, table, watch, isWithin(first));
     }
   }
 
@@ -101,24 +107,43 @@ public final class BacklogCommand extends Subcommand.OnBroker {
     }
   }
 
-  private int watch(Bowline bowline, BacklogTable table, Duration every) {
-    boolean within = true;
+  private int watch(Bowline bowline, BacklogTable table, Duration every, boolean firstWithin) {
+    boolean within = firstWithin;
+    boolean allCounted = true;
     long before = System.nanoTime();
     try (Stop stop = Stop.atInterrupt()) {
       while (!output.isBroken() && !stop.isAsked(every)) {
         try {
           List<Backlog> next = ask(bowline);
           long now = System.nanoTime();
-          table.show(next, Duration.ofNanos(now - before), true);
+          table.show(next, unchecked(next), Duration.ofNanos(now - before), true);
           before = now;
           within &= isWithin(next);
         } catch (TransportException passing) {
           output.remark(String.valueOf(passing.getMessage()));
           table.interrupted();
+          allCounted = false;
         }
       }
     }
-    return Exit.of(within);
+    return within && most != null && !allCounted ? Exit.UNREACHABLE : Exit.of(within);
+  }
+
+  /** A lower bound or an estimate cannot show that a backlog is empty, or within a limit. */
+  private List<Unchecked> unchecked(List<Backlog> all) {
+    long bound = most == null ? 0 : most;
+    List<Unchecked> open = new ArrayList<>();
+    for (Backlog backlog : all) {
+      String what =
+          "whether group %s has more than %s"
+              .formatted(backlog.group(), Plural.of(bound, "message"));
+      if (backlog.messages() <= bound && backlog.quality() == Backlog.Quality.AT_LEAST) {
+        open.add(new Unchecked(what, "the broker does not count those that members hold"));
+      } else if (backlog.messages() <= bound && backlog.quality() == Backlog.Quality.ESTIMATE) {
+        open.add(new Unchecked(what, "the broker only estimates their number"));
+      }
+    }
+    return open;
   }
 
   private List<Backlog> ask(Bowline bowline) {

@@ -3,14 +3,17 @@ package io.bowline.cli.topics;
 
 import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Unchecked;
 import io.bowline.cli.text.Spans;
 import io.bowline.transport.Backlog;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Shows backlogs repeatedly, with their changes. */
@@ -18,6 +21,7 @@ final class BacklogTable {
   private final Output output;
   private final boolean lanes;
   private Map<String, Long> before = Map.of();
+  private final Set<String> remarked = new HashSet<>();
   private int drawn;
 
   BacklogTable(Output output, boolean lanes) {
@@ -31,14 +35,31 @@ final class BacklogTable {
    * @param since the time since the last output; zero for the first
    * @param again whether this is one of several outputs
    */
-  void show(List<Backlog> now, Duration since, boolean again) {
+  void show(List<Backlog> now, List<Unchecked> unchecked, Duration since, boolean again) {
     if (output.isJson()) {
-      json(now, since, again);
+      json(now, unchecked, since, again);
     } else {
       draw(now, since);
+      remark(now, unchecked);
     }
     before = new LinkedHashMap<>();
     now.forEach(backlog -> before.put(backlog.group(), backlog.messages()));
+  }
+
+  /** Prints each remark once. */
+  private void remark(List<Backlog> now, List<Unchecked> unchecked) {
+    List<Unchecked> news = unchecked.stream().filter(one -> remarked.add(one.what())).toList();
+    output.notChecked(news);
+    boolean any = !news.isEmpty();
+    for (Backlog one : now) {
+      if (!one.heldBack().isEmpty() && remarked.add(one.group())) {
+        output.remark("HELD BACK from group " + one.group() + ": " + one.heldBack());
+        any = true;
+      }
+    }
+    if (any) {
+      interrupted();
+    }
   }
 
   /** Notes that other text was written below, so that the next output follows it. */
@@ -78,7 +99,7 @@ final class BacklogTable {
     return backlog.age().map(Spans::shown).orElse("-");
   }
 
-  private void json(List<Backlog> now, Duration since, boolean again) {
+  private void json(List<Backlog> now, List<Unchecked> unchecked, Duration since, boolean again) {
     Map<String, @Nullable Object> all =
         Output.fields(
             "at",
@@ -86,7 +107,9 @@ final class BacklogTable {
             "topic",
             now.get(0).topic(),
             "groups",
-            now.stream().map(backlog -> json(backlog, since)).toList());
+            now.stream().map(backlog -> json(backlog, since)).toList(),
+            "unchecked",
+            output.unchecked(unchecked));
     if (again) {
       output.line(all);
     } else {
@@ -106,6 +129,8 @@ final class BacklogTable {
         backlog.age().map(Spans::seconds).orElse(null),
         "changePerSecond",
         rate(backlog, since),
+        "heldBack",
+        backlog.heldBack().isEmpty() ? null : backlog.heldBack(),
         "lanes",
         backlog.lanes());
   }

@@ -334,6 +334,8 @@ final class ConsoleTest {
               .submit(page.target("/gaps/resend"), "outbox=0:trades")
               .says("Resend 3 messages?"));
       assertEquals(3, outbox.pending().rows());
+      console.open("/gaps").says("Dismiss it once its messages are processed");
+      console.submit(page.target("/gaps/resend"), "outbox=0:trades").says("already resent at");
       console.confirm(
           console.submit(page.target("/gaps/dismiss"), "reason=resent").says("gap of 3 messages?"));
       assertEquals(List.of(), gaps.gaps("beans", "service"));

@@ -169,6 +169,12 @@ final class RepairCommandsTest {
     assertEquals(Exit.FINE, run("gap resend", resend).status());
     assertEquals(3, relay().size());
     assertEquals(1, log.all().size());
+
+    assertTrue(Shell.run("gaps", address, "beans", "service").out().contains("was resent at"));
+    assertTrue(run("gap resend", resend).out().contains("add --again"));
+    assertEquals(List.of(), relay(), "a second operator sends nothing");
+    assertEquals(Exit.FINE, run("gap resend", resend + " --again").status());
+    assertEquals(3, relay().size());
   }
 
   @Test

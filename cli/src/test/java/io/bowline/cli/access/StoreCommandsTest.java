@@ -9,7 +9,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.terminal.Exit;
+import io.bowline.gap.ChainState;
+import io.bowline.gap.ChainState.Extent;
 import io.bowline.gap.Gap;
+import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
@@ -192,5 +195,29 @@ final class StoreCommandsTest {
     assertEquals(Exit.FINDINGS, missing.status(), missing.err());
     assertTrue(missing.err().contains("bowline_outbox"), missing.err());
     assertFalse(missing.err().contains("\tat "), missing.err());
+  }
+
+  @Test
+  void noGapsComesWithWhatWasNotChecked() {
+    JdbcSchema.of(database).create();
+    JdbcGapStore gaps = JdbcGapStore.in(database);
+    List<ChainState> chains =
+        List.of(
+            chain("from-the-first", new Extent(1, 9, true)),
+            chain("joined-later", new Extent(5, 9, true)),
+            chain("barely-seen", new Extent(3, 2, false)));
+    assertTrue(gaps.save(gaps.claim(new GroupLane("beans", "service", 0)), chains));
+    Result text = Shell.run("gaps", address, "beans", "service");
+    assertEquals(Exit.FINE, text.status(), text.err());
+    assertTrue(
+        text.err().contains("NOT CHECKED: 1 chain: the group has received too few"), text.err());
+    assertTrue(text.err().contains("NOT CHECKED: the first messages of 1 chain"), text.err());
+    assertEquals(
+        2, Shell.run("gaps", address, "beans", "service", "--json").json().get("unchecked").size());
+  }
+
+  private static ChainState chain(String source, Extent extent) {
+    return new ChainState(
+        source, 1, extent, List.of(), List.of(), List.of(), List.of(), ChainState.Counts.NONE);
   }
 }

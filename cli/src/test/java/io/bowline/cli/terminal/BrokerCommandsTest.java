@@ -367,4 +367,16 @@ final class BrokerCommandsTest {
           () -> broker.unaccepted("dead", "service.replay") > before);
     }
   }
+
+  @Test
+  void topicsAreListedWithTheirLanesAndGroups() {
+    Result all = Shell.run("topics", address);
+    assertEquals(Exit.FINE, all.status(), all.err());
+    assertTrue(
+        all.out().matches("(?s).*beans +2 +service\\s+dead +2 +service.replay.*"), all.out());
+    Result named = Shell.run("topics", address, "beans", "baens", "--json");
+    assertEquals(Exit.FINDINGS, named.status());
+    assertEquals(2, named.json().get("topics").get(1).get("lanes").asInt());
+    assertEquals("topic baens", named.json().get("unchecked").get(0).get("what").asText());
+  }
 }

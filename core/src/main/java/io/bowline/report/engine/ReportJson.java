@@ -19,12 +19,13 @@ public final class ReportJson {
   public static String of(GapReport report) {
     Scope scope = report.scope();
     return json(
-        "{'topic':%s,'group':%s,'from':'%s','to':'%s','sources':%s}",
+        "{'topic':%s,'group':%s,'from':'%s','to':'%s','sources':%s,'unchecked':%s}",
         text(scope.topic()),
         text(scope.group()),
         scope.from(),
         scope.to(),
-        list(report.sources(), ReportJson::source));
+        list(report.sources(), ReportJson::source),
+        list(ReportText.unchecked(report), ReportJson::text));
   }
 
   private static String source(SourceReport source) {

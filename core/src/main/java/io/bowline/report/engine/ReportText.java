@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.report.engine;
 
+import io.bowline.engine.Plural;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.report.GapReport;
@@ -47,7 +48,30 @@ public final class ReportText {
     for (SourceReport source : report.sources()) {
       source.missing().forEach(missing -> text.append(named(source, missing)).append('\n'));
     }
+    unchecked(report).forEach(line -> text.append("not checked: ").append(line).append('\n'));
     return text.toString();
+  }
+
+  /** What the report cannot account for, each with its reason. */
+  public static List<String> unchecked(GapReport report) {
+    if (report.sources().stream().allMatch(source -> source.sent() == 0)) {
+      return List.of(
+          "all messages, since the sent log has none of this topic and time. If some were sent,"
+              + " check that their producers write to this log");
+    }
+    List<String> lines = new ArrayList<>();
+    long open = report.sources().stream().mapToLong(source -> source.counts().open()).sum();
+    if (open > 0) {
+      lines.add(
+          Plural.of(open, "open message") + ", which the group has not finished or never received");
+    }
+    long early = report.sources().stream().mapToLong(source -> source.counts().unverified()).sum();
+    if (early > 0) {
+      lines.add(
+          Plural.of(early, "unverified message")
+              + ", sent before the group began to check numbers");
+    }
+    return lines;
   }
 
   private static List<String> row(SourceReport source, String topic) {

@@ -71,7 +71,7 @@ public record ListenerConsumers(
             .methods()
             .get(0)
             .refused(
-                "it names its queue, and bowline.topics gives group %s of %s further queues without a consumer: remove the group there, and delete those queues"
+                "it names its queue, and bowline.topics gives group %s of %s further queues without a consumer: remove the group there, and delete those queues once they are empty"
                     .formatted(declared.group(), topic));
       }
     }

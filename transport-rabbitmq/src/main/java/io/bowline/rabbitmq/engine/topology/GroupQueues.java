@@ -271,7 +271,8 @@ public final class GroupQueues {
     if (!resembling.isEmpty()) {
       log.warn(
           "Group {} got a new queue on exchange {}, since the address names none for it. If {} was"
-              + " meant, correct that to queue.{}/{} and delete the new queue",
+              + " meant, correct that to queue.{}/{}, and delete the new queue once nothing reads"
+              + " it",
           group,
           topic,
           resembling,

@@ -132,7 +132,7 @@ public final class OutboxParking {
       return;
     }
     String reason =
-        "Row %d of table bowline_outbox cannot be read: %s. Correct or delete it, then unpark"
+        "Row %d of table bowline_outbox cannot be read: %s. A newer version may have written it, so first upgrade this relay and unpark. Otherwise correct the row, or delete it, which loses its message, and then unpark"
             .formatted(id, failure);
     put(line, lease.lane(), message, reason);
     new OutboxRows(transaction, outbox).move(List.of(id), OutboxTables.aside(lease.lane()));

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.repair;
+
+import io.bowline.cli.terminal.Failures;
+import io.bowline.cli.terminal.Unchecked;
+import io.bowline.engine.Plural;
+import io.bowline.gap.ChainState;
+import io.bowline.gap.Gap;
+import io.bowline.gap.GapStore;
+import io.bowline.gap.engine.ResentGaps;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * What a gap store has of one group.
+ *
+ * @param lanes the progress of each producer's run, by lane
+ * @param missing reported gaps before suspected ones
+ */
+public record GapFacts(Map<Integer, List<ChainState>> lanes, List<Gap> missing, ResentGaps resent) {
+  /** What no gap store can show. */
+  public static final String LIMIT =
+      "Checked up to the last message or watermark that the group has received from each of"
+          + " Bowline's producers";
+
+  public static GapFacts read(GapStore store, String topic, String group) {
+    return new GapFacts(
+        new TreeMap<>(store.read(topic, group)),
+        store.gaps(topic, group),
+        ResentGaps.read(store, topic, group));
+  }
+
+  /** Whether the group uses this store. */
+  public boolean isKnown() {
+    return !missing.isEmpty() || !chains().isEmpty();
+  }
+
+  public List<ChainState> chains() {
+    return lanes.values().stream().flatMap(List::stream).toList();
+  }
+
+  /** The messages whose loss would not show as a gap, although later ones have arrived. */
+  public List<Unchecked> unchecked() {
+    List<Unchecked> all = new ArrayList<>();
+    long unsure = chains().stream().filter(chain -> !chain.extent().firm()).count();
+    if (unsure > 0) {
+      all.add(
+          new Unchecked(
+              Plural.of(unsure, "chain"),
+              "the group has received too few of their messages to know where they begin"));
+    }
+    long late =
+        chains().stream()
+            .filter(chain -> chain.extent().firm() && chain.extent().base() > 1)
+            .count();
+    if (late > 0) {
+      all.add(
+          new Unchecked(
+              "the first messages of " + Plural.of(late, "chain"),
+              "they were sent before the group began to check their numbers"));
+    }
+    return all;
+  }
+
+  /**
+   * Records that the messages of a gap were just sent again.
+   *
+   * @return a warning if that failed
+   */
+  public static Optional<String> recordResent(GapStore store, Gap gap) {
+    String why = "another resend was recorded at the same moment";
+    try {
+      if (ResentGaps.record(store, gap, Clock.systemUTC().instant())) {
+        return Optional.empty();
+      }
+    } catch (RuntimeException failure) {
+      Failures.trace(failure);
+      why = String.valueOf(failure.getMessage());
+    }
+    return Optional.of(
+        "The gap store has not recorded this, so the gap still looks untouched: " + why);
+  }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.topics;
+
+import io.bowline.Bowline;
+import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.Failures;
+import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.Unchecked;
+import io.bowline.engine.Plural;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code bowline topics}. */
+@Command(
+    name = "topics",
+    description = "Lists topics with their lanes and groups. Changes nothing.",
+    footer = {
+      "",
+      "On RabbitMQ and RocketMQ the broker lists only topics that Bowline created, and RabbitMQ",
+      "needs management= in the address. Kafka lists the groups that have commits.",
+      "Exit status 1 if something was not checked.",
+      "JSON: topics[] with topic, lanes or null, groups[] or null; unchecked[] with what, why.",
+      "",
+      "  bowline topics kafka://localhost:9092",
+      "  bowline topics rabbitmq://localhost:5672 beans.deduct"
+    })
+public final class TopicsCommand extends Subcommand.OnBroker {
+  @Parameters(
+      index = "1..*",
+      arity = "0..*",
+      paramLabel = "TOPIC",
+      description = "The topics; all that the broker lists by default.")
+  private List<String> names = new ArrayList<>();
+
+  private final List<Unchecked> unchecked = new ArrayList<>();
+
+  /** A part is null if the broker has refused to name it. */
+  private record Topic(String name, @Nullable Integer lanes, @Nullable List<String> groups) {
+    Map<String, @Nullable Object> json() {
+      return Output.fields("topic", name, "lanes", lanes, "groups", groups);
+    }
+  }
+
+  public TopicsCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  public Integer call() {
+    List<Topic> topics;
+    try (Bowline bowline = access.connect()) {
+      List<String> all = names.isEmpty() ? bowline.admin().topics() : names;
+      topics =
+          all.stream().distinct().sorted().map(name -> describe(bowline.admin(), name)).toList();
+    }
+    output.result(
+        Output.fields(
+            "topics", topics.stream().map(Topic::json).toList(),
+            "unchecked", output.unchecked(unchecked)),
+        () -> print(topics));
+    output.notChecked(unchecked);
+    return Exit.of(unchecked.isEmpty());
+  }
+
+  private Topic describe(BrokerAdmin admin, String name) {
+    Integer lanes = unlessRefused("topic " + name, () -> lanes(admin, name));
+    return lanes == null
+        ? new Topic(name, null, null)
+        : new Topic(name, lanes, unlessRefused("the groups of " + name, () -> admin.groups(name)));
+  }
+
+  private static int lanes(BrokerAdmin admin, String topic) {
+    Provisioning found = admin.plan(TopicSpec.of(topic));
+    if (found.parts().get(0).state() == Provisioning.Part.State.MISSING) {
+      throw new TransportException(Verdict.REFUSED, "it does not exist");
+    }
+    return found.lanes();
+  }
+
+  /** A broker that does not answer ends the command, or each topic would wait for it. */
+  private <T> @Nullable T unlessRefused(String what, Supplier<T> question) {
+    try {
+      return question.get();
+    } catch (TransportException failure) {
+      if (failure.verdict() != Verdict.REFUSED) {
+        throw failure;
+      }
+      Failures.trace(failure);
+      unchecked.add(new Unchecked(what, String.valueOf(failure.getMessage())));
+      return null;
+    }
+  }
+
+  private void print(List<Topic> topics) {
+    Table table = new Table("TOPIC", "LANES", "GROUPS");
+    for (Topic topic : topics) {
+      String groups =
+          topic.groups == null
+              ? "?"
+              : topic.groups.isEmpty() ? "-" : String.join(" ", topic.groups);
+      table.row(topic.name, topic.lanes == null ? "?" : topic.lanes, groups);
+    }
+    if (!topics.isEmpty()) {
+      output.print(table);
+    }
+    output.print(Plural.of(topics.size(), "topic"));
+  }
+}
