@@ -4,23 +4,33 @@ package io.bowline.rocketmq.engine.connect;
 import apache.rocketmq.v2.Code;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.rocketmq.client.java.misc.MetadataUtils;
 import org.apache.rocketmq.shaded.com.google.protobuf.ProtocolMessageEnum;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Checks that the class path has a rocketmq-client-java whose protocol classes can be used. */
 public final class ClientJar {
+  private static final Logger log = LoggerFactory.getLogger(ClientJar.class);
   private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\b.*");
+
+  /** The transport uses internal classes of the library, which any other version may change. */
+  private static final List<String> TESTED = List.of("5.2.0", "5.2.2");
+
   private static final String REMEDY =
-      "Use org.apache.rocketmq:rocketmq-client-java 5.2.0 or a later 5.x; the dependency tree shows"
-          + " which dependency selects another version";
+      "Use org.apache.rocketmq:rocketmq-client-java "
+          + String.join(" or ", TESTED)
+          + "; the dependency tree shows which dependency selects another version";
 
   private ClientJar() {}
 
-  /** Throws REFUSED if it has none. */
+  /** Throws REFUSED if it has none, and warns about a version that was not tested. */
   public static void check() {
-    checkVersion(String.valueOf(MetadataUtils.getVersion()));
+    checkVersion(String.valueOf(MetadataUtils.getVersion())).ifPresent(log::warn);
     if (!hasItsOwnProtocol()) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -30,14 +40,20 @@ public final class ClientJar {
     }
   }
 
-  /** A repackaged jar may not know its version, and passes. */
-  static void checkVersion(String version) {
+  /** Returns the warning for an untested version. A repackaged jar may not know its version. */
+  static Optional<String> checkVersion(String version) {
     Matcher parts = VERSION.matcher(version);
     if (parts.matches() && (!parts.group(1).equals("5") || Integer.parseInt(parts.group(2)) < 2)) {
       throw new TransportException(
           Verdict.REFUSED,
           "RocketMQ's client cannot start: the class path has version " + version + ". " + REMEDY);
     }
+    if (TESTED.contains(version)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "Bowline uses internal classes of RocketMQ's client, and was not tested with %s on the class path. %s"
+            .formatted(parts.matches() ? "version " + version : "the unknown version", REMEDY));
   }
 
   /** The error for a jar that lacks a class or a method. */

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.connect;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -23,8 +23,15 @@ final class ClientJarTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"5.2.0", "5.2.2", "5.10.0", "null"})
-  void aLaterOrUnknownVersionPasses(String version) {
-    assertDoesNotThrow(() -> ClientJar.checkVersion(version));
+  @ValueSource(strings = {"5.2.0", "5.2.2"})
+  void aTestedVersionPassesWithoutAWarning(String version) {
+    assertEquals(Optional.empty(), ClientJar.checkVersion(version));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"5.2.1", "5.10.0", "null"})
+  void anyOtherVersionPassesWithAWarning(String version) {
+    String warning = ClientJar.checkVersion(version).orElseThrow();
+    assertTrue(warning.contains("not tested") && warning.contains("5.2.0 or 5.2.2"), warning);
   }
 }
